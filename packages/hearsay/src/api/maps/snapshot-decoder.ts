@@ -47,12 +47,19 @@ export class SnapshotDecoder {
       return true;
     });
     let step = steps.next();
-    for (; step.done !== true; step = steps.next()) {
-      await new Promise<void>((resolve) => this.#slices.add(1, resolve));
+    while (step.done !== true) {
+      await this.#nextSlice();
+      step = steps.next();
+      // The store's first work on a large snapshot needs a slice of its own.
+      if (step.done === true) await this.#nextSlice();
     }
     if (weight > 0) this.#checkRoom(store, bytes, weight);
     this.#decoded.set(store, (this.#decoded.get(store) ?? 0) + weight);
     return { ...step.value, weight };
+  }
+
+  #nextSlice(): Promise<void> {
+    return new Promise((resolve) => this.#slices.add(1, resolve));
   }
 
   /** @throws NoRoomError */

@@ -83,7 +83,7 @@ interface Loaded {
 
 /** A step merges one page, or checks so many keys. Each takes a few ms. */
 const STEP_KEYS = 2048;
-/** The first steps of a large snapshot merge only part of a page, because V8 has not compiled the code yet. */
+/** A large snapshot begins in a step of its own, and with only a part of a page, because V8 has not compiled the code yet. */
 const [LARGE_PAGES, FIRST_STEP_ROWS] = [16, 32];
 /** The bits of a small integer in V8. */
 const WORD_BITS = 30;
@@ -157,7 +157,8 @@ export class SnapshotLoading {
     loaded.endsSearch ||= endsSearch;
     if (loaded.phase !== "waiting") return;
     loaded.phase = "merging";
-    this.step(turn);
+    if (isLarge(loaded)) turn.notify<MapEvent>({ type: "mapLoading", map: this.#store.name });
+    else this.step(turn);
   }
 
   tend(turn: StoreTurn): void {
@@ -219,10 +220,10 @@ export class SnapshotLoading {
   /** Takes the rows of one step. */
   #nextRows(loaded: Loaded): readonly Row<unknown>[] {
     const { pages, isStepped } = loaded;
-    const isLarge = isStepped && pages.length > LARGE_PAGES;
-    const taken = isLarge && loaded.rows.length > 0 ? [] : pages.splice(isStepped ? -1 : 0);
+    const isPartial = isLarge(loaded);
+    const taken = isPartial && loaded.rows.length > 0 ? [] : pages.splice(isStepped ? -1 : 0);
     const rows = loaded.rows.concat(...taken.toReversed().map((page) => this.#rowsOf(page)));
-    loaded.rows = isLarge ? rows.splice(FIRST_STEP_ROWS + ++loaded.steps) : [];
+    loaded.rows = isPartial ? rows.splice(FIRST_STEP_ROWS + ++loaded.steps) : [];
     return rows;
   }
 
@@ -290,6 +291,10 @@ export class SnapshotLoading {
 /** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
 export function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
   return label === "last-writer-wins" ? viewedBytes : value;
+}
+
+function isLarge({ isStepped, pages }: Loaded): boolean {
+  return isStepped && pages.length > LARGE_PAGES;
 }
 
 /** Neighbouring dots often share a word, which is then stored once. */
