@@ -11,9 +11,7 @@ import { EXIT, EXIT_HELP } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { runProgram } from "@hearsay/terminal/program";
 import { CommandContext } from "./commands/command.ts";
-import { takeSerfFlags } from "./configuration/serf-flags.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
-import { invisibleAdvice } from "./files/invisible.ts";
 import { PACKAGE_FOLDER } from "./package-folder.ts";
 
 /**
@@ -24,7 +22,9 @@ import { PACKAGE_FOLDER } from "./package-folder.ts";
 export async function runCommand(args: readonly string[], terminal: Terminal): Promise<number> {
   const given = withoutHelp(args);
   const { ours: line, serf } =
-    given[0] === "agent" ? takeSerfFlags(given) : { ours: given, serf: [] };
+    given[0] === "agent"
+      ? (await import("./configuration/serf-flags.ts")).takeSerfFlags(given)
+      : { ours: given, serf: [] };
   const commands = await loadCommands(line);
   const status = await runProgram(line, terminal, (program, end) => {
     program
@@ -34,12 +34,13 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
     const context = new CommandContext(terminal, end, serf);
     for (const add of commands) add(program, context);
   });
-  if (status === EXIT.usage) reportInvisible(args, terminal);
+  if (status === EXIT.usage) await reportInvisible(args, terminal);
   return status;
 }
 
 /** A shell does not split words at a non-breaking space, so a pasted command can fail in many ways. */
-function reportInvisible(args: readonly string[], { stderr }: Terminal): void {
+async function reportInvisible(args: readonly string[], { stderr }: Terminal): Promise<void> {
+  const { invisibleAdvice } = await import("./files/invisible.ts");
   const advices = args.map((arg) => invisibleAdvice(arg));
   const at = advices.findIndex((advice) => advice !== undefined);
   if (at >= 0) stderr.write(`hearsay: argument ${at + 1} has ${advices[at]}\n`);

@@ -2,6 +2,9 @@
  * Text of others on our terminal. Names and tags are whatever a peer sent; a terminal obeys control characters.
  * @module
  */
+import { isPrintableAscii, lazyPattern } from "./lazy-pattern.ts";
+
+const OBEYED = lazyPattern(String.raw`[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]`, "gu");
 
 /** Texts as they are, all else in JSON. */
 export function printableValue(value: unknown): string {
@@ -10,7 +13,8 @@ export function printableValue(value: unknown): string {
 
 /** The text with what a terminal would obey shown instead, `\u{1b}` for escape. */
 export function printable(text: string): string {
-  return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu, (character) => {
+  if (isPrintableAscii(text)) return text;
+  return text.replaceAll(OBEYED(), (character) => {
     return `\\u{${(character.codePointAt(0) as number).toString(16)}}`;
   });
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { Command, CommanderError, Option } from "commander";
+import { lazyPattern } from "./lazy-pattern.ts";
 import { formsOf, givenSecrets, redact, redactRefusedInput } from "./redaction.ts";
 import { EXIT, hasColour, isReported } from "./terminal.ts";
 import type { Terminal } from "./terminal.ts";
@@ -24,6 +25,10 @@ export class ValuedOption extends Option {
 const USUAL_COLUMNS = 80;
 
 const UNKNOWN = /^(unknown (?:command|option)) '(.*)'/su;
+const NAME = lazyPattern(
+  String.raw`^[-\u2013\u2014]{0,3}[\p{L}\d_.?-]{0,15}$|^--?[a-z-]{1,26}$|^HEARSAY_[A-Z_]+$`,
+);
+const PROSE = lazyPattern(String.raw`^\p{L}+\s`);
 
 /** Sets the exit status of a command that has done its work. */
 export type End = (status: number) => void;
@@ -95,7 +100,5 @@ function oneLine(text: string): string {
 /** The name in an unknown `--name=value`. The value, or a word that is too long for a name, may be a secret. */
 function nameIn(word: string): string {
   const [name = ""] = word.split(/[=:\s]/u);
-  const isName = /^[-–—]{0,3}[\p{L}\d_.?-]{0,15}$|^--?[a-z-]{1,26}$|^HEARSAY_[A-Z_]+$/u.test(name);
-  const isProse = /^\p{L}+\s/u.test(word);
-  return isName && !isProse ? name : "[hidden]";
+  return NAME().test(name) && !PROSE().test(word) ? name : "[hidden]";
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { SEED, sized } from "../../../../scripts/gate.mjs";
+import { isNightly, SEED } from "../../../../scripts/gate.mjs";
 import type { HearsayNode, RingPolicy } from "../../../hearsay/src/api/index.ts";
 import { runCampaign } from "../campaign/program-campaign.ts";
 import type { Trial } from "../campaign/trial.ts";
@@ -193,13 +193,12 @@ test("under random faults, no policy lets two nodes own a key", async () => {
   const ofTheNetwork = ["partition", "isolation", "cut", "repair"];
   const ofProcesses = ["pause", "resume", "crash", "restart", "leave", "newcomer"];
   const faults = [...ofTheNetwork, ...ofProcesses];
-  const report = await runCampaign(trial, {
-    seeds: sized(3, 10),
-    firstSeed: SEED,
-    nodes: [3, 5],
-    faults,
-  });
+  const run = (seeds: number, firstSeed: number) =>
+    runCampaign(trial, { seeds, firstSeed, nodes: [3, 5], faults });
+  // Only fixed seeds are sure to draw both faults.
+  const report = await run(3, 1);
   expect(report.faults).toMatchObject({ cut: expect.any(Number), pause: expect.any(Number) });
+  if (isNightly) await run(10, SEED);
 });
 
 test("all keys have owners throughout a long deployment with new names", async () => {
