@@ -25,7 +25,11 @@ test.runIf(isNightly)(
     const cluster = new VirtualCluster({ seed: 1 });
     const troubles: string[] = [];
     let total = 0;
-    const add = (node: HearsayNode, amount: number, copies = 1): Promise<void> => {
+    const add = (
+      node: HearsayNode,
+      amount: number,
+      copies: number | "all" = 1,
+    ): Promise<unknown> => {
       total += amount;
       return node.counter("hits").add(amount, { copies });
     };
@@ -65,7 +69,8 @@ test.runIf(isNightly)(
       // Its first sum is older than the total.
       await cluster.kill("busy");
       cluster.stepClock("busy", "-2000h");
-      await add(await cluster.restart("busy"), 7);
+      const late = await cluster.restart("busy");
+      await Promise.all([add(late, 7), add(late, 8, "all")]);
       await cluster.sleep("5s");
     };
     await cluster.run(story, { within: "2h" });

@@ -32,6 +32,10 @@ export class AwaitedWrites {
   /** Tickets that were sent together, by the number of their group. */
   private readonly groups = new Map<number, readonly number[]>();
 
+  get tickets(): number[] {
+    return [...this.waiting.keys()];
+  }
+
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   checkRoom(): void {
     if (this.waiting.size < MAX_AWAITED) return;

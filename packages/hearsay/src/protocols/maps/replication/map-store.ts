@@ -167,6 +167,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       forgetAfterMs,
       clusterMs,
       changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
+      offerAgain: (turn) => this.copies.offerAgain(turn),
       isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom(),
     });
     this.folding = folding;

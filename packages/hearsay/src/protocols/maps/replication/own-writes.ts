@@ -120,10 +120,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
         }
         return undefined;
       case "offer":
-        for (const ticket of asked.tickets) {
-          for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
-        }
-        this.#spread(turn, asked.tickets.length >= MANY_WRITES);
+        this.#offer(asked.tickets, turn);
         return undefined;
       case "unawait":
         this.awaited.delete(asked.ticket);
@@ -189,6 +186,11 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     for (const ticket of this.awaited.everywhere(number)) {
       turn.notify<MapEvent>({ type: "mapKept", map, ticket, copies, unconfirmed });
     }
+  }
+
+  /** Sends the present state of the writes that wait for copies. */
+  offerAgain(turn: StoreTurn): void {
+    this.#offer(this.awaited.tickets, turn);
   }
 
   /** The hand-over has ended, with or without a successor. */
@@ -263,6 +265,13 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
       // Only this kind remembers the deletion of a key that it does not have.
       room.checkWrite(asked.key, undefined, false, known);
     }
+  }
+
+  #offer(tickets: readonly number[], turn: StoreTurn): void {
+    for (const ticket of tickets) {
+      for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
+    }
+    this.#spread(turn, tickets.length >= MANY_WRITES);
   }
 
   #gather(key: string, ticket: number | undefined): void {

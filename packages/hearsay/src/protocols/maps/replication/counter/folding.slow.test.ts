@@ -316,3 +316,27 @@ test("sums that together are no safe integer are not folded, and stay exact", ()
   expect(valueOf(keeper)).toBe(4 * KEPT);
   expect(rowsOf(keeper).length).toBeLessThan(2 * KEPT);
 });
+
+test("an addition that was declined in a folded sum gets its copies in the next sum", () => {
+  const { scene, ann, bob } = cluster();
+  scene.churn(3 * KEPT, ann, bob);
+  const late = scene.start();
+  const turn = scene.turnOf({ offMs: -100 * DAY_MS });
+  const awaited = { ticket: 7, copies: 1 };
+  const first = late.store.mutate({ type: "add", amount: 5, awaited }, turn) as Uint8Array;
+  const offer = (delta: Uint8Array): string | undefined => {
+    ann.store.merge(delta, scene.turn);
+    return ann.store.copies.confirm(delta, turn.now);
+  };
+  expect(offer(first)).toBeUndefined();
+
+  late.comparison.answer(ann.comparison.begin(scene.turn), {
+    ...turn,
+    spread: (delta, wanted) => {
+      const holder = offer(delta);
+      if (holder !== undefined && wanted) late.store.copies.confirmed(wanted.ticket, holder, turn);
+    },
+  });
+  expect(scene.events).toContainEqual({ type: "mapKept", map: "map", ticket: 7 });
+  expect(valueOf(ann)).toBe(scene.total + 5);
+});

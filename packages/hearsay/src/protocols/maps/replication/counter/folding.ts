@@ -28,6 +28,8 @@ export interface FoldedStore {
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
   changed(keys: readonly string[], turn: StoreTurn): void;
+  /** Offers the additions that wait for copies again. */
+  offerAgain(turn: StoreTurn): void;
 }
 
 /**
@@ -117,7 +119,11 @@ export class CounterFolding {
       ? this.own.sinceSeparation(turn.wallMs, this.#lostAfterMs)
       : 0;
     const again = Number.isSafeInteger(missing) ? missing : 0;
-    if (again !== 0) counter.count(again, this.#store.clusterMs(turn));
+    if (again !== 0) {
+      counter.count(again, this.#store.clusterMs(turn));
+      // The other replicas have declined these additions while they were in the folded sum.
+      this.#store.offerAgain(turn);
+    }
     if (replacement.differs && !this.#store.isPartial(turn)) this.#notifySeparated(again, turn);
     this.#store.changed(counter.value() === before ? [] : [""], turn);
   }
