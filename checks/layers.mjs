@@ -108,7 +108,7 @@ export const simulator = {
 const terminal = {
   sources: "packages/terminal/src",
   layers: [
-    ["encoding.ts"],
+    ["encoding.ts", "lazy-pattern.ts"],
     [
       "terminal.ts",
       "printable.ts",
