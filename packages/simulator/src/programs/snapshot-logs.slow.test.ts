@@ -211,24 +211,56 @@ describe("a snapshot that takes several steps to load", () => {
     }, seed),
   );
 
+  /** Restarts two nodes from their snapshots. That of b has `MANY` keys that a has deleted. */
+  async function restartWithOutdated(
+    { cluster, start }: Story,
+    stepMs: number,
+  ): Promise<[HearsayNode, HearsayNode]> {
+    const [a] = [await open(await start("a")), await open(await start("b"))];
+    await fill(a, 2 * MANY, 1);
+    await cluster.sleep("5s");
+    await cluster.kill("b");
+    await Promise.all(Array.from({ length: MANY }, (_, i) => a.delete(`key ${2 * i}`)));
+    await cluster.sleep("2s");
+    await cluster.kill("a");
+    const nodes: [HearsayNode, HearsayNode] = [await start("a"), await start("b")];
+    await cluster.sleep("1s");
+    // Steps take time, so that a comparison can begin between two of them.
+    cluster.slow("a", stepMs);
+    return nodes;
+  }
+
   test.for(seeds(8, 12))(
     "is no source for an outdated replica until its last step: seed %d",
     (seed) =>
-      tell(async ({ cluster, start }) => {
-        const [a] = [await open(await start("a")), await open(await start("b"))];
-        await fill(a, 2 * MANY, 1);
-        await cluster.sleep("5s");
-        await cluster.kill("b");
-        await Promise.all(Array.from({ length: MANY }, (_, i) => a.delete(`key ${2 * i}`)));
-        await cluster.sleep("2s");
-        await cluster.kill("a");
-        const nodes = [await start("a"), await start("b")];
-        await cluster.sleep("1s");
-        // Steps take time, so that a comparison can begin between two of them.
-        cluster.slow("a", 1 + (seed % 4));
+      tell(async (story) => {
+        const nodes = await restartWithOutdated(story, 1 + (seed % 4));
         const sizes = await Promise.all(nodes.map(async (node) => (await open(node)).size));
         expect(sizes).toEqual([MANY, MANY]);
       }, seed),
+  );
+
+  test.for([
+    ["map", 0],
+    ["map", 1],
+    ["node", 0],
+    ["node", 1],
+    ["node", 1000],
+  ] as const)("is handed over whole if the %s closes after %d rows", ([what, rows]) =>
+    tell(async (story) => {
+      const [a, b] = await restartWithOutdated(story, 5);
+      // The snapshot is read, and then waits for the answer of b.
+      if (rows === 0) story.cluster.pause("b", "900ms");
+      const [closing, staying] = [a.map("m"), b.map("m")];
+      await new Promise<void>((resolve) => {
+        if (rows === 0) void story.cluster.sleep("700ms").then(resolve);
+        closing.watch(() => closing.size >= rows && resolve());
+      });
+      expect(closing.size).toBeLessThan(MANY);
+      await (what === "map" ? closing : a).close();
+      await staying.ready();
+      expect([staying.size, story.troubles]).toEqual([MANY, []]);
+    }),
   );
 
   test("deletes the keys again that an older snapshot has brought back", () =>

@@ -13,6 +13,8 @@
  * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
  * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
  *
+ * A store that is loading its snapshot asks only when it has finished. Otherwise a replica would take a part for the whole.
+ *
  * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
  * members, which name a replica that they know. Until the directory is complete, any member is asked.
  * @see hand-over-answers.ts
@@ -26,6 +28,7 @@ import {
   NEVER,
   NO_PEER,
   OUTAGE_MS,
+  RESPONSE_MS,
   ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, SessionInput } from "../../../core/kernel/index.ts";
@@ -48,13 +51,15 @@ type Answer = HandOverAnswer["state"] | "waiting";
 interface HandOverState {
   readonly ticket: number;
   /** The version of the store's custody that the question covers. */
-  readonly version: number;
+  version: number;
   readonly since: Instant;
   /** When the wait ends if no replica is copying, and if one is. */
   silentUntil: Instant;
   copyingUntil: Instant;
   /** When further replicas are asked although one is comparing. */
   stalledAt: Instant;
+  /** Whether the question waits for the store's snapshot. */
+  isDeferred: boolean;
   /** Whether a wave is in flight. */
   isAsking: boolean;
   /** The id in its wave of each replica that was asked. */
@@ -247,6 +252,7 @@ export class HandOvers {
       silentUntil: running?.silentUntil ?? NEVER,
       copyingUntil: running?.copyingUntil ?? NEVER,
       stalledAt: now,
+      isDeferred: running?.isDeferred ?? false,
       isAsking: false,
       echoes: new Map(),
       ids: running?.ids ?? [],
@@ -294,6 +300,7 @@ export class HandOvers {
     const listed = this.#candidatesOf(store, state, context);
     const unlisted = this.#unlistedCandidates(store, now);
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
+    if (listed.length + unlisted.length > 0 && this.#awaitsSnapshot(store, state, context)) return;
     if (!state.isAsking && (now >= state.stalledAt || !has("comparing"))) {
       state.stalledAt = later(now, SILENT_WITHIN_MS);
       this.#ask(store, state, new Set([...listed, ...unlisted]), context);
@@ -321,6 +328,28 @@ export class HandOvers {
     // The rest of the ring is asked by other nodes.
     for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
     this.#end(store, state, mayBeLost, context, mayBeLost);
+  }
+
+  /** Returns whether the question must wait until the store has merged its snapshot. */
+  #awaitsSnapshot(store: string, state: HandOverState, context: InputContext): boolean {
+    const { now } = context;
+    const succession = this.#successionOf(store) as StoreSuccession;
+    const { version } = succession.custody;
+    if (succession.isLoading()) {
+      state.isDeferred = true;
+      // A snapshot is merged after the search, which may wait for a silent member. Until then, the file has everything.
+      const until = version > 0 ? state.copyingUntil : state.silentUntil;
+      if (now < until) this.due.set(store, earlier(until, later(now, WAVE_MS)));
+      else this.#end(store, state, version > 0, context);
+      return true;
+    }
+    if (state.isDeferred && state.answers.size === 0) {
+      const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
+      if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
+      state.version = version;
+    }
+    state.isDeferred = false;
+    return false;
   }
 
   /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */

@@ -229,6 +229,8 @@ export interface StoreSuccession {
   readonly custody: StoreCustody;
   /** Whether it has contents to hand over. */
   isNeeded(): boolean;
+  /** Whether it has a snapshot that is not completely merged yet. */
+  isLoading(): boolean;
   /** Whether a mutation has asked for a hand-over, in place of the command. */
   isRequested(): boolean;
   /** Its hand-over has ended. */
