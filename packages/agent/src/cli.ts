@@ -14,6 +14,9 @@ import { CommandContext } from "./commands/command.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
 import { PACKAGE_FOLDER } from "./package-folder.ts";
 
+/** A flag after a non-breaking space becomes part of the previous value, which may still be valid. */
+const HIDDEN_FLAG = /[\u00A0\u2007\u202F]--?[a-z]/u;
+
 /**
  * Runs one command to its end.
  * @param args without the program's own name
@@ -25,6 +28,8 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
     given[0] === "agent"
       ? (await import("./configuration/serf-flags.ts")).takeSerfFlags(given)
       : { ours: given, serf: [] };
+  const hasHiddenFlag = args.some((arg) => HIDDEN_FLAG.test(arg));
+  if (hasHiddenFlag) await reportInvisible(args, terminal);
   const commands = await loadCommands(line);
   const status = await runProgram(line, terminal, (program, end) => {
     program
@@ -34,7 +39,7 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
     const context = new CommandContext(terminal, end, serf);
     for (const add of commands) add(program, context);
   });
-  if (status === EXIT.usage) await reportInvisible(args, terminal);
+  if (status === EXIT.usage && !hasHiddenFlag) await reportInvisible(args, terminal);
   return status;
 }
 

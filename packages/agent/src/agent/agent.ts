@@ -60,7 +60,7 @@ import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { closeAndLeave, LEAVE_TIMEOUT_MS } from "../leaving.ts";
 import { CommandError, EXIT } from "@hearsay/terminal";
 import type { Environment, Terminal } from "@hearsay/terminal";
-import { printable } from "@hearsay/terminal/printable";
+import { printable, printableJson } from "@hearsay/terminal/printable";
 
 /** An agent that exits without a leave hands its maps over for as long as `close` would. */
 const HAND_OVER_MS = 6_000;
@@ -330,8 +330,8 @@ async function start(node: HearsayNode, signals: Signals): Promise<boolean> {
 function readyLine(settings: AgentSettings, node: HearsayNode, http: HttpServer): string {
   const { name, address } = node;
   if (!settings.readyJson) {
-    return `hearsay: ${name} is up at ${address}, HTTP API at http://${http.address}\n`;
+    return `hearsay: ${printable(name)} is up at ${address}, HTTP API at http://${http.address}\n`;
   }
   const line: ReadyLine = { ready: true, name, address, http: http.address, pid: process.pid };
-  return `${JSON.stringify(line)}\n`;
+  return `${printableJson(JSON.stringify(line))}\n`;
 }

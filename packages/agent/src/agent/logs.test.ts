@@ -15,6 +15,14 @@ it("writes one line of JSON each, from the level on", () => {
   expect(JSON.parse(lines[0] as string)).toMatchObject({ level: 40, msg: "this", a: 1 });
 });
 
+it("escapes in JSON what a terminal would obey", () => {
+  const terminal = new MemoryTerminal();
+  const name = "é\u202E\u009B\u2028";
+  createLogger(name, { level: "info" }, terminal).info("up");
+  expect(terminal.stderr.text).toContain(String.raw`"é\u202e\u009b\u2028"`);
+  expect(JSON.parse(terminal.stderr.text)).toMatchObject({ node: name });
+});
+
 it("gives the stack of an error only where no code says what to do", () => {
   const terminal = new MemoryTerminal();
   const logger = createLogger("a", { level: "warn" }, terminal);

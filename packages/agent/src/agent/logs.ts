@@ -9,6 +9,7 @@ import picocolors from "picocolors";
 import type { LogRing } from "../serf/log-ring.ts";
 import { hasColour } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { printableJson } from "@hearsay/terminal/printable";
 import { parseLogLine } from "../serf/log-line.ts";
 import type { LogLine } from "../serf/log-line.ts";
 import type { KnownSecrets } from "./known-secrets.ts";
@@ -37,7 +38,9 @@ export function createLogger(
       const line = parseLogLine(json);
       logs?.push(line);
       if (line.level < (pino.levels.values[shown.level] ?? Infinity)) return;
-      stderr.write(stderr.isTTY === true ? readable(line, paint) : json);
+      stderr.write(
+        stderr.isTTY === true ? readable(line, paint) : `${printableJson(json.trimEnd())}\n`,
+      );
     },
   };
   const options = { level: "trace", base: { node: name }, serializers: { err: errorFields } };

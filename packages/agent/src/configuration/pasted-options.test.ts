@@ -19,3 +19,9 @@ it.each([
   expect(terminal.stderr.text).toContain(cause);
   expect(terminal.stderr.text).not.toContain(KEY);
 });
+
+it("warns of a flag that a non-breaking space has made part of a valid value", async () => {
+  const terminal = new MemoryTerminal();
+  expect(await runCommand(["agent", "--check", "-node=a\u00A0-bind=127.0.0.1"], terminal)).toBe(0);
+  expect(terminal.stderr.text).toContain("argument 3 has a non-breaking space (U+00A0)");
+});
