@@ -55,22 +55,25 @@ const PROCESSES = ["agent/src", "adapters/src/!(test)", "hearsay/src/platform"].
   return `packages/${folder}/${SLOW}`;
 });
 
-/** Tests in `interop/` that only compute. */
-const COMPUTING = ["browser", "playground", "queue"].map((name) => `interop/${name}.test.ts`);
+/** They keep the processor busy, and wait in real time for a browser or another process. */
+const BUSY = [
+  ...["browser", "playground", "queue"].map((name) => `interop/${name}.test.ts`),
+  "packages/lab/src/**/*.process.slow.test.ts",
+];
 
 /** They count the traffic of every simulated network in their process, so each gets a process of its own. */
 const METERED = ["map-scale", "subscribers"].map((name) => {
   return `packages/simulator/src/programs/${name}.slow.test.ts`;
 });
 
-/** No clock decides their results, so CI runs them at a low priority beside those that wait. */
+/** CI runs them at a low priority, so they must not wait for anything in real time. */
 const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { groupOrder: 1 } };
 
 /**
  * They wait most of the time, each for a cluster with ports or a network of its own. With more
  * workers, they saturate two cores, and the clusters' timeouts expire.
  */
-const waiting = { ...bound, maxWorkers: sized(3, 2), sequence: { groupOrder: 2 } };
+const waiting = { ...bound, maxWorkers: sized(3, 2), sequence: { groupOrder: 3 } };
 
 /**
  * Groups run one after the other, and all after the quick tests, which are group 0. Projects
@@ -84,17 +87,20 @@ const slow: TestProjectInlineConfiguration[] = [
       ...computing,
       name: "slow",
       include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
-      exclude: [...exclude, ...PROCESSES, ...METERED],
+      exclude: [...exclude, ...PROCESSES, ...METERED, ...BUSY],
     },
   },
   { extends: true, test: { ...computing, name: "fuzz", include: ["fuzz/**/*.test.ts"], exclude } },
+  { extends: true, test: { ...computing, name: "metered", include: METERED, isolate: true } },
   {
     extends: true,
     test: {
-      ...computing,
+      ...bound,
       name: "interop-busy",
-      include: [...COMPUTING, ...METERED],
+      include: BUSY,
+      exclude,
       isolate: true,
+      sequence: { groupOrder: 2 },
     },
   },
   {
@@ -104,7 +110,7 @@ const slow: TestProjectInlineConfiguration[] = [
       name: "interop",
       isolate: true,
       include: ["interop/**/*.test.ts"],
-      exclude: [...exclude, ...COMPUTING],
+      exclude: [...exclude, ...BUSY],
     },
   },
   {
@@ -123,7 +129,7 @@ const nightly: TestProjectInlineConfiguration = {
     exclude: NOT_SOURCES,
     fileParallelism: false,
     isolate: true,
-    sequence: { groupOrder: 3 },
+    sequence: { groupOrder: 4 },
   },
 };
 

@@ -40,8 +40,9 @@ const installs = [
   check("ways to install", "checks/installs/ways.mjs"),
 ];
 
+const busy = tests("busy tests in real time", "interop-busy");
 const realTime = tests("tests in real time", "interop", "processes");
-const slow = tests("slow tests", "slow", "fuzz", "interop-busy");
+const slow = tests("slow tests", "slow", "fuzz", "metered");
 
 /**
  * They wait for real clusters most of the time.
@@ -169,11 +170,11 @@ function yielding(step) {
 }
 
 /**
- * Real clusters have timeouts, so they must never wait for the processor. Only a few run at a time, and the steps that only compute
- * use the time that they leave.
+ * Real clusters and browsers have timeouts, so they must never wait for the processor. Only a few run at a time, and the steps that
+ * only compute use the time that they leave.
  *
- *     first ─┬─ installs, side by side ─┬─ tests in real time
- *            │                          └─ clusters
+ *     first ─┬─ installs, side by side ── busy tests in real time ─┬─ tests in real time
+ *            │                                                     └─ clusters
  *            └─ at a low priority: sources, slow tests
  */
 async function runGate() {
@@ -182,14 +183,15 @@ async function runGate() {
     const installed = await Promise.all(installs.map((step) => beside([step])));
     // With this variable, Node needs three times as long to start. No later step asks a registry.
     delete process.env["NODE_EXTRA_CA_CERTS"];
+    const computed = await beside([busy]);
     const waited = await Promise.all([beside([realTime]), beside(clusters)]);
-    return [...installed, ...waited].flat();
+    return [...installed, computed, ...waited].flat();
   };
   const lanes = await Promise.all([waiting(), beside([...sources, slow].map(yielding))]);
   return [...results, ...lanes.flat()];
 }
 
-const GATE = [first, ...installs, realTime, ...clusters, slow, ...sources];
+const GATE = [first, ...installs, busy, realTime, ...clusters, slow, ...sources];
 
 /**
  * One step at a time, because tests have bounds on time.

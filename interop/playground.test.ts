@@ -7,9 +7,9 @@ import { fileURLToPath } from "node:url";
 import { createRequire } from "node:module";
 import { until } from "@hearsay/terminal/test/processes";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { isNightly, sized } from "../scripts/gate.mjs";
-import { lacksChromium, openChromium } from "./test/chromium.ts";
+import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const SERVER = fileURLToPath(new URL("../scripts/playground.mjs", import.meta.url));
@@ -33,10 +33,12 @@ describe.skipIf(lacksChromium)("the playground", () => {
   });
 
   async function open(hash = "", width = 1280): Promise<Page> {
-    const page = await browser.newPage({
+    const page = await openPage(browser, {
       viewport: { width, height: 800 },
       reducedMotion: "reduce",
     });
+    // A page that a failed test leaves open would keep computing.
+    onTestFinished(() => page.close());
     await page.goto(url + hash);
     return page;
   }
@@ -60,7 +62,6 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.getByRole("button", { name: "Next", exact: true }).click();
     await page.getByRole("button", { name: "Back" }).click();
     await until(async () => expect(await page.locator("h1").innerText()).toBe(titles[0]));
-    await page.close();
   });
 
   it.each([
@@ -122,7 +123,6 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.locator('[data-node="n7"]').click();
     await page.getByRole("slider").fill("0");
     await page.getByText("It has not received the latest update.").waitFor();
-    await page.close();
   });
 
   it("opens a file, and a link in the same tab", async () => {
@@ -134,7 +134,6 @@ describe.skipIf(lacksChromium)("the playground", () => {
     expect(await page.getByRole("textbox").inputValue()).toBe(story);
     await page.goto(`${url}#crash/3`);
     await page.getByRole("heading", { name: /asks others to try/ }).waitFor();
-    await page.close();
   });
 
   it("has a title and a way home, and names the axes of its charts", async () => {
@@ -148,7 +147,6 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.getByRole("button", { name: "Rumor", exact: true }).click();
     await chart.getByText("time in rounds").waitFor();
     expect(await chart.locator(".unit").allInnerTexts()).toEqual(["nodes", "messages per round"]);
-    await page.close();
   });
 
   it("says what is wrong with a story", async () => {
@@ -162,7 +160,6 @@ describe.skipIf(lacksChromium)("the playground", () => {
     await page.getByRole("alert").getByText("moon").waitFor();
     await page.reload();
     await page.getByRole("alert").getByText("moon").waitFor();
-    await page.close();
   });
 
   it.each(
@@ -182,6 +179,5 @@ describe.skipIf(lacksChromium)("the playground", () => {
       "axe.run().then(({ violations }) => violations.filter(({ impact }) => impact === 'serious' || impact === 'critical').map(({ id }) => id))",
     );
     expect(found).toEqual([]);
-    await page.close();
   });
 });

@@ -66,10 +66,12 @@ const FAULTS: readonly Fault[] = [
 
 test.each(FAULTS)("$check: $fault", { timeout: 600_000 }, async (fault) => {
   const { check, seed, faults, message } = fault;
-  const before = await runTrial({ ...sharedState(seed, [check]), makeNode }, faults);
-  expect(String(before.error)).toMatch(message);
   const today = await runTrial(sharedState(seed, [check]), faults);
   expect(today.error).toBeUndefined();
+  // The old version never changes, and this fault takes it long.
+  if (check === "counters" && !isNightly) return;
+  const before = await runTrial({ ...sharedState(seed, [check]), makeNode }, faults);
+  expect(String(before.error)).toMatch(message);
 });
 
 test("old and new nodes share maps and counters", { timeout: 600_000 }, async () => {

@@ -3,7 +3,7 @@
  */
 import { existsSync } from "node:fs";
 import { chromium } from "playwright-core";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { lacks } from "../../scripts/gate.mjs";
 
 const CHROMIUM = "/usr/bin/chromium";
@@ -15,8 +15,8 @@ export const lacksChromium: boolean = lacks(
 /** Only a test that fails waits so long. The library's own 30 s are too few for a first page on a busy machine. */
 const PATIENCE_MS = 120_000;
 
-export async function openPage(browser: Browser): Promise<Page> {
-  const page = await browser.newPage();
+export async function openPage(browser: Browser, options?: BrowserContextOptions): Promise<Page> {
+  const page = await browser.newPage(options);
   page.setDefaultTimeout(PATIENCE_MS);
   return page;
 }

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import type { VirtualInstance } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { SEED, seeds } from "../../../../../scripts/gate.mjs";
+import { SEED, seeds, sized } from "../../../../../scripts/gate.mjs";
 import { runSeeds } from "../../../../simulator/src/campaign/runner.ts";
 import type { CampaignSubject } from "../../../../simulator/src/campaign/runner.ts";
 import { runAsync } from "../../../../simulator/src/campaign/steps.ts";
@@ -92,8 +92,8 @@ test.each(DATABASE_FAULTS)(
 test("a newcomer reports the loss of a ring that it had only seen", () =>
   expectToPass("in memory", 2007, 1));
 
-test("30 instances keep them too", async () => {
-  const cell = { kind: "node drain", end: "sigterm", size: 30 } as const;
+test("many instances keep them too", async () => {
+  const cell = { kind: "node drain", end: "sigterm", size: sized(12, 30) } as const;
   const { violations } = await runDeployment(
     { ...cell, start: "together", discovery: "prompt", reportsExits: true, policy: "all" },
     SEED,

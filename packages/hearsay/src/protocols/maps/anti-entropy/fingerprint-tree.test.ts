@@ -52,7 +52,8 @@ describe("the tree", () => {
   test("lists every slot of a range in a deep tree that is almost empty", () => {
     const rng = new Sfc32(1);
     const tree = new FingerprintTree(20);
-    tree.reserve(100_000);
+    tree.reserve(200_000);
+    expect(tree.depth).toBe(16);
     const positions: number[] = [];
     for (let slot = 0; slot < 60; slot++) {
       // The first and the last position of subtrees of every size.
@@ -60,7 +61,7 @@ describe("the tree", () => {
       positions.push(edge - rng.below(2));
       tree.add(slot, positions[slot] as number, 1, 1);
       // Only a tree whose sums are up to date skips its empty subtrees.
-      expect(tree.total.count).toBe(slot + 1);
+      expect(tree.sum(1, POSITIONS).count).toBe(slot + 1);
       for (const from of [0, ...positions]) {
         const listed = tree.slots(from, POSITIONS).toSorted((a, b) => a - b);
         expect(listed).toEqual(positions.flatMap((position, i) => (position >= from ? [i] : [])));
