@@ -28,6 +28,11 @@ export class Deadline {
     return this.#span?.ms;
   }
 
+  /** Whether the time of `close` can have ended a wait. In its first half, only a wait's own limit can. */
+  get hasLimited(): boolean {
+    return this.#span !== undefined && this.#clock.now() - this.#span.from >= this.#span.ms / 2;
+  }
+
   /** The first call counts. */
   set(timeoutMs: number): void {
     this.#span ??= { from: this.#clock.now(), ms: timeoutMs };

@@ -52,11 +52,13 @@ export class ShutdownRun {
     if (all.length === 0) return undefined;
     const more = all.length > MAX_NAMED ? `, and ${all.length - MAX_NAMED} more` : "";
     const what = `${all.slice(0, MAX_NAMED).join(", ")}${more}`;
-    const { timeoutMs } = this.#deadline;
-    const [limit, remedy] =
-      timeoutMs === undefined
-        ? ["", "Call close(), which waits longer"]
-        : [` (closeTimeoutMs is ${timeoutMs})`, "Finish long work sooner, or raise closeTimeoutMs"];
+    const { timeoutMs, hasLimited } = this.#deadline;
+    const limit = hasLimited ? ` (closeTimeoutMs is ${timeoutMs})` : "";
+    const remedy = hasLimited
+      ? "Finish long work sooner, or raise closeTimeoutMs"
+      : timeoutMs === undefined
+        ? "Call close(), which waits longer"
+        : "Check that the other members are reachable";
     const advice = `${remedy}; inside a handler, job or hook, call ${this.#method}() without await`;
     const message = `${this.#method}() timed out${limit} while waiting for ${what}. ${advice}`;
     return new HearsayError("ERR_TIMEOUT", message, { received: all });

@@ -141,19 +141,35 @@ export class ClosingMaps {
 
   /** The node stops, and the time for hand-overs is over. Resolves when the maps that were being closed are closed. */
   async finish(): Promise<void> {
-    for (const store of this.#handing.keys()) void this.#handOver(store, 0, 0);
+    for (const store of this.#handing.keys()) {
+      void this.#handOver(store, 0, 0);
+      this.#hosted.get(store)?.end();
+    }
     await Promise.all(this.#inFlight);
   }
 
   async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
     const { host, trouble } = this.#ports;
-    const isPrivate = host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
-    if (isPrivate) return this.drop(store, closed, keepSnapshot ?? true);
+    const map = this.#hosted.get(store);
+    const isPrivate = (): boolean =>
+      host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
+    const isReopened = (): boolean => this.#handing.get(store) !== closed;
     this.#handing.set(store, closed);
-    const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
-    const isSafe = await this.#handOver(store, silentMs, COPY_TIMEOUT_MS);
-    if (!isSafe) trouble(noSuccessorError(this.describe(store)));
-    if (this.#handing.get(store) !== closed) return;
+    // Only an open map can write its snapshot, which is the only place for the writes of a node that is alone.
+    if (isPrivate() && host.snapshots !== undefined && map?.isOpening === true) {
+      await new Promise<void>((resolve) => map.afterOpening(resolve));
+      if (isReopened()) return;
+    }
+    if (!isPrivate()) {
+      const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
+      const isSafe = await this.#handOver(store, silentMs, COPY_TIMEOUT_MS);
+      if (!isSafe) trouble(noSuccessorError(this.describe(store)));
+    }
+    // Once the store is dropped, it must close at once, because the program can open another with its name.
+    if (map !== undefined && host.store(store)?.loading.isStepping === true) {
+      await new Promise<void>((resolve) => map.afterLoad(resolve));
+    }
+    if (isReopened()) return;
     this.#handing.delete(store);
     const hasSuccessor = host.store(store)?.copies.custody.successor !== undefined;
     await this.drop(store, closed, keepSnapshot ?? !hasSuccessor);

@@ -160,7 +160,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.searches = new Searches(parts);
     this.changes = new Changes(parts, this.searches);
     this.summaries = new Summaries(parts, this.searches);
-    this.handOvers = new HandOvers(parts);
+    this.handOvers = new HandOvers(parts, this.searches);
     this.handOverAnswers = new HandOverAnswers(parts);
   }
 

@@ -13,7 +13,7 @@
  * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
  * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
  *
- * A store that is loading its snapshot asks only when it has finished. Otherwise a replica would take a part for the whole.
+ * A store asks only when it has read and merged its snapshot. Otherwise a replica would take a part for the whole.
  *
  * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
  * members, which name a replica that they know. Until the directory is complete, any member is asked.
@@ -44,6 +44,7 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { HandOverAnswer, HandOverHint } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
 
 type Answer = HandOverAnswer["state"] | "waiting";
@@ -105,6 +106,7 @@ const DETECTION_MS = 30_000;
 
 export class HandOvers {
   readonly #parts: AntiEntropyParts;
+  readonly #searches: Searches;
   private readonly states = new LazyMap<string, HandOverState>();
   private readonly waves: Waves<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
@@ -114,8 +116,9 @@ export class HandOvers {
   private readonly gone = new LazyMap<string, Instant>();
   private tickets = 0;
 
-  constructor(parts: AntiEntropyParts) {
+  constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
+    this.#searches = searches;
     this.waves = new Waves(
       parts.peers,
       {
@@ -300,7 +303,7 @@ export class HandOvers {
     const listed = this.#candidatesOf(store, state, context);
     const unlisted = this.#unlistedCandidates(store, now);
     const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
-    if (listed.length + unlisted.length > 0 && this.#awaitsSnapshot(store, state, context)) return;
+    if (this.#awaitsSnapshot(store, state, listed.length + unlisted.length > 0, context)) return;
     if (!state.isAsking && (now >= state.stalledAt || !has("comparing"))) {
       state.stalledAt = later(now, SILENT_WITHIN_MS);
       this.#ask(store, state, new Set([...listed, ...unlisted]), context);
@@ -330,35 +333,37 @@ export class HandOvers {
     this.#end(store, state, mayBeLost, context, mayBeLost);
   }
 
-  /** Returns whether the question must wait until the store has merged its snapshot. */
-  #awaitsSnapshot(store: string, state: HandOverState, context: InputContext): boolean {
+  /** Returns false if the replicas can be asked. A store that is known to be alone has nothing to wait for. */
+  #awaitsSnapshot(
+    store: string,
+    state: HandOverState,
+    hasCandidates: boolean,
+    context: InputContext,
+  ): boolean {
     const { now } = context;
     const succession = this.#successionOf(store) as StoreSuccession;
-    const { version } = succession.custody;
-    if (succession.isLoading()) {
-      state.isDeferred = true;
-      // A snapshot is merged after the search, which may wait for a silent member. Until then, the file has everything.
-      const until = version > 0 ? state.copyingUntil : state.silentUntil;
-      if (now < until) this.due.set(store, earlier(until, later(now, WAVE_MS)));
-      else this.#end(store, state, version > 0, context);
+    const wasDeferred = state.isDeferred;
+    state.isDeferred =
+      succession.isLoading() && (hasCandidates || this.#searches.isUndecided(store));
+    if (state.isDeferred && now < state.copyingUntil) {
+      this.due.set(store, earlier(state.copyingUntil, later(now, WAVE_MS)));
+    } else if (state.isDeferred) {
+      this.#end(store, state, !this.#isProbablySlow(store, state, now), context);
+    } else if (wasDeferred && !succession.isNeeded()) {
+      this.#end(store, state, false, context, false);
       return true;
-    }
-    if (state.isDeferred && state.answers.size === 0) {
+    } else if (wasDeferred && state.answers.size === 0) {
+      // The replicas get their time to answer from now on.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
-      state.version = version;
+      state.version = succession.custody.version;
     }
-    state.isDeferred = false;
-    return false;
+    return state.isDeferred;
   }
 
   /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */
   #expectsReplicas(store: string, { named, version }: HandOverState): boolean {
-    return this.#isUnheardOf(named) || (version > 0 && this.#isSearching(store));
-  }
-
-  #isSearching(store: string): boolean {
-    return this.#parts.stores.get(store)?.comparison.search?.isOn() === true;
+    return this.#isUnheardOf(named) || (version > 0 && this.#searches.isUndecided(store));
   }
 
   /**
@@ -368,7 +373,7 @@ export class HandOvers {
   #isProbablySlow(store: string, { since, answers }: HandOverState, now: Instant): boolean {
     if (now - since >= SILENT_WITHIN_MS) return false;
     const { custody } = this.#successionOf(store) as StoreSuccession;
-    if (custody.version === 0 && this.#isSearching(store)) return true;
+    if (custody.version === 0 && this.#searches.isUndecided(store)) return true;
     const partner = this.#partnerOf(store);
     return custody.isShared && partner !== undefined && answers.get(partner) !== "refused";
   }

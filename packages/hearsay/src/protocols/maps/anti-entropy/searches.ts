@@ -123,6 +123,11 @@ export class Searches {
     return this.states.has(store);
   }
 
+  /** Whether the store has not found out yet where the contents are. */
+  isUndecided(store: string): boolean {
+    return this.has(store) && this.states.get(store)?.phase !== "loading";
+  }
+
   /** Whether this node and the other replicas know each other. The application begins a search when the node knows its members. */
   knowsReplicas(store: string): boolean {
     return this.states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);

@@ -229,7 +229,7 @@ export interface StoreSuccession {
   readonly custody: StoreCustody;
   /** Whether it has contents to hand over. */
   isNeeded(): boolean;
-  /** Whether it has a snapshot that is not completely merged yet. */
+  /** Whether its snapshot is still being read or merged. */
   isLoading(): boolean;
   /** Whether a mutation has asked for a hand-over, in place of the command. */
   isRequested(): boolean;

@@ -69,6 +69,7 @@ export class HostedMap {
   #savedAt: Instant | undefined;
   /** Wait for the last step of a large snapshot. */
   readonly #onLoaded: (() => void)[] = [];
+  readonly #onOpened: (() => void)[] = [];
 
   /** `onReady` is called once, with the error if the map cannot be opened. */
   constructor(
@@ -119,6 +120,7 @@ export class HostedMap {
       ...(maxBytes !== undefined && { maxBytes }),
       ...(maxMapBytes !== undefined && { maxMapBytes }),
       ...(searches && { searches }),
+      ...(this.#host.snapshots !== undefined && { readsSnapshot: true }),
     };
     const { store, kind } = this;
     this.#command({ type: "open", store, kind: kind.name, options }, () =>
@@ -147,12 +149,24 @@ export class HostedMap {
     });
   }
 
+  /** Calls back when the map has been opened, or has failed to. @internal */
+  afterOpening(next: () => void): void {
+    if (this.isOpening) this.#onOpened.push(next);
+    else next();
+  }
+
+  /** Calls back when no snapshot is being merged in steps. @internal */
+  afterLoad(next: () => void): void {
+    if (this.#isStepping) this.#onLoaded.push(next);
+    else next();
+  }
+
   /** Closes the store. Its snapshot is written a last time, or deleted if `isKept` is false. */
   close(isKept: boolean, done: () => void): void {
+    // A hand-over cannot have included the rows that are not merged yet, so the snapshot stays.
+    const isPending = this.#host.store(this.store)?.loading.isPending === true;
     this.end();
-    // A hand-over cannot have included the rows that are not taken up yet, so the snapshot stays.
-    if (this.#isStepping) this.#afterLoad(() => this.#close(true, done));
-    else this.#close(isKept, done);
+    this.afterLoad(() => this.#close(isKept || isPending, done));
   }
 
   #close(isKept: boolean, done: () => void): void {
@@ -231,7 +245,7 @@ export class HostedMap {
     if (store === undefined || snapshots === undefined) return next();
     snapshots.read(store, (saved) => {
       this.#isUnread = saved === "unreadable";
-      if (typeof saved === "string") return next();
+      if (typeof saved === "string") return this.#mutate({ type: "noSnapshot" }, next);
       const patienceMs = this.#options.searches === false ? SNAPSHOT_WAIT_MS : Infinity;
       this.#mutate({ type: "load", saved, patienceMs }, next);
     });
@@ -246,7 +260,7 @@ export class HostedMap {
       const mutate = (mutation: MapMutation, next: () => void): void =>
         this.#host.command(mutationOf(this.#host, this.store, mutation), next);
       mutate({ type: "load", saved, patienceMs: 0 }, () => {
-        mutate({ type: "takeUp" }, () => this.#afterLoad(() => this.save(done)));
+        mutate({ type: "takeUp" }, () => this.afterLoad(() => this.save(done)));
       });
     });
   }
@@ -260,7 +274,7 @@ export class HostedMap {
       if (store?.isLoading !== true) return this.#settle();
       // An abandoned store keeps searching, so that no other node takes it for a complete copy.
       this.#mutate({ type: "takeUp", keepsSearching: true }, () =>
-        this.#afterLoad(() => this.#settle()),
+        this.afterLoad(() => this.#settle()),
       );
     };
     if (this.#isEnding) return finish();
@@ -271,11 +285,6 @@ export class HostedMap {
 
   get #isStepping(): boolean {
     return this.#host.store(this.store)?.loading.isStepping === true;
-  }
-
-  #afterLoad(next: () => void): void {
-    if (this.#isStepping) this.#onLoaded.push(next);
-    else next();
   }
 
   /** Continues when the condition holds, or the map ends. */
@@ -292,6 +301,7 @@ export class HostedMap {
 
   #settle(error?: Error): void {
     this.#state = error === undefined ? "open" : "failed";
+    for (const next of this.#onOpened.splice(0)) next();
     if (error !== undefined || !this.#isAbandoned) return this.#onReady(error);
     const message = `${JSON.stringify(this.#name)} was closed before it had a complete copy, because its node is shutting down`;
     this.#onReady(new HearsayError("ERR_STATE", message));

@@ -122,6 +122,11 @@ export class HostedMaps {
     });
   }
 
+  /** @internal */
+  get(store: string): HostedMap | undefined {
+    return this.#maps.get(store);
+  }
+
   /** A store has emitted `mapLoading`. */
   loading(store: string): void {
     if (this.#loading.push(store) === 1) this.#loadNext();

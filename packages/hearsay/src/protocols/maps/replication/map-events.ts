@@ -72,6 +72,8 @@ export type MapMutation =
    * were deleted meanwhile; or after `patienceMs` without a comparison.
    */
   | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
+  /** There is no snapshot, or it cannot be read. */
+  | { readonly type: "noSnapshot" }
   /**
    * Takes up the loaded snapshot now, without waiting for a comparison. It ends the search, unless `keepsSearching` is set. With
    * `isNextStep`, it only answers `mapLoading`.

@@ -61,6 +61,8 @@ export interface MapStoreOptions extends MapStoreConfig {
   readonly replica: string;
   /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
   readonly searches?: boolean;
+  /** Whether the host reads a snapshot, and then sends the mutation `load` or `noSnapshot`. @default false @internal */
+  readonly readsSnapshot?: boolean;
 }
 
 /**
@@ -192,6 +194,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       },
       changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
     });
+    this.loading.isReading = options.readsSnapshot === true;
   }
 
   /** @deprecated Only comparisons with 0.1 asked for contexts. Use `isInStep`. */
@@ -283,6 +286,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
       }
+      case "noSnapshot":
+        this.loading.isReading = false;
+        return undefined;
       case "takeUp":
         if (asked.isNextStep === true) this.loading.step(turn);
         else this.loading.takeUp(turn, asked.keepsSearching !== true);

@@ -50,7 +50,7 @@ export interface WrittenMap<C extends SharedCrdt> {
 /** All mutations but those of snapshots and of agreement. */
 export type OwnMutation = Exclude<
   MapMutation,
-  AgreedMutation | { readonly type: "load" | "takeUp" }
+  AgreedMutation | { readonly type: "load" | "noSnapshot" | "takeUp" }
 >;
 
 /** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */

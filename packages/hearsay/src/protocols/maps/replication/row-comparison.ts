@@ -301,8 +301,8 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
   const { pulls } = store.transfer;
   return {
     custody: copies.custody,
-    isNeeded: () => store.index.tree.size > 0 || store.changes > 0 || store.isLoading,
-    isLoading: () => store.isLoading,
+    isNeeded: () => store.index.tree.size > 0 || store.changes > 0 || store.loading.isPending,
+    isLoading: () => store.loading.isPending,
     isRequested: () => copies.isHandingOn,
     ended: (turn) => copies.handedOver(turn),
     fingerprint: () => store.index.tree.total,

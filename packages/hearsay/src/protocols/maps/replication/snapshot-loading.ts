@@ -1,7 +1,7 @@
 /**
  * A snapshot on its way into a map.
  *
- *     load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
+ *     the host reads ──▶ load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
  *
  * A large snapshot takes many steps. After each step but the last, the store emits `mapLoading`, and the host asks for the next step in a
  * later event-loop iteration. The snapshot's context is merged, and the search ends, only with the last rows: until then, no node may take
@@ -94,6 +94,8 @@ export class SnapshotLoading {
   /** The keys that are left to check. An iterator cannot be saved, so a restored machine recreates it. */
   #unchecked: Iterator<readonly Row<unknown>[]> | undefined;
   private loaded: Loaded | undefined = undefined;
+  /** Whether the host is still reading the snapshot. */
+  isReading = false;
 
   constructor(store: LoadingStore) {
     this.#store = store;
@@ -101,6 +103,11 @@ export class SnapshotLoading {
 
   get isOn(): boolean {
     return this.loaded !== undefined;
+  }
+
+  /** Whether the snapshot may have rows that the store lacks. */
+  get isPending(): boolean {
+    return this.isReading || this.isOn;
   }
 
   /** Whether steps have begun, and are not finished. */
@@ -120,6 +127,7 @@ export class SnapshotLoading {
   load({ rows, context, encoded }: SavedContents, patienceMs: number, { now }: StoreTurn): void {
     const rowCount = rows.length + (encoded?.rowCount ?? 0);
     this.#unchecked = undefined;
+    this.isReading = false;
     this.loaded = {
       phase: "waiting",
       until: later(now, patienceMs),

@@ -1,0 +1,104 @@
+/** A map or node that closes before its snapshot is merged loses neither the snapshot nor a new write. */
+import { expect, test } from "vitest";
+import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { VirtualCluster } from "./virtual-cluster.ts";
+
+/** A store of one map, whose reads take time. */
+function slowStore(cluster: VirtualCluster, readMs: number) {
+  let saved: Uint8Array | undefined;
+  return {
+    maps: async () => (saved === undefined ? [] : ["m"]),
+    read: () => cluster.sleep(readMs).then(() => saved),
+    write: async (_: string, pieces: Iterable<Uint8Array>) => {
+      saved = Uint8Array.from([...pieces].flatMap((piece) => Array.from(piece)));
+    },
+    delete: async () => void (saved = undefined),
+  };
+}
+
+async function keysOf(node: HearsayNode): Promise<string[]> {
+  await node.map("m").ready();
+  return [...node.map("m").keys()].toSorted();
+}
+
+/** `start` starts the node "a", whose snapshot has the key "old". */
+function play(
+  readMs: number,
+  tell: (
+    cluster: VirtualCluster,
+    start: (seeds: string[]) => Promise<HearsayNode>,
+  ) => Promise<void>,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const maps = { snapshots: slowStore(cluster, readMs) };
+  const troubles: string[] = [];
+  const start = async (seeds: string[]): Promise<HearsayNode> => {
+    const node = cluster.createNode({ name: "a", seeds, maps });
+    node.on("trouble", ({ error }) => troubles.push(error.message));
+    await node.start();
+    return node;
+  };
+  return cluster.run(async () => {
+    const first = await start([]);
+    await keysOf(first);
+    await first.map("m").set("old", 1);
+    await first.close();
+    await tell(cluster, start);
+    expect(troubles).toEqual([]);
+  });
+}
+
+const READS_MS = [0, 1, 3, 10, 100, 3000];
+const CLOSES = ["map", "node"].flatMap((what) =>
+  READS_MS.flatMap((readMs) => [[], ["new"]].map((written) => ({ what, readMs, written }))),
+);
+
+test.for(CLOSES)(
+  "a $what that closes at once hands over $written, and a snapshot that takes $readMs ms to read",
+  ({ what, readMs, written }) =>
+    play(readMs, async (cluster, start) => {
+      const b = await cluster.launch({ name: "b" });
+      await keysOf(b);
+      const a = await start(["b"]);
+      const map = a.map("m");
+      for (const key of written) await map.set(key, 1);
+      await (what === "map" ? map : a).close();
+      expect(await keysOf(b)).toEqual([...written, "old"]);
+    }),
+);
+
+test.for(READS_MS)("a node that is alone saves the write: %i ms to read", (readMs) =>
+  play(readMs, async (_, start) => {
+    const a = await start([]);
+    await a.map("m").set("new", 1);
+    await a.map("m").close();
+    await a.close();
+    expect(await keysOf(await start([]))).toEqual(["new", "old"]);
+  }),
+);
+
+test.for(READS_MS)("it can open the map again during the close: %i ms to read", (readMs) =>
+  play(readMs, async (_, start) => {
+    const a = await start([]);
+    await a.map("m").set("new", 1);
+    const closed = a.map("m").close();
+    expect(await keysOf(a)).toEqual(["new", "old"]);
+    await closed;
+    await a.map("m").set("next", 1);
+    expect(await keysOf(a)).toEqual(["new", "next", "old"]);
+  }),
+);
+
+test("a snapshot that cannot be read in time is reported as not handed over", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    await keysOf(await cluster.launch({ name: "b" }));
+    const maps = { snapshots: slowStore(cluster, 6500) };
+    const a = await cluster.launch({ name: "a", seeds: ["b"], maps });
+    const messages: string[] = [];
+    a.on("trouble", ({ error }) => messages.push(error.message));
+    a.map("m");
+    await a.close();
+    expect(messages).toEqual([expect.stringMatching(/closeTimeoutMs is 8000.*hand-over of "m"/u)]);
+  });
+});
