@@ -3,14 +3,17 @@ import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
-/** A store of one map, whose reads take time. */
-function slowStore(cluster: VirtualCluster, readMs: number) {
+/** A store of one map, whose reads and writes take time. */
+function slowStore(cluster: VirtualCluster, readMs: number, writeMs = 0) {
   let saved: Uint8Array | undefined;
   return {
+    isExclusive: true,
     maps: async () => (saved === undefined ? [] : ["m"]),
     read: () => cluster.sleep(readMs).then(() => saved),
     write: async (_: string, pieces: Iterable<Uint8Array>) => {
-      saved = Uint8Array.from([...pieces].flatMap((piece) => Array.from(piece)));
+      const bytes = Uint8Array.from([...pieces].flatMap((piece) => Array.from(piece)));
+      await cluster.sleep(writeMs);
+      saved = bytes;
     },
     delete: async () => void (saved = undefined),
   };
@@ -89,16 +92,49 @@ test.for(READS_MS)("it can open the map again during the close: %i ms to read", 
   }),
 );
 
-test("a snapshot that cannot be read in time is reported as not handed over", async () => {
+test("a snapshot that is read too late is reported, and a new write still arrives", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
-    await keysOf(await cluster.launch({ name: "b" }));
-    const maps = { snapshots: slowStore(cluster, 6500) };
-    const a = await cluster.launch({ name: "a", seeds: ["b"], maps });
+    const b = await cluster.launch({ name: "b" });
+    await keysOf(b);
+    const maps = { snapshots: slowStore(cluster, 9000) };
+    const a = cluster.createNode({ name: "a", seeds: ["b"], maps });
     const messages: string[] = [];
     a.on("trouble", ({ error }) => messages.push(error.message));
-    a.map("m");
+    await a.start();
+    await a.map("m").set("new", 1);
+    await cluster.sleep("300ms");
     await a.close();
-    expect(messages).toEqual([expect.stringMatching(/closeTimeoutMs is 8000.*hand-over of "m"/u)]);
+    expect(await keysOf(b)).toEqual(["new"]);
+    expect(messages).toEqual([expect.stringMatching(/closeTimeoutMs is 8000.* "m"/u)]);
+  });
+});
+
+test.for(["a", "b"])("%s opens a map whose last snapshot is still being written", async (name) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const a = await cluster.launch({ name: "a", maps: { snapshots: slowStore(cluster, 0, 900) } });
+    await keysOf(a);
+    await a.map("m").set("last", 1);
+    const closed = a.map("m").close();
+    await cluster.sleep("10ms");
+    const next = name === "a" ? a : await cluster.launch({ name, seeds: ["a"] });
+    expect(await keysOf(next)).toEqual(["last"]);
+    await closed;
+  });
+});
+
+test("a member that has closed a map answers with its snapshot, which is newer", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const maps = { snapshots: "data" };
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"], { maps });
+    await Promise.all([a, b].map(keysOf));
+    await a.map("m").set("gone", 1, { copies: "all" });
+    await b.close();
+    await a.map("m").delete("gone");
+    await a.map("m").set("new", 1);
+    await a.map("m").close();
+    expect(await keysOf(await cluster.launch({ name: "b", seeds: ["a"], maps }))).toEqual(["new"]);
   });
 });

@@ -89,9 +89,7 @@ export class ClosingMaps {
     const { snapshots } = this.#ports.host;
     if (keepSnapshot === false) snapshots?.discardLedger(store);
     const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
-    const done = this.#close(store, remove(), isKept).finally(() => this.#inFlight.delete(done));
-    this.#inFlight.add(done);
-    return done;
+    return this.#tracked(this.#close(store, remove(), isKept, false));
   }
 
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
@@ -117,7 +115,7 @@ export class ClosingMaps {
     this.#hosted.open(read.name, read.kind, (error) => {
       if (this.#handing.get(store) !== closed) return settle(error);
       this.#handing.delete(store);
-      if (error === undefined) void this.close(store, () => closed, { keepSnapshot: true });
+      if (error === undefined) void this.#tracked(this.#close(store, closed, true, true));
       else void this.drop(store, closed, true);
     });
   }
@@ -148,7 +146,19 @@ export class ClosingMaps {
     await Promise.all(this.#inFlight);
   }
 
-  async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
+  #tracked(closing: Promise<void>): Promise<void> {
+    const done = closing.finally(() => this.#inFlight.delete(done));
+    this.#inFlight.add(done);
+    return done;
+  }
+
+  /** A snapshot that stays is lent once, when another node finds no replica. `isLent`: that has just happened. */
+  async #close(
+    store: string,
+    closed: Error,
+    keepSnapshot: boolean | undefined,
+    isLent: boolean,
+  ): Promise<void> {
     const { host, trouble } = this.#ports;
     const map = this.#hosted.get(store);
     const isPrivate = (): boolean =>
@@ -171,8 +181,13 @@ export class ClosingMaps {
     }
     if (isReopened()) return;
     this.#handing.delete(store);
-    const hasSuccessor = host.store(store)?.copies.custody.successor !== undefined;
-    await this.drop(store, closed, keepSnapshot ?? !hasSuccessor);
+    const { copies, changes = 0 } = host.store(store) ?? {};
+    const isKept = keepSnapshot ?? copies?.custody.successor === undefined;
+    const dropped = this.drop(store, closed, isKept);
+    if (isKept && !isLent && changes > 0 && host.snapshots?.isExclusive === true) {
+      host.command({ type: "kept", store });
+    }
+    await dropped;
   }
 
   /** Resolves with `false` if the hand-over has failed, so that data may be lost. */

@@ -66,6 +66,8 @@ export class Snapshots implements MapSnapshots {
   readonly #writer: SnapshotWriter;
   /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
   readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
+  /** By map: the write or deletion in progress. A map that is opened again reads its result. */
+  readonly #changing = new Map<string, Promise<void>>();
   #written = 0;
   #failures = 0;
   #damaged = 0;
@@ -86,6 +88,11 @@ export class Snapshots implements MapSnapshots {
     return [...this.#troubles.values()];
   }
 
+  /** Whether no other node uses these snapshots. */
+  get isExclusive(): boolean {
+    return this.#ports.store.isExclusive === true;
+  }
+
   /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
   async maps(): Promise<readonly string[] | undefined> {
     try {
@@ -101,7 +108,7 @@ export class Snapshots implements MapSnapshots {
   /** The maps of which only this node has these snapshots; `undefined` for a store that may be shared. */
   ownMaps(): Promise<readonly string[]> | undefined {
     const { store } = this.#ports;
-    if (store.isExclusive !== true) return undefined;
+    if (!this.isExclusive) return undefined;
     // A store that fails is reported when a map is opened, and then retried.
     return this.#inTime((async () => store.maps())()).catch(() => []);
   }
@@ -141,11 +148,18 @@ export class Snapshots implements MapSnapshots {
   }
 
   write(store: MapStore, done: (isWritten: boolean) => void): void {
-    void this.#write(store).then(done);
+    this.#change(store.name, this.#write(store).then(done));
   }
 
   delete(store: MapStore, done: () => void): void {
-    void this.#delete(store.name).then(done);
+    this.#change(store.name, this.#delete(store.name).then(done));
+  }
+
+  #change(map: string, change: Promise<void>): void {
+    const over = change.finally(() => {
+      if (this.#changing.get(map) === over) this.#changing.delete(map);
+    });
+    this.#changing.set(map, over);
   }
 
   /** Never rejects. */
@@ -164,6 +178,7 @@ export class Snapshots implements MapSnapshots {
     const map = store.name;
     let bytes: Uint8Array | undefined;
     try {
+      while (this.#changing.has(map)) await this.#inTime(this.#changing.get(map));
       bytes = await this.#readBytes(map);
     } catch (error) {
       this.#failed(map, "read", error);

@@ -392,7 +392,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       }
       case "saved":
         return this.searches.setSaved(command.stores);
+      case "kept":
+        return this.searches.addSaved(command.store);
       case "handOver":
+        this.changes.sendEarly(command.store, context);
         return this.handOvers.begin(command, context);
       case "list":
         this.isListing = true;

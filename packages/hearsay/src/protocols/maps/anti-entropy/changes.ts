@@ -71,11 +71,21 @@ export class Changes {
 
   /** The replicas of some stores may be known now. */
   settled(context: InputContext): void {
-    for (const store of this.tree.early.keys()) {
-      if (this.#searches.knowsReplicas(store)) this.tree.resend(store, context);
-    }
+    for (const store of this.tree.early.keys()) this.sendEarly(store, context);
     this.offers.settled(context);
     this.waves.resume(context);
+  }
+
+  /** Sends the changes from before the replicas were known. A closing store does not wait for its snapshot, which may come too late. */
+  sendEarly(store: string, context: InputContext): void {
+    const { replicas, stores } = this.#parts;
+    const row = stores.get(store);
+    const isUrgent =
+      row?.store.copies?.isEnding === true &&
+      row.comparison.succession?.isLoading() === true &&
+      replicas.isSettled(store) &&
+      replicas.of(store).length > 0;
+    if (isUrgent || this.#searches.knowsReplicas(store)) this.tree.resend(store, context);
   }
 
   /** Sends a change of this node, to at least as many peers as it wants copies. Returns the number of peers. */

@@ -147,6 +147,11 @@ export class Searches {
     this.saved = stores && new Set(stores.filter((one) => !this.#parts.stores.get(one)));
   }
 
+  /** A list that is still being read may lack this store, which is then not offered. */
+  addSaved(store: string): void {
+    this.saved?.add(store);
+  }
+
   opened(store: string): void {
     if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
       this.states.set(store, newSearchState());

@@ -387,6 +387,8 @@ export type AntiEntropyCommand =
    * that has not been open here, `storeSought` follows, and that search waits until this node opens or closes the store.
    */
   | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
+  /** Adds a store that was closed, and whose snapshot stays, to those of `saved`. */
+  | { readonly type: "kept"; readonly store: string }
   /**
    * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
    * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.

@@ -65,7 +65,8 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
   }
 
   command(command: MapCommand, done: (error?: Error) => void = () => {}): void {
-    if (command.type === "clock" || command.type === "list" || command.type === "saved")
+    const { type } = command;
+    if (type === "clock" || type === "list" || type === "saved" || type === "kept")
       this.#node.send(command);
     else this.#node.ask((id) => numbered(command, id), done);
   }
