@@ -70,6 +70,18 @@ test.for(CLOSES)(
     }),
 );
 
+test("the hand-over still waits for an answer if another replica has closed meanwhile", () =>
+  play(3000, async (cluster, start) => {
+    const b = await cluster.launch({ name: "b" });
+    const c = await cluster.launch({ name: "c", seeds: ["b"] });
+    await Promise.all([b, c].map(keysOf));
+    const closed = (await start(["b"])).map("m").close();
+    await cluster.sleep("1s");
+    await c.map("m").close();
+    await closed;
+    expect(await keysOf(b)).toEqual(["old"]);
+  }));
+
 test.for(READS_MS)("a node that is alone saves the write: %i ms to read", (readMs) =>
   play(readMs, async (_, start) => {
     const a = await start([]);

@@ -352,7 +352,7 @@ export class HandOvers {
     } else if (wasDeferred && !succession.isNeeded()) {
       this.#end(store, state, false, context, false);
       return true;
-    } else if (wasDeferred && state.answers.size === 0) {
+    } else if (wasDeferred && state.echoes.size === 0) {
       // The replicas get their time to answer from now on.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
