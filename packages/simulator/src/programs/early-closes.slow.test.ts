@@ -150,3 +150,84 @@ test("a member that has closed a map answers with its snapshot, which is newer",
     expect(await keysOf(await cluster.launch({ name: "b", seeds: ["a"], maps }))).toEqual(["new"]);
   });
 });
+
+/** "a" keeps a snapshot of the closed map, which has the key "old". */
+function withClosedMap(tell: (cluster: VirtualCluster) => Promise<void>) {
+  return play(0, async (cluster, start) => {
+    await start([]);
+    await tell(cluster);
+  });
+}
+
+test.for([0, 30, 3000])("a snapshot is lent again if its receiver closes after %i ms", (ms) =>
+  withClosedMap(async (cluster) => {
+    for (const name of ["b", "c", "d"]) {
+      const node = await cluster.launch({ name, seeds: ["a"] });
+      expect(await keysOf(node)).toEqual(["old"]);
+      await cluster.sleep(ms);
+      await node.close();
+      await cluster.sleep("5s");
+    }
+  }),
+);
+
+test("a lent map is closed again", () =>
+  withClosedMap(async (cluster) => {
+    const b = await cluster.launch({ name: "b", seeds: ["a"] });
+    await keysOf(b);
+    await cluster.sleep("10s");
+    expect(await b.map("m").set("new", 1, { copies: "all" })).toMatchObject({ copies: 0 });
+  }));
+
+test("a copy is incomplete if a member is killed as it begins to read its snapshot", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const snapshots = {
+      ...slowStore(cluster, 0),
+      maps: async () => ["m"],
+      read: () => cluster.kill("a").then(() => undefined),
+    };
+    await cluster.launch({ name: "a", maps: { snapshots } });
+    const b = await cluster.launch({ name: "b", seeds: ["a"] });
+    b.on("trouble", () => {});
+    await expect(b.map("m").ready({ complete: true })).rejects.toMatchObject({
+      code: "ERR_SEPARATED",
+    });
+  });
+});
+
+test("a seed that has left does not make a node the first of its cluster", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const a = await cluster.launch({ name: "a" });
+    await a.map<number>("m", { policy: "majority" }).add("n", 100);
+    await a.leave();
+    const b = await cluster.launch({ name: "b", seeds: ["a"] });
+    const codes: string[] = [];
+    b.on("trouble", ({ error }) => codes.push(error.code));
+    await expect(b.join(a.address)).rejects.toThrow(/left/u);
+    await expect(b.map<number>("m", { policy: "majority" }).add("n", 1)).rejects.toMatchObject({
+      code: "ERR_TIMEOUT",
+    });
+    expect(codes).toContain("ERR_JOIN");
+  });
+});
+
+test("ready() of a map that waits for a quorum rejects when its node leaves", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const maps = { snapshots: "data" };
+  const open = (node: HearsayNode) => node.map<number>("m", { policy: "majority" });
+  await cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c"], { maps });
+    await Promise.all(nodes.map((node) => open(node).add("n", 1)));
+    await cluster.sleep("10s");
+    await Promise.all(nodes.map((node) => cluster.kill(node)));
+    const a = await cluster.launch({ name: "a", maps });
+    const outcome = open(a)
+      .ready()
+      .catch(({ code }) => code);
+    await cluster.sleep("2s");
+    await a.leave();
+    expect(await outcome).toBe("ERR_STATE");
+  });
+});

@@ -36,6 +36,11 @@ export interface ClosingPorts {
 const CLOSE_TIMEOUT_MS = RESPONSE_MS;
 /** How long `map.close` waits for a replica that is copying the map, in ms. */
 const COPY_TIMEOUT_MS = OUTAGE_MS;
+/**
+ * How long a lent store stays open when it is ready, in ms. Searching nodes ask at least twice in
+ * this time, so they find a complete replica and do not ask for the snapshot again.
+ */
+const LEND_MS = 2 * RESPONSE_MS;
 /** The share of an event-loop iteration that starting one hand-over takes. */
 const START_SHARE = 1 / 64;
 
@@ -47,6 +52,7 @@ export class ClosingMaps {
   /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
   readonly #handing = new LazyMap<string, Error>();
   readonly #inFlight = new LazySet<Promise<void>>();
+  readonly #lendTimers = new LazySet<() => void>();
   /** The outcome of `beginAll`, until `all` has reported it. */
   #begun: Promise<string[]> | undefined;
   /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
@@ -89,7 +95,7 @@ export class ClosingMaps {
     const { snapshots } = this.#ports.host;
     if (keepSnapshot === false) snapshots?.discardLedger(store);
     const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
-    return this.#tracked(this.#close(store, remove(), isKept, false));
+    return this.#tracked(this.#close(store, remove(), isKept));
   }
 
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
@@ -109,14 +115,24 @@ export class ClosingMaps {
     const { host } = this.#ports;
     const read = readStoreName(store);
     if (this.#handing.has(store) || host.store(store) !== undefined) return;
-    if (read === undefined || this.#isNodeEnding) return host.command({ type: "close", store });
+    const withdraw = (): void => host.command({ type: "kept", store, isKept: false });
+    if (read === undefined || this.#isNodeEnding) return withdraw();
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
     this.#handing.set(store, closed);
+    const isLent = (): boolean => this.#handing.get(store) === closed;
     this.#hosted.open(read.name, read.kind, (error) => {
-      if (this.#handing.get(store) !== closed) return settle(error);
+      if (!isLent()) return settle(error);
+      if (error === undefined) {
+        const cancel = host.after(LEND_MS, () => {
+          this.#lendTimers.delete(cancel);
+          if (isLent()) void this.#tracked(this.#close(store, closed, true));
+        });
+        this.#lendTimers.add(cancel);
+        return;
+      }
       this.#handing.delete(store);
-      if (error === undefined) void this.#tracked(this.#close(store, closed, true, true));
-      else void this.drop(store, closed, true);
+      void this.drop(store, closed, true);
+      withdraw();
     });
   }
 
@@ -139,6 +155,7 @@ export class ClosingMaps {
 
   /** The node stops, and the time for hand-overs is over. Resolves when the maps that were being closed are closed. */
   async finish(): Promise<void> {
+    for (const cancel of this.#lendTimers) cancel();
     for (const store of this.#handing.keys()) {
       void this.#handOver(store, 0, 0);
       this.#hosted.get(store)?.end();
@@ -152,13 +169,7 @@ export class ClosingMaps {
     return done;
   }
 
-  /** A snapshot that stays is lent once, when another node finds no replica. `isLent`: that has just happened. */
-  async #close(
-    store: string,
-    closed: Error,
-    keepSnapshot: boolean | undefined,
-    isLent: boolean,
-  ): Promise<void> {
+  async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
     const { host, trouble } = this.#ports;
     const map = this.#hosted.get(store);
     const isPrivate = (): boolean =>
@@ -181,13 +192,8 @@ export class ClosingMaps {
     }
     if (isReopened()) return;
     this.#handing.delete(store);
-    const { copies, changes = 0 } = host.store(store) ?? {};
-    const isKept = keepSnapshot ?? copies?.custody.successor === undefined;
-    const dropped = this.drop(store, closed, isKept);
-    if (isKept && !isLent && changes > 0 && host.snapshots?.isExclusive === true) {
-      host.command({ type: "kept", store });
-    }
-    await dropped;
+    const isKept = keepSnapshot ?? host.store(store)?.copies.custody.successor === undefined;
+    await this.drop(store, closed, isKept);
   }
 
   /** Resolves with `false` if the hand-over has failed, so that data may be lost. */

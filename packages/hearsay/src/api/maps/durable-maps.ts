@@ -241,12 +241,16 @@ export class DurableMaps {
 
   /** The plain store is closed when the database has all its rows, so it needs no hand-over and no snapshot. */
   #setPlain(map: string, isOpen: boolean): void {
-    const { hosted } = this.#ports;
+    const { host, hosted } = this.#ports;
     const entry = this.#entries.get(map);
     if (entry === undefined) return;
     const hadPlain = entry.hasPlain;
     entry.hasPlain = isOpen;
-    if (!isOpen) return hosted.close(map, false, noop);
+    if (!isOpen) {
+      // Also a snapshot that cannot be deleted is not lent, because this name is now durable.
+      if (host.snapshots?.isExclusive) host.command({ type: "kept", store: map, isKept: false });
+      return hosted.close(map, false, noop);
+    }
     if (!hadPlain) {
       hosted.open(
         map,

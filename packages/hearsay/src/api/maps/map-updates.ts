@@ -31,7 +31,7 @@ interface Entry {
   own?: OwnUpdates;
   replicas?: MapGroup;
   /** The wait of `whenCurrent`. */
-  wait?: Readonly<Record<"callback" | "cancel" | "unwatch", () => void>>;
+  wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
 }
 
 interface OpenCall {
@@ -88,7 +88,7 @@ export class MapUpdates {
    * A map has ended its search. After a restart, its latest updates may be only in the voters' files, and count once a quorum has
    * confirmed them. Calls back when the store has them, or when the wait has been reported as too long.
    */
-  whenCurrent(store: string, callback: () => void): void {
+  whenCurrent(store: string, callback: (error?: Error) => void): void {
     const { host, haltMs } = this.#node.rings;
     const entry = this.#entries.get(store);
     const group = entry?.replicas?.group;
@@ -103,8 +103,13 @@ export class MapUpdates {
       host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
       this.#endWait(entry)?.();
     });
-    // A map that is closed never becomes ready.
-    const unwatch = group.watch(() => (group.isClosed ? this.#endWait(entry) : ready()));
+    const unwatch = group.watch(() => {
+      if (!group.isClosed) return ready();
+      const waiting = this.#endWait(entry);
+      if (this.#entries.get(store) !== entry) return;
+      const message = `map ${JSON.stringify(shownName(store))} was not ready yet when its node left the cluster`;
+      waiting?.(new HearsayError("ERR_STATE", message));
+    });
     entry.wait = { callback, cancel, unwatch };
     ready();
   }
@@ -185,7 +190,7 @@ export class MapUpdates {
   }
 
   /** Returns the callback of `whenCurrent`, if one waits. */
-  #endWait(entry: Entry | undefined): (() => void) | undefined {
+  #endWait(entry: Entry | undefined): ((error?: Error) => void) | undefined {
     const wait = entry?.wait;
     delete entry?.wait;
     wait?.cancel();

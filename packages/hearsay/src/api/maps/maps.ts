@@ -436,14 +436,14 @@ export class Maps implements Subsystem {
     const open = this.#open.get(store);
     if (open === undefined) return;
     if (open.isDurable) return this.#durable?.plainSettled(store, error);
-    if (error !== undefined) return open.ready.reject(error);
-    const resolve = (): void => {
+    const settle = (failure?: Error): void => {
       if (this.#open.get(store) !== open || open.isDurable) return;
+      if (failure !== undefined) return open.ready.reject(failure);
       this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
       open.ready.resolve();
     };
-    if (this.#updates === undefined) resolve();
-    else this.#updates.whenCurrent(store, resolve);
+    if (error !== undefined || this.#updates === undefined) settle(error);
+    else this.#updates.whenCurrent(store, settle);
   }
 
   #settleDurable(name: string, error?: Error): void {

@@ -391,9 +391,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
       }
       case "saved":
-        return this.searches.setSaved(command.stores);
+        return this.searches.listSaved(command.stores);
       case "kept":
-        return this.searches.addSaved(command.store);
+        return this.searches.setSaved(command.store, command.isKept);
       case "handOver":
         this.changes.sendEarly(command.store, context);
         return this.handOvers.begin(command, context);

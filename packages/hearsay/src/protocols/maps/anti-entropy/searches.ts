@@ -107,8 +107,9 @@ export class Searches {
   readonly #parts: AntiEntropyParts;
   private readonly states = new LazyMap<string, SearchState>();
   private readonly due = new Deadlines<string>();
-  /** Stores of which this node has a snapshot that it has not opened; `undefined` while the list is being read. */
-  private saved: Set<string> | undefined = new LazySet();
+  /** Stores of which this node has a snapshot. */
+  private readonly saved = new LazySet<string>();
+  private isListingSaved = false;
   private busyUntil = 0 as Instant;
 
   constructor(parts: AntiEntropyParts) {
@@ -143,13 +144,15 @@ export class Searches {
     return this.#parts.replicas.hasDirectory && state?.dueAt === NEVER;
   }
 
-  setSaved(stores: readonly string[] | undefined): void {
-    this.saved = stores && new Set(stores.filter((one) => !this.#parts.stores.get(one)));
+  /** `undefined`: the list is being read. */
+  listSaved(stores: readonly string[] | undefined): void {
+    this.isListingSaved = stores === undefined;
+    for (const store of stores ?? []) this.saved.add(store);
   }
 
-  /** A list that is still being read may lack this store, which is then not offered. */
-  addSaved(store: string): void {
-    this.saved?.add(store);
+  setSaved(store: string, isSaved: boolean): void {
+    if (isSaved) this.saved.add(store);
+    else this.saved.delete(store);
   }
 
   opened(store: string): void {
@@ -159,7 +162,6 @@ export class Searches {
   }
 
   closed(store: string): void {
-    this.saved?.delete(store);
     this.states.delete(store);
     this.due.delete(store);
   }
@@ -206,7 +208,7 @@ export class Searches {
     const { store, isChosen, gap } = seek;
     const state = this.states.get(store);
     state?.askers.add(peer);
-    if (this.saved?.has(store) === true && this.#parts.stores.get(store) === undefined) {
+    if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
       notifyApplication(context, { type: "storeSought", store });
     }
     if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
@@ -277,6 +279,7 @@ export class Searches {
       if (hasFailed && state.unanswered.has(peer) && !state.answers.has(peer)) {
         state.doubt ??= "lost";
       }
+      if (hasFailed && isOpeningSnapshot(state, peer)) state.doubt = "lost";
       if (state.awaited?.has(peer) !== true) continue;
       askAgain(state);
       this.due.set(store, (state.dueAt = context.now));
@@ -286,7 +289,8 @@ export class Searches {
   /** The process of a member has exited. */
   onEnded(peer: PeerId, context: InputContext): void {
     for (const [store, state] of this.states) {
-      if (this.#parts.replicas.of(store).includes(peer)) noteLoss(state, peer);
+      const isListed = this.#parts.replicas.of(store).includes(peer);
+      if (isListed || isOpeningSnapshot(state, peer)) noteLoss(state, peer);
       this.onSought({ ...CLOSED, store }, peer, false, context);
     }
   }
@@ -462,15 +466,19 @@ export class Searches {
   }
 
   #ownAnswer(store: string): Sought {
+    // A snapshot counts as one row until it is read, so that the asker notices if this node exits meanwhile.
+    const unread = Number(this.saved.has(store));
     if (this.#parts.stores.get(store) === undefined) {
-      return { ...CLOSED, store, state: this.saved?.has(store) === false ? "closed" : "opening" };
+      const state = unread > 0 || this.isListingSaved ? "opening" : "closed";
+      return { ...CLOSED, store, state, rows: unread };
     }
     const search = this.#searchOf(store);
     const phase = this.states.get(store)?.phase ?? "complete";
     const state = phase === "loading" ? "opening" : phase;
     const ended = this.states.get(store)?.doubt === "unread" ? "unread" : (search?.gap?.() ?? "");
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
-    return { type: "sought", store, state, rows: writesOf(search), gap };
+    const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
+    return { type: "sought", store, state, rows, gap };
   }
 }
 
@@ -482,6 +490,12 @@ function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): bool
   return (
     !unanswered.has(peer) && (answer === "searching" || answer === "closed" || answer === "full")
   );
+}
+
+/** Whether a member, which may not be listed yet, has announced contents that it is still reading. */
+function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
+  const answer = answers.get(peer);
+  return answer?.state === "opening" && answer.rows > 0;
 }
 
 /** The rows of a store, and until it has taken up its snapshot, also the writes that are gone from that snapshot. */

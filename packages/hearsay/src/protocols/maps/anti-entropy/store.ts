@@ -384,11 +384,11 @@ export type AntiEntropyCommand =
     }
   /**
    * Names the stores of which this node has a snapshot; `undefined` while the list is being read. If another node searches for one
-   * that has not been open here, `storeSought` follows, and that search waits until this node opens or closes the store.
+   * that is not open here, `storeSought` follows, and that search waits until this node opens the store or withdraws its snapshot.
    */
   | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
-  /** Adds a store that was closed, and whose snapshot stays, to those of `saved`. */
-  | { readonly type: "kept"; readonly store: string }
+  /** Adds a store to those of `saved`, or withdraws it. */
+  | { readonly type: "kept"; readonly store: string; readonly isKept: boolean }
   /**
    * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
    * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.

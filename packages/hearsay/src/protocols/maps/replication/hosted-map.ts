@@ -177,6 +177,7 @@ export class HostedMap {
     // The snapshot is made from the store itself, also when the node has forgotten it.
     if (isKept) this.save(next);
     else this.#delete(next);
+    if (isKept && (this.#host.store(this.store)?.changes ?? 0) > 0) this.#offer(true);
     this.#host.command({ type: "close", store: this.store }, next);
   }
 
@@ -216,9 +217,16 @@ export class HostedMap {
     const { snapshots } = this.#host;
     if (store === undefined || snapshots?.delete === undefined) return done();
     if (this.#state !== "open" || this.#isUnread || store.isLoading) return done();
+    this.#offer(false);
     const act = (): void => snapshots.delete?.(store, done);
     if (this.#isWriting) this.#onWritten = act;
     else act();
+  }
+
+  /** Tells the machine whether a search of another node must wait for this node's snapshot. */
+  #offer(isKept: boolean): void {
+    if (this.#host.snapshots?.isExclusive !== true) return;
+    this.#host.command({ type: "kept", store: this.store, isKept });
   }
 
   #write(store: MapStore, done: () => void): void {

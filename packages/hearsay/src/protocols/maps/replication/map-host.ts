@@ -57,6 +57,8 @@ export type SnapshotRead = SavedContents | "none" | "unreadable";
 
 /** The snapshots of a node's maps. */
 export interface MapSnapshots {
+  /** Whether no other node uses these snapshots, so that this node offers them to the others. @default false */
+  readonly isExclusive?: boolean;
   /** Calls back with what the snapshot of the map has. */
   read(store: MapStore, done: (read: SnapshotRead) => void): void;
   /** Calls back with whether the snapshot was written. @default the host writes snapshots by itself */

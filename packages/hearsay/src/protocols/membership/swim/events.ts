@@ -128,6 +128,8 @@ export type JoinFailure =
   | "remoteError"
   /** The answer was not a valid state; `detail` has the reason. */
   | "malformed"
+  /** The node there has left, and knows no running member. */
+  | "left"
   /** The node there belongs to another cluster. */
   | "otherCluster"
   /** The versions of the two clusters are incompatible. */

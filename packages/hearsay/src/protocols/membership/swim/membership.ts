@@ -62,7 +62,7 @@ import type { HealerEffects } from "./exchange/healer.ts";
 import { Joins } from "./exchange/joins.ts";
 import type { JoinsEffects } from "./exchange/joins.ts";
 import { PushPull } from "./exchange/push-pull.ts";
-import { checkAddressee, checkCluster, checkState } from "./exchange/state-check.ts";
+import { checkAddressee, checkCluster, checkLeft, checkState } from "./exchange/state-check.ts";
 import type { ExchangeFailure } from "./exchange/state-check.ts";
 import { mergeRows } from "./exchange/state-merge.ts";
 import { StateWriter } from "./exchange/state-stream.ts";
@@ -260,8 +260,10 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       check: (state, { role, address: from, isJoin }) => {
         // A join is meant for any node at the address, and a periodic exchange for one member.
         const meant = role === "accepted" ? self.member : table.at(from);
+        const joinsOther = isJoin && role === "dialed" && from !== self.member.address;
         return (
           checkState(state.rows, table, config) ??
+          (joinsOther ? checkLeft(state.rows, self.member.name) : undefined) ??
           (isJoin ? undefined : checkAddressee(state.rows, meant)) ??
           checkCluster(state.rows, cluster) ??
           mergeVeto(state, from, init)

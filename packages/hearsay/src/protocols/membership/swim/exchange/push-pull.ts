@@ -399,7 +399,7 @@ export class PushPull {
       effects.write(session.id, encode(ERROR_REPLY, reply));
     }
     effects.finish(session.id);
-    effects.drop(REFUSALS[reason] ?? "malformedState");
+    if (reason !== "left") effects.drop(REFUSALS[reason] ?? "malformedState");
     this.#finish(session, failure, now);
   }
 

@@ -96,6 +96,23 @@ export function checkAddressee(
   return isListed ? undefined : { reason: "otherCluster" };
 }
 
+/**
+ * A failure if the node that has answered a join has left, and knows no living member but the
+ * joining node `self`. Otherwise `self` would take itself for the first node of its cluster.
+ */
+export function checkLeft(
+  rows: readonly PushNodeState[],
+  self: string,
+): ExchangeFailure | undefined {
+  let hasLeft = false;
+  for (const { name, state } of rows) {
+    if (name === self) continue;
+    if (state === NODE_STATE.alive || state === NODE_STATE.suspect) return undefined;
+    hasLeft = true;
+  }
+  return hasLeft ? { reason: "left" } : undefined;
+}
+
 /** One member for each set of versions. Nearly all members have the same. */
 function distinctVersions(
   rows: readonly PushNodeState[],
