@@ -136,3 +136,15 @@ it(
     expect(agent.stderr).not.toContain("Debugger listening");
   },
 );
+
+it.for([[], ["--ready-json"]])(
+  "the first line escapes the control characters of a name: %s",
+  { timeout: PROCESS_TEST_MS },
+  async (flags) => {
+    const at = ["--bind", "127.0.0.1:0", "--http", "127.0.0.1:0"];
+    const agent = new Command(["agent", "--name", "a\u009B2Jb", ...at, ...flags]);
+    commands.push(agent);
+    await agent.shows(/\n/u);
+    expect(agent.stdout).toMatch(/a\\u(?:\{9b\}|009b)2Jb/u);
+  },
+);

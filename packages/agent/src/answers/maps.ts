@@ -11,7 +11,7 @@ import type {
   valueSchema,
   writtenSchema,
 } from "../http/map-json.ts";
-import type { counterSchema, elementSchema, setSchema } from "../http/set-routes.ts";
+import type { countedSchema, counterSchema, elementSchema, setSchema } from "../http/set-routes.ts";
 import {
   anything,
   boolean,
@@ -81,6 +81,12 @@ export const isMapChange = tagged<MapChangeJson>({
 });
 
 export const isCounter = object<z.output<typeof counterSchema>>({ counter: text, value: number });
+
+export const isCounted = object<z.output<typeof countedSchema>>({
+  counter: text,
+  value: number,
+  unconfirmed: optional(list(text)),
+});
 
 export const isSet = object<z.output<typeof setSchema>>({
   set: text,

@@ -10,6 +10,7 @@ import { anything } from "../answers/type-guards.ts";
 import { isKeys } from "../answers/keys.ts";
 import {
   isAdded,
+  isCounted,
   isCounter,
   isElement,
   isEntries,
@@ -212,9 +213,9 @@ export class AgentClient extends AgentConnection {
     return this.call("GET", `/v1/counters/${segment(counter)}`, isCounter);
   }
 
-  count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounter>> {
+  count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounted>> {
     const path = `/v1/counters/${segment(counter)}${queryText({ copies })}`;
-    return this.call("POST", path, isCounter, { amount });
+    return this.call("POST", path, isCounted, { amount });
   }
 
   async elements(set: string, which: PageQuery): Promise<Of<typeof isSet>> {

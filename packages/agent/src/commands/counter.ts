@@ -3,10 +3,11 @@
  * @module
  */
 import { expected } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
 import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { COPIES, copiesOf } from "./copies.ts";
+import { COPIES, copiesOf, copiesText } from "./copies.ts";
 
 export const addCounter: AddCommand = (program, context) => {
   const counter = program.command("counter").description("read and change shared counters");
@@ -31,8 +32,13 @@ export const addCounter: AddCommand = (program, context) => {
     .option("--json", "print JSON")
     .action(async (name: string, amount: string, flags: Flags) => {
       const agent = await context.client(flags);
-      const result = await agent.count(name, amountOf(amount), copiesOf(flags));
+      const copies = copiesOf(flags);
+      const result = await agent.count(name, amountOf(amount), copies);
       context.show(flags, result, String(result.value));
+      if ((result.unconfirmed ?? []).length === 0 || flags["json"] === true) return;
+      // On stderr, so that the output stays a number.
+      const warning = printable(`hearsay: added${copiesText({ ...result, copies })}`);
+      context.terminal.stderr.write(`${warning}\n`);
     });
 };
 

@@ -1,7 +1,7 @@
 /** Commands of maps, between two agents on real sockets. */
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
@@ -324,4 +324,16 @@ describe("hearsay kv", () => {
     await nodes[0]!.map("bytes", { encoding }).set("x", 1, { copies: 1 });
     expect((await kv(1, "get", "bytes", "x")).stderr).toMatch(/"x" in map "bytes" is not JSON/);
   });
+});
+
+it("hearsay counter add names a replica that has not confirmed the addition", async () => {
+  const add = (...flags: string[]) =>
+    command(0, "counter", "add", "confirmed", "--copies", "all", ...flags);
+  expect(await add()).toEqual(said("1\n"));
+  const counter = nodes[0]!.counter("confirmed");
+  const spy = vi.spyOn(counter, "add");
+  spy.mockResolvedValue({ copies: 0, unconfirmed: ["b"] } as never);
+  const warning = 'hearsay: added, but not confirmed by "b"\n';
+  expect(await add()).toEqual({ status: 0, stdout: "1\n", stderr: warning });
+  expect(JSON.parse((await add("--json")).stdout)).toMatchObject({ unconfirmed: ["b"] });
 });

@@ -26,6 +26,8 @@ export type SetNode = Pick<HearsayNode, "counter" | "set"> & OpenedNode;
 
 export const counterSchema = z.object({ counter: z.string(), value: z.number() });
 
+export const countedSchema = z.object({ ...counterSchema.shape, unconfirmed: unconfirmedSchema });
+
 export const setSchema = z.object({
   set: z.string(),
   elements: z.array(z.string()),
@@ -63,13 +65,13 @@ export function setRoutes(node: SetNode): readonly Route[] {
       role: "app",
       summary: "add an integer, which may be negative; copies works as for a key of a map",
       body: amountSchema,
-      answer: counterSchema,
+      answer: countedSchema,
       errors: WRITE_ERRORS,
       query: copiesQuery,
       handle: async ({ params: { counter }, body: { amount }, query: { copies } }) => {
         const open = node.counter(counter);
-        await open.add(amount, { copies });
-        return { counter, value: open.value };
+        const outcome = await outcomeOf(open.add(amount, { copies }));
+        return { counter, value: open.value, ...outcome };
       },
     }),
     readingRoute({
