@@ -231,3 +231,34 @@ test("ready() of a map that waits for a quorum rejects when its node leaves", as
     expect(await outcome).toBe("ERR_STATE");
   });
 });
+
+test("ready() rejects if the node has left, and the replicas are silent", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"]);
+    await keysOf(a);
+    cluster.partition(["a"], ["b"]);
+    const outcome = keysOf(b).catch(({ code }) => code);
+    await cluster.sleep(500);
+    await b.leave();
+    expect(await outcome).toBe("ERR_STATE");
+  });
+});
+
+test.for([1, 2, 3, 4, 5, 6])("an unreadable snapshot makes the copy partial: seed %i", (seed) => {
+  const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 5] } });
+  return cluster.run(async () => {
+    const read = () => Promise.reject(new Error("EIO"));
+    const broken = { ...slowStore(cluster, 0), maps: async () => ["m"], read };
+    const [a, b, c] = await cluster.form(["a", "b", "c"], (name) => ({
+      maps: { snapshots: name === "b" ? broken : "data" },
+    }));
+    for (const node of [a, b, c]) node.on("trouble", () => {});
+    await keysOf(c);
+    await c.map("m").set("k", 1);
+    await c.map("m").close({ keepSnapshot: true });
+    await cluster.sleep("20s");
+    const ready = a.map("m").ready({ complete: true });
+    await expect(ready).rejects.toMatchObject({ code: "ERR_SNAPSHOT" });
+  });
+});

@@ -312,7 +312,7 @@ function memoryLost({
   // An arbiter's record that was deleted names no leader.
   const some = listed(names) || "its previous leader";
   const detail = {
-    restarted: `continues without the state of ${some}, which exited`,
+    restarted: `continues without the state of ${some}, which exited or closed it`,
     dismissed: `continues without ${some}, which forceLeave has removed`,
     unlisted: `continues without ${some}, which discovery no longer lists. If they are only partitioned, both sides act, and a logout on one side is missed on the other`,
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,

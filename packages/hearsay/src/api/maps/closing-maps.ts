@@ -65,6 +65,10 @@ export class ClosingMaps {
     this.#slices = new WorkSlices((callback) => ports.host.nextTurn(callback));
   }
 
+  get isNodeEnding(): boolean {
+    return this.#isNodeEnding;
+  }
+
   /** Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit and reports their outcome. */
   beginAll(open: ReadonlyMap<string, unknown>): void {
     this.#begun = this.all(open, DAY_MS);

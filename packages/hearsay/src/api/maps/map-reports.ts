@@ -137,6 +137,11 @@ export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0
   return new HearsayError("ERR_SEPARATED", message);
 }
 
+export function leftError(store: string): HearsayError {
+  const message = `${JSON.stringify(shownName(store))} cannot become ready, because this node has left the cluster. Await ready() before you call leave()`;
+  return new HearsayError("ERR_STATE", message);
+}
+
 function waitingError(store: string, members: readonly string[]): HearsayError {
   const named = members.slice(0, NAMED_MEMBERS).join(", ");
   const message = `ready() of ${JSON.stringify(shownName(store))} has waited a minute for live members that may have the data (${named}), and keeps waiting. Check that they are not blocked, and that TCP and UDP reach them`;

@@ -18,7 +18,7 @@ import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { HandlerRefusal } from "../requests/handlers.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
 import { MapGroup } from "./map-group.ts";
-import { shownName } from "./map-reports.ts";
+import { leftError, shownName } from "./map-reports.ts";
 import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
@@ -106,9 +106,7 @@ export class MapUpdates {
     const unwatch = group.watch(() => {
       if (!group.isClosed) return ready();
       const waiting = this.#endWait(entry);
-      if (this.#entries.get(store) !== entry) return;
-      const message = `map ${JSON.stringify(shownName(store))} was not ready yet when its node left the cluster`;
-      waiting?.(new HearsayError("ERR_STATE", message));
+      if (this.#entries.get(store) === entry) waiting?.(leftError(store));
     });
     entry.wait = { callback, cancel, unwatch };
     ready();

@@ -36,7 +36,13 @@ import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
 import { DurableMaps } from "./durable-maps.ts";
 import type { DurablePorts } from "./durable-maps.ts";
-import { describeKind, MapReports, shownName, untransferredPart } from "./map-reports.ts";
+import {
+  describeKind,
+  leftError,
+  MapReports,
+  shownName,
+  untransferredPart,
+} from "./map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
@@ -294,6 +300,11 @@ export class Maps implements Subsystem {
         if (this.#durable?.has(event.map) && this.#durable.machine?.isListed(event.map))
           return true;
         return this.#reports.report(event);
+      case "mapWaits":
+        if (!this.#closing.isNodeEnding) return this.#reports.report(event);
+        // A node that has left detects no failures, so it would wait for a silent member for ever.
+        this.#settle(event.map, leftError(event.map));
+        return true;
       case "storesListed":
         this.#listed.resolve();
         return true;

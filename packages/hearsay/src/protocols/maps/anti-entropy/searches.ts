@@ -49,6 +49,8 @@ interface SearchState {
   tries: number;
   /** Whether a member was declared dead during the search. */
   hasLost: boolean;
+  /** Whether a member has answered while it was reading its snapshot. */
+  hasMetSnapshot: boolean;
   /** Whether a comparison has begun in this try. */
   hasCompared: boolean;
   /** Why the contents may be incomplete if no complete replica is found. */
@@ -232,9 +234,11 @@ export class Searches {
     if (said === "searching" && gap === "unread") state.doubt ??= gap;
     // For a node that comes later, the replica's copy is all that the cluster has.
     const before = state.answers.get(peer)?.state;
-    const sharesGap = state.doubt !== undefined || before === "searching" || before === "opening";
+    const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
+    const sharesGap = state.doubt !== undefined || hasWaited;
     state.answers.set(peer, answer);
     state.unanswered.delete(peer);
+    state.hasMetSnapshot ||= isOpeningSnapshot(state, peer);
     if (answer.state === "complete") {
       state.mostRows = Math.max(state.mostRows, answer.rows);
       state.queue = [];
@@ -543,6 +547,7 @@ function newSearchState(): SearchState {
     dueAt: NEVER,
     tries: 0,
     hasLost: false,
+    hasMetSnapshot: false,
     hasCompared: false,
     doubt: undefined,
     sourceGap: undefined,
