@@ -260,3 +260,34 @@ describe("the conformance suite", () => {
     expect(await failuresOf(() => false)).toEqual([expect.stringContaining("not reported")]);
   });
 });
+
+test("a node that joins during a crash learns of the exit at its first suspicion", async () => {
+  let longestMs = 0;
+  for (const seed of [4, 18, 19]) {
+    const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 3] } });
+    const soon = () => cluster.sleep(cluster.random() * 5);
+    const victims = ["n3", "n4"];
+    const listsVictim = (node: HearsayNode): boolean =>
+      node
+        .members()
+        .some(({ name, state }) => victims.includes(name) && /alive|suspect/u.test(state));
+    await cluster.run(async () => {
+      await cluster.form(["n0", "n1", "n2", ...victims], { discovery: "auto" }, (node) => {
+        node.handle("echo", (value) => value);
+      });
+      await cluster.sleep("3s");
+      const began = cluster.now();
+      await Promise.all([
+        ...victims.map((name) => soon().then(() => cluster.kill(name))),
+        ...["new0", "new1", "new2"].map((name) =>
+          soon().then(() => cluster.launch({ name, discovery: "auto" })),
+        ),
+      ]);
+      await cluster.until(() => !cluster.nodes.some(listsVictim));
+      longestMs = Math.max(longestMs, cluster.now() - began);
+    });
+  }
+  // Some node has missed the gossip. An unconfirmed suspicion would last 24 s.
+  expect(longestMs).toBeGreaterThan(1000);
+  expect(longestMs).toBeLessThan(10_000);
+});

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { seeds } from "../../../../scripts/gate.mjs";
 import type { HearsayNode, Tracked } from "../../../hearsay/src/api/index.ts";
 import { PresenceTable } from "../../../hearsay/src/api/presence/presence-table.ts";
+import { VirtualDeployment } from "../deployments/index.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 /** The differences that a node sees in a room, in words. */
@@ -169,4 +170,24 @@ test("the campaign finds ghosts if entries outlast their member", async () => {
   const spy = vi.spyOn(PresenceTable.prototype, "refsOf").mockReturnValue([]);
   onTestFinished(() => spy.mockRestore());
   expect(await campaign(1)).not.toEqual([]);
+});
+
+test.for([2, 10, 24])("replacing an instance causes no trouble: seed %i", async (seed) => {
+  const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 3] } });
+  const troubles: string[] = [];
+  const program = async (node: HearsayNode): Promise<void> => {
+    node.on("trouble", ({ error }) => troubles.push(error.message));
+    await node.presence("lobby").ready();
+    node.presence("lobby").track(node.name, {});
+  };
+  const app = new VirtualDeployment(cluster, program, { discovery: "stale", reportsExits: false });
+  await cluster.run(async () => {
+    await app.scale(3);
+    await cluster.sleep(500);
+    for (let i = 0; i < 3; i++) {
+      await app.drain();
+      await cluster.sleep(cluster.random() * 500);
+    }
+  });
+  expect(troubles).toEqual([]);
 });

@@ -232,9 +232,10 @@ export class NodePresence implements Subsystem {
     }
   }
 
-  /** `ERR_STATE` is no loss: when the channel closes, others drop all entries of this node. */
+  /** A member that is gone needs no entries, and when the channel closes, others drop all entries of this node. */
   readonly #report = (error: HearsayError): void => {
-    if (error.code !== "ERR_STATE") this.#host.trouble(error);
+    if (error.code !== "ERR_STATE" && error.code !== "ERR_UNKNOWN_MEMBER")
+      this.#host.trouble(error);
   };
 }
 

@@ -371,11 +371,24 @@ export class Claims implements SuspicionEffects {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
     if (isUs) return this.#refuteAccusation("suspect", incarnation, by, source);
+    this.#repeatExit(claim, source);
     const member = this.#memberToSuspect(claim);
     if (member === undefined) return;
     const from = this.#informant(source);
     const reason = { type: "accused", by, from } as const;
     this.#suspect(member, claim, reason);
+  }
+
+  /**
+   * The sender has missed the news of an exit, and no node would confirm its suspicion. A death by
+   * timeout is not repeated, because that member may be alive and must get time to refute.
+   */
+  #repeatExit({ node, incarnation }: Suspect, { address }: ClaimSource): void {
+    const member = this.#table.get(node);
+    if (member?.reason.type !== "exited" || incarnation > member.incarnation) return;
+    const from = this.#local.member.name;
+    const claim = { type: "dead", incarnation: member.incarnation, node, from } as const;
+    this.#call.effects.sendTo(address, claim);
   }
 
   /**
