@@ -261,6 +261,10 @@ describe("the conformance suite", () => {
   });
 });
 
+function serve(node: HearsayNode): void {
+  node.handle("h", (value) => value);
+}
+
 test("a node that joins during a crash learns of the exit at its first suspicion", async () => {
   let longestMs = 0;
   for (const seed of [4, 18, 19]) {
@@ -272,15 +276,13 @@ test("a node that joins during a crash learns of the exit at its first suspicion
         .members()
         .some(({ name, state }) => victims.includes(name) && /alive|suspect/u.test(state));
     await cluster.run(async () => {
-      await cluster.form(["n0", "n1", "n2", ...victims], { discovery: "auto" }, (node) => {
-        node.handle("echo", (value) => value);
-      });
+      await cluster.form(["n0", "n1", "n2", ...victims], { discovery: "auto" }, serve);
       await cluster.sleep("3s");
       const began = cluster.now();
       await Promise.all([
         ...victims.map((name) => soon().then(() => cluster.kill(name))),
         ...["new0", "new1", "new2"].map((name) =>
-          soon().then(() => cluster.launch({ name, discovery: "auto" })),
+          soon().then(() => cluster.launch({ name, discovery: "auto" }, serve)),
         ),
       ]);
       await cluster.until(() => !cluster.nodes.some(listsVictim));
