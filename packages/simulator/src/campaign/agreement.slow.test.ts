@@ -23,6 +23,8 @@ import { runTrial } from "./trial.ts";
 const DAY_MS = 86_400_000;
 /** Three for each of the nine draws of a policy. They play every command. */
 const GATE_SEEDS = 27;
+/** A history of 100 nodes takes minutes, and one of 300 nodes can take hours. */
+const MANY_NODES = Number(process.env["HEARSAY_NODES"] ?? 100);
 /** A folder that gets the calls of each history. */
 const HISTORIES = process.env["HEARSAY_HISTORIES"];
 const COMMANDS =
@@ -74,9 +76,9 @@ test(
 );
 
 test.runIf(isNightly)(
-  "the same with 100 to 300 nodes",
+  `the same with ${MANY_NODES} nodes`,
   async () => {
-    const { tally } = await campaign(seeds(0, 3).length, [100, 300], 0);
+    const { tally } = await campaign(seeds(0, 3).length, [MANY_NODES, MANY_NODES], 0);
     expect(tally["judged"]).toBeGreaterThan(tally["excused"] ?? 0);
   },
   DAY_MS,
