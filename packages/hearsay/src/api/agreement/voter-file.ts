@@ -83,6 +83,11 @@ export class VoterFile {
     this.#trouble = trouble;
   }
 
+  /** Its name in the store. */
+  get name(): string {
+    return this.#name;
+  }
+
   /** `undefined` if there is no intact file, or it is unreadable at present. */
   read(): Promise<Uint8Array | undefined> {
     return this.#enqueue(async () => {

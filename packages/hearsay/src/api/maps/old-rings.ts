@@ -83,9 +83,9 @@ export class OldRings {
     const ring = this.#rings.get(store);
     this.#rings.delete(store);
     if (ring === undefined) return;
-    if (isImported && ring.isResumed) {
+    if (isImported)
       this.#node.rings.groups.command({ type: "discard", ring: GROUP_PREFIX + store });
-    } else if (isImported) ring.file?.delete();
+    if (isImported && !ring.isResumed) ring.file?.delete();
     ring.file?.end();
     if (ring.isResumed) this.#updates.closed(store);
   }

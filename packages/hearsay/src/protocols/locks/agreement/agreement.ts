@@ -29,7 +29,7 @@ import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts"
 import { askAgain, reconsider, retrySoon } from "./candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
-import { viewsOf } from "./ledger.ts";
+import { isAhead, viewsOf } from "./ledger.ts";
 import {
   advance,
   deadlineOf,
@@ -52,7 +52,8 @@ import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
-import { restoreVoter, saveVoter } from "./voter-state.ts";
+import { crashedVoterOf, restoreVoter, saveVoter } from "./voter-state.ts";
+import type { CrashedVoter } from "./voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
 import type { AgreementMessage, NoticeWave, RingMessage } from "./wire.ts";
 
@@ -87,6 +88,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #timing: AgreementTiming;
   private readonly rings = new LazyMap<string, RingState>();
   private readonly deadlines = new Deadlines<string>();
+  /** Ledgers that a crashed process has left on the disk, of rings that this process has not opened. */
+  private readonly unopened = new LazyMap<string, CrashedVoter>();
   /** For each `forceLeave`, the members that have not answered. */
   private readonly forceLeaves = new LazyMap<number, Set<string>>();
   private readonly notices: Notices;
@@ -217,6 +220,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
+    const stored = this.unopened.get(message.ring);
+    const isOfStored = message.type === "canvass" && message.rule === stored?.rule;
+    // An answer would let the candidate continue without the commits that the disk has.
+    if (isOfStored && isAhead(stored.position, message.position)) return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
   }
@@ -254,6 +261,12 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (command.type === "dismiss") return this.#forceLeave(command.id, command.name, context);
     if (command.type === "listed") return this.#onListed(command.listing, context);
     const known = this.rings.get(command.ring);
+    if (command.type === "stored") {
+      const voter = known ? undefined : crashedVoterOf(command.ring, command.bytes);
+      if (voter !== undefined) this.unopened.set(command.ring, voter);
+      return;
+    }
+    if (command.type === "open" || command.type === "discard") this.unopened.delete(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
       return this.#open(command, context);
     }

@@ -89,6 +89,8 @@ export type RingCommand =
 
 export type AgreementCommand =
   | RingCommand
+  /** The disk has these bytes of an earlier process, for a ring that is not open yet. */
+  | { readonly type: "stored"; readonly ring: string; readonly bytes: Uint8Array }
   /** From a provider that lists every instance; `undefined` before its first answer. */
   | { readonly type: "listed"; readonly listing: InstanceListing | undefined }
   /** An operator says that a member has ended for good. `memberDismissed` follows. */

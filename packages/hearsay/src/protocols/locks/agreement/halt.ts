@@ -26,6 +26,7 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
 const MAX_LISTED = 5;
 const REMOVE =
   "Bring those members back. If they have exited permanently, remove each with forceLeave";
+const OPEN = "A member that has restarted votes only after it has opened the map or ring again";
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
@@ -74,7 +75,8 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   if (missing.length > 0) {
     const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
-    return { why: whyOf(rule), words, cure: REMOVE, missing };
+    const areRunning = missing.every((name) => cluster.living.has(name) && !cluster.isGone(name));
+    return { why: whyOf(rule), words, cure: areRunning ? `${OPEN}. ${REMOVE}` : REMOVE, missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
     const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;
@@ -98,7 +100,8 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
   if (ring.committed === undefined) {
     const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
-    return { why: "notAgreed", words, cure: CONNECT, missing };
+    const cure = unanswered.length > 0 ? `${CONNECT}. ${OPEN}` : CONNECT;
+    return { why: "notAgreed", words, cure, missing };
   }
   const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
   return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };

@@ -4,6 +4,7 @@
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
+import type { LedgerPosition } from "./ledger.ts";
 import { makePromise } from "./read-lease.ts";
 import { DRAWS_PER_MS, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
@@ -97,6 +98,21 @@ export function storedRingOf(
   const state = decode(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
   return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
+}
+
+export interface CrashedVoter {
+  readonly rule: string;
+  readonly position: LedgerPosition;
+}
+
+/** Describes the ledger in a file, if its process has ended without leaving the ring. */
+export function crashedVoterOf(name: string, bytes: Uint8Array): CrashedVoter | undefined {
+  const state = decode(bytes);
+  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  const { members, position } = applyChange(emptyLedger(), state.ledger);
+  return members.some(({ seat }) => seat === state.seat)
+    ? { rule: state.rule, position }
+    : undefined;
 }
 
 function decode(bytes: Uint8Array): VoterState | undefined {
