@@ -44,3 +44,23 @@ test("after a graceful shutdown, the snapshots of the others are enough", () =>
   play("a", "close", async (opener) => {
     expect(await open(opener).add("n", 1)).toBe(7);
   }));
+
+test.for([
+  { opener: "b", why: "its ledger is current, but the others may return as a quorum" },
+  { opener: "new", why: "the others have votes, but no snapshot yet" },
+])("$opener waits: $why", ({ opener }) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await cluster.form(["a", "b", "c"], options);
+    await Promise.all(old.map((node) => open(node).ready()));
+    await open(old[1]).add("n", 1);
+    await Promise.all(old.map((node) => cluster.kill(node)));
+    const nodes = await cluster.form(["a", "b", "c", "new"], options);
+    for (const node of nodes) node.on("trouble", () => {});
+    await cluster.sleep("15s");
+    const add = () => open(cluster.node(opener)).add("n", 1, { timeoutMs: 20_000 });
+    await expect(add()).rejects.toMatchObject({ mayHaveRun: false });
+    await Promise.all(nodes.map((node) => open(node).ready()));
+    expect(await add()).toBe(2);
+  });
+});

@@ -143,6 +143,15 @@ export class Groups implements Subsystem {
     return this.#files.areUsed ? this.#files.open(name) : undefined;
   }
 
+  /** Tells the machine of the vote files among `names` whose rings begin with `prefix`, and are not open. */
+  async findVotes(names: readonly string[], prefix: string): Promise<void> {
+    for (const ring of await this.#files.ringsIn(names)) {
+      if (!ring.startsWith(prefix) || this.#entries.has(ring)) continue;
+      const bytes = await this.storedVotes(ring)?.read();
+      if (bytes !== undefined) this.command({ type: "stored", ring, bytes });
+    }
+  }
+
   /** Calls back when another member founds or coordinates a ring that is not open here. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;

@@ -10,6 +10,7 @@ import { crc32, encodeUtf8 } from "../../core/codec/index.ts";
 import { describeThrown, HearsayError, later } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { storedRingName } from "../../protocols/locks/agreement/index.ts";
 import { noop } from "../noop.ts";
 
 /** `failed` follows each attempt that fails. Then one of the other two ends the write. */
@@ -20,6 +21,7 @@ export interface WriteOutcomes {
   found(state: Uint8Array): void;
 }
 
+const FILE_PREFIX = "~ring~";
 const CHECKSUM_BYTES = 4;
 /** Soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
@@ -40,6 +42,17 @@ export class VoterFiles {
   /** Whether the node has, or may have had, its votes in its store. */
   get areUsed(): boolean {
     return this.#store?.isExclusive === true;
+  }
+
+  /** The rings that have a file among these names of the store. A file that is unreadable is reported when its ring opens. */
+  async ringsIn(names: readonly string[]): Promise<string[]> {
+    const ringOf = async (name: string): Promise<string | undefined> => {
+      const bytes = (await this.#store?.read(name)) ?? (await this.#store?.readPrevious?.(name));
+      return bytes && storedRingName(bytes.subarray(0, -CHECKSUM_BYTES));
+    };
+    const files = names.filter((name) => name.startsWith(FILE_PREFIX));
+    const rings = await Promise.all(files.map((name) => ringOf(name).catch(noop)));
+    return rings.flatMap((ring) => ring ?? []);
   }
 
   /** `undefined` if the votes stay in memory. */
@@ -77,15 +90,10 @@ export class VoterFile {
     // A ring's name can be too long for a file's. The state has it whole, and is not used for another ring.
     const name = encodeUtf8(ring);
     const hashes = [name, name.toReversed()].map((bytes) => checksumOf(bytes).toString(16));
-    this.#name = `~ring~${hashes.join("-")}`;
+    this.#name = `${FILE_PREFIX}${hashes.join("-")}`;
     this.#store = store;
     this.#clock = clock;
     this.#trouble = trouble;
-  }
-
-  /** Its name in the store. */
-  get name(): string {
-    return this.#name;
   }
 
   /** `undefined` if there is no intact file, or it is unreadable at present. */

@@ -64,14 +64,8 @@ export class MapUpdates {
   }
 
   /** Tells agreement of the votes on disk for maps that are not open. `names` lists the snapshot store. */
-  async findVotes(names: ReadonlySet<string>): Promise<void> {
-    const { groups } = this.#node.rings;
-    for (const store of names) {
-      const ring = GROUP_PREFIX + store;
-      const file = this.#entries.get(store)?.replicas ? undefined : groups.storedVotes(ring);
-      const bytes = file && names.has(file.name) ? await file.read() : undefined;
-      if (bytes !== undefined) groups.command({ type: "stored", ring, bytes });
-    }
+  findVotes(names: readonly string[]): Promise<void> {
+    return this.#node.rings.groups.findVotes(names, GROUP_PREFIX);
   }
 
   opened(store: string, policy: ResolvedRingOptions | undefined): void {

@@ -255,7 +255,7 @@ export class Maps implements Subsystem {
   start(): void {
     this.#hosted.start();
     this.#durable?.start();
-    void this.#closing.start().then((names) => this.#updates?.findVotes(new Set(names)));
+    void this.#closing.start().then((names) => this.#updates?.findVotes(names));
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }

@@ -225,7 +225,9 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     // An answer would let the candidate continue without the commits that the disk has.
     if (isOfStored && isAhead(stored.position, message.position)) return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
-    effects.post(peer, closedStatus(message.ring, attempt, this.cluster, this.#timing, now));
+    const status = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
+    // Its votes return when it opens the ring, so no recovery may count them as lost.
+    effects.post(peer, isOfStored ? { ...status, isStarting: true } : status);
   }
 
   /** Answers like a node that has not opened the ring yet: it neither votes nor blocks an election. */

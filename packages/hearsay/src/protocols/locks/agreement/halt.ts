@@ -100,8 +100,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
   if (ring.committed === undefined) {
     const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
-    const cure = unanswered.length > 0 ? `${CONNECT}. ${OPEN}` : CONNECT;
-    return { why: "notAgreed", words, cure, missing };
+    return { why: "notAgreed", words, cure: `${CONNECT}. ${OPEN}`, missing };
   }
   const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
   return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };

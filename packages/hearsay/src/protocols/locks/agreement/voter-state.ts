@@ -100,6 +100,11 @@ export function storedRingOf(
   return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
 }
 
+/** The name of the ring whose state a file has. */
+export function storedRingName(bytes: Uint8Array): string | undefined {
+  return decode(bytes)?.ring;
+}
+
 export interface CrashedVoter {
   readonly rule: string;
   readonly position: LedgerPosition;
