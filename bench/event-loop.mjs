@@ -3,6 +3,7 @@
  * @module
  */
 import { readFileSync } from "node:fs";
+import { setImmediate as nextIteration } from "node:timers/promises";
 
 /** Returns a function that ends the measurement. */
 export function watchLoop() {
@@ -22,6 +23,17 @@ export function watchLoop() {
     const { user, system } = process.cpuUsage(started);
     return { ...figures, cpuMs: (user + system) / 1000 };
   };
+}
+
+/** The floor of the longest block: what the machine itself adds to a program that only computes, in steps of 1 ms. */
+export async function longestBlockOfFloor(ms) {
+  const stop = watchLoop();
+  for (const endsAt = performance.now() + ms; performance.now() < endsAt;) {
+    const stepEndsAt = performance.now() + 1;
+    while (performance.now() < stepEndsAt);
+    await nextIteration();
+  }
+  return stop().longestMs;
 }
 
 function threadCpuMs() {

@@ -17,7 +17,7 @@ import { runInNewContext } from "node:vm";
 import { createNode, textEncoding } from "hearsay";
 import { startRedis } from "./beside-redis.mjs";
 import { Child, isChild, option, serve } from "./children.mjs";
-import { watchLoop } from "./event-loop.mjs";
+import { longestBlockOfFloor, watchLoop } from "./event-loop.mjs";
 import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
@@ -43,7 +43,9 @@ async function lead(args) {
     const goal = { peer: "Redis", theirs: redis, atMost: 250 };
     reportGoal(`bytes per key, ${bytes}-byte values`, copied.memory / keys, goal);
     const longestMs = Math.max(copied.longestMs, served.longestMs);
-    reportGoal(`longest block in a first copy of ${keys} keys, ms`, longestMs, { atMost: 20 });
+    const floorMs = await longestBlockOfFloor(copied.ms);
+    const blockGoal = { peer: "floor", theirs: floorMs, atMost: 20 };
+    reportGoal(`longest block in a first copy of ${keys} keys, ms`, longestMs, blockGoal);
     const memory = (name, { memory: used, estimate }) => {
       return [
         name,
@@ -60,7 +62,7 @@ async function lead(args) {
     };
     table(
       ["first copy, ms", "until ready", "CPU", "longest block", "its CPU"],
-      [copy("receiver", copied), copy("sender", served)],
+      [copy("receiver", copied), copy("sender", served), ["floor", "", "", round(floorMs), ""]],
     );
     table(
       ["local reads", "µs"],

@@ -14,7 +14,7 @@ import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/
 import { fileURLToPath } from "node:url";
 import { createNode, textEncoding } from "hearsay";
 import { Child, isChild, option, serve } from "./children.mjs";
-import { watchLoop } from "./event-loop.mjs";
+import { longestBlockOfFloor, watchLoop } from "./event-loop.mjs";
 import { reportGoal } from "./goals.mjs";
 import { printMachine, table } from "./measure.mjs";
 
@@ -72,7 +72,10 @@ async function lead(args) {
     console.log(`Suspicions of the loading node: ${suspicions}`);
     const longestMs = Math.max(load.longestMs, save.longestMs, reload.longestMs);
     reportGoal(`loading a snapshot of ${keys} keys, ms`, load.ms, { atMost: GOALS.loadMs });
-    reportGoal("longest step of loading or saving it, ms", longestMs, { atMost: GOALS.blockMs });
+    const floorMs = await longestBlockOfFloor(load.ms + save.ms + reload.ms);
+    console.log(`Longest block of the floor, ms: ${floorMs.toFixed(0)}`);
+    const blockGoal = { peer: "floor", theirs: floorMs, atMost: GOALS.blockMs };
+    reportGoal("longest step of loading or saving it, ms", longestMs, blockGoal);
   } finally {
     await peer.stop();
     for (const child of [writer, saver, loader]) child.end("SIGKILL");

@@ -45,7 +45,7 @@ export interface AntiEntropyConfig {
   /**
    * The maximum number of rows that this node sends in one message of a comparison. A lower value
    * blocks the event loop for less time, but needs more round trips.
-   * @default 512
+   * @default 256
    */
   readonly maxWordsRows: number;
   /** Bytes of the largest packet. Larger messages use a connection. @default 1200 */
@@ -64,7 +64,7 @@ export interface AntiEntropyConfig {
   /**
    * The maximum number of messages in one comparison, from both sides together. Further messages
    * are ignored (`talkTooLong`).
-   * @default 16384
+   * @default 32768
    */
   readonly maxSteps: number;
   /**
@@ -78,7 +78,7 @@ export interface AntiEntropyConfig {
 /**
  * A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic.
  * The fanout is that of memberlist, and eight hops reach thousands. A message holds four of the
- * largest values, and a packet fits IPv6's least MTU of 1,280. A node merges 512 rows in a few
+ * largest values, and a packet fits IPv6's least MTU of 1,280. A node merges 256 rows in a few
  * milliseconds, and one comparison copies four million. The other limits bound what one peer can
  * make this node do.
  */
@@ -90,11 +90,11 @@ export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<
     maxStores: option.integer(1, 1 << 20, 1024),
     storesPerRound: option.integer(1, 65_536, 64),
     maxWordsBytes: option.integer(1024, 16 << 20, 256 << 10),
-    maxWordsRows: option.integer(64, 16 << 20, 512),
+    maxWordsRows: option.integer(64, 16 << 20, 256),
     packetBytes: option.integer(128, 65_000, 1200),
     maxRoundBytes: option.integer(1024, Number.MAX_SAFE_INTEGER, 32 << 20),
     maxAnswers: option.integer(1, 1 << 20, 1024),
-    maxSteps: option.integer(2, 65_535, 16_384),
+    maxSteps: option.integer(2, 65_535, 32_768),
     maxStreams: option.integer(1, 4096, 16),
   },
   {

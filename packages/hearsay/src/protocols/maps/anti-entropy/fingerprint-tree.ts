@@ -258,7 +258,8 @@ export class FingerprintTree {
     this.isStale = false;
     const { nodes } = this;
     for (let at = FIELDS * ((1 << this.levels) - 1); at > FIELDS; at -= FIELDS) {
-      const [left, right] = [2 * at, 2 * at + FIELDS];
+      const left = 2 * at;
+      const right = left + FIELDS;
       nodes[at + COUNT] = (nodes[left + COUNT] as number) + (nodes[right + COUNT] as number);
       nodes[at + HIGH] = (nodes[left + HIGH] as number) + (nodes[right + HIGH] as number);
       nodes[at + LOW] = (nodes[left + LOW] as number) + (nodes[right + LOW] as number);
@@ -295,7 +296,7 @@ export class FingerprintTree {
     const levels = Math.min(wanted, this.#maxDepth);
     if (levels <= this.levels) return;
     // The sums of the old nodes stay as they are.
-    this.isStale ||= levels > this.levels + 1;
+    this.isStale ||= levels > this.levels + 1 && this.size > 0;
     this.levels = levels;
     const nodes = (this.nodes = grown(this.nodes, FIELDS * (2 << levels)));
     // In the order of the slots: following the chains would miss the cache at every step.

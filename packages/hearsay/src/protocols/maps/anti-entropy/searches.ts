@@ -246,6 +246,7 @@ export class Searches {
       if (state.hasCompared && !isPosted) return;
       state.hasCompared = true;
       if (sharesGap) state.sourceGap = inherited(gap);
+      search.expect?.(rows);
       return this.#parts.compare([store], peer, context, isPosted);
     }
     const next = state.queue.pop();

@@ -204,6 +204,8 @@ export interface StoreSearch {
    * @default none
    */
   gap?(): SearchGap | undefined;
+  /** A copy of about this many rows begins. @internal */
+  expect?(rows: number): void;
   /** The search has waited a minute for these members, and continues. */
   waits?(turn: StoreTurn, members: readonly string[]): void;
 }

@@ -6,8 +6,8 @@
  * @module
  */
 
-/** A longer block is split. */
-const BLOCK_NUMBERS = 128;
+/** A longer block is split. With shorter blocks, moving the list of blocks costs more than moving the numbers in one block. */
+const BLOCK_NUMBERS = 512;
 
 export class RunList {
   /** The number of runs. */

@@ -145,3 +145,32 @@ test("a node that has compared a map counts as its holder, until it was silent f
   pass(86_400_001);
   expect(ann.holders).toEqual([]);
 });
+
+describe("a store that expects a first copy", () => {
+  const storeOf = (options = {}) =>
+    new MapStore("map", LAST_WRITER as MapKind, { replica: "bob", ...OPTIONS, ...options });
+
+  test("sizes its index at once, keeps that size when it is restored, and takes the rows", () => {
+    const { ann, bob, act, compareBoth } = scene(LAST_WRITER as MapKind);
+    for (let i = 0; i < 100; i++) {
+      act({ type: "set", key: `${i}`, value: VALUE, awaited: undefined });
+    }
+    bob.expect(200_000);
+    compareBoth();
+    expect([bob.size, bob.index.tree.depth]).toEqual([100, 16]);
+    expect(bob.index.tree.sum(1, 2 ** 31)).toEqual(ann.index.tree.sum(1, 2 ** 31));
+    const restored = storeOf();
+    restored.restore(bob.save());
+    expect(restored.index.tree.depth).toBe(16);
+  });
+
+  test.each([{ maxBytes: 1 << 20 }, { limits: { maxEntries: 10 } }])(
+    "allocates nothing for more rows than %o allows",
+    (options) => {
+      const store = storeOf(options);
+      const { depth } = store.index.tree;
+      store.expect(1_000_000);
+      expect(store.index.tree.depth).toBe(depth);
+    },
+  );
+});

@@ -40,6 +40,7 @@ import { MapMemory, MapRoom } from "./map-room.ts";
 import type { ByteLimits } from "./map-room.ts";
 import { OwnWrites } from "./own-writes.ts";
 import { RowIndex } from "./row-index.ts";
+import { LEAST_ROW_BYTES } from "./row-weights.ts";
 import { Search } from "./search.ts";
 import { SnapshotLoading } from "./snapshot-loading.ts";
 import { Transfer } from "./transfer.ts";
@@ -112,6 +113,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** Whether the application knows that the map is full. */
   isReportedFull = false;
   private offMs = 0;
+  /** Saved, because the depth of the index decides how messages are divided. */
+  private reservedRows = 0;
 
   /**
    * `holder` is the name of this node, and `memory` is shared by all its maps.
@@ -278,14 +281,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
     const asked = mutation as MapMutation;
     switch (asked.type) {
-      case "load": {
+      case "load":
         this.loading.load(asked.saved, asked.patienceMs, turn);
-        const rows = Math.min(this.loading.rows, this.map.limits.maxEntries);
-        this.#packed?.table.reserve(rows);
-        this.index.tree.reserve(rows);
+        this.#reserve(this.loading.rows);
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
-      }
       case "noSnapshot":
         this.loading.isReading = false;
         return undefined;
@@ -308,6 +308,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       default:
         return this.copies.mutate(asked, turn);
     }
+  }
+
+  /** @internal A first copy of this many rows begins. */
+  expect(rows: number): void {
+    if (this.room.shortageFor(rows * LEAST_ROW_BYTES) === undefined) this.#reserve(rows);
+  }
+
+  /** Sizes the table and the index before the rows arrive, because growing them later blocks the event loop. */
+  #reserve(rows: number): void {
+    this.reservedRows = Math.min(Math.max(rows, this.reservedRows), this.map.limits.maxEntries);
+    this.#packed?.table.reserve(this.reservedRows);
+    this.index.tree.reserve(this.reservedRows);
   }
 
   /** @internal The time by which values expire, in whole ms since 1970. */
@@ -476,6 +488,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     const [rows, state] = saved as [Delta<unknown>, Saved];
     this.map.restore(rows);
     restoreState(this, state);
+    this.#reserve(this.reservedRows);
     this.loading.reserve();
   }
 

@@ -21,11 +21,9 @@ import type {
   StoreSummary,
   StoreTurn,
 } from "../anti-entropy/index.ts";
-import { bytes } from "../../../core/codec/index.ts";
-import type { Field } from "../../../core/codec/index.ts";
+import { viewedBytes } from "../../../core/codec/index.ts";
 import { PackedRows, rowsField } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
-import { Slab } from "../../../core/kernel/index.ts";
 import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
@@ -49,10 +47,6 @@ const LARGE_COPY = { rows: 16_384, firstRows: 40, rowsPerStep: 3 } as const;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
-
-const RECEIVED_VALUES = /* @__PURE__ */ new Slab();
-/** Packed rows copy their values, so a received value needs no buffer of its own. */
-const transientValue = (maxBytes: number): Field<unknown> => bytes(maxBytes, RECEIVED_VALUES);
 
 /** The comparison that a message belongs to. */
 interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
@@ -243,7 +237,8 @@ function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
     get tree() {
       return index.tree;
     },
-    field: isPacked ? rowsField(transientValue, map.limits) : codec.rows,
+    // Packed rows copy their values, so a received value needs no buffer of its own.
+    field: isPacked ? rowsField<unknown>(viewedBytes, map.limits) : codec.rows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,
     takeAll: (rows, turn) => {
@@ -283,6 +278,7 @@ function searchOf(store: MapStore): StoreSearch {
     rows: () => store.index.tree.size + store.loadedRows,
     history: () => store.loadedGone,
     others: () => store.search.others,
+    expect: (rows) => store.expect(rows),
     gap: () => store.search.gap,
     end(turn, lostRows = 0, gap) {
       store.search.gap = gap;

@@ -32,6 +32,9 @@ const PACKED_ROW_BYTES = 56;
 /** The key of a packed deletion once more, in the set of deleted keys, without its characters. */
 const DELETED_KEY_BYTES = 80;
 
+/** No row of any kind weighs less. */
+export const LEAST_ROW_BYTES: number = PACKED_ROW_BYTES + /* @__PURE__ */ packedWeight("", 0);
+
 const SIBLINGS: RowWeights = {
   bytesOf: (key, length) => 544 + objectWeight(key, length),
   expiryBytes: EXPIRY_BYTES,
