@@ -5,9 +5,10 @@ import { FingerprintTree, POSITIONS } from "./fingerprint-tree.ts";
 import { HASHER } from "./fingerprint.ts";
 
 describe("the tree", () => {
-  test("says of any range what adding up would say, as slots come and go", () => {
+  test.each([0, 200_000])("sums any range as slots come and go, with %i reserved", (reserved) => {
     const rng = new Sfc32(1);
     const tree = new FingerprintTree(20);
+    tree.reserve(reserved);
     const slots = new Map<number, { position: number; high: number; low: number }>();
     const all = (from: number, to: number) => {
       const sum = { count: 0, high: 0, low: 0 };
@@ -90,8 +91,8 @@ describe("the tree", () => {
       if (slot === 100) reserved?.reserve(1_000_000);
       const { high, low } = HASHER.begin(0).word(slot).end();
       for (const tree of trees) tree.add(slot, high, high, low);
-      // A recent read, so that no sum is outdated before the tree deepens.
-      if (slot % 64 === 63) for (const tree of trees) tree.sum(0, 2 ** 31);
+      // Some branches are stale when the tree deepens, and others are not.
+      if (slot % 64 === 63) for (const tree of trees) tree.sum(0, high);
     }
     expect(trees.map(({ depth }) => depth)).toEqual([4, 17, 17]);
     const [expected, ...others] = trees.map((tree) => [

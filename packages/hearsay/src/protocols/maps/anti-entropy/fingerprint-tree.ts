@@ -10,6 +10,9 @@
  * A position is 32 bits, the hash of a key. The tree deepens as it fills, to `maxDepth`, so that a leaf has four slots at most on
  * average. The sum of a node does not depend on the depth, so trees of different size can be compared. The sum of
  * any range of positions costs two paths, and so ranges of equal counts are found here, too.
+ *
+ * The lowest levels form _branches_. A change skips the inner nodes of its branch, which would miss the cache, and the next read of
+ * that branch sums them again.
  * @module
  */
 
@@ -26,6 +29,8 @@ export const POSITIONS = 0x1_0000_0000;
 /** With `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
 const MIN_DEPTH = 4;
 const SLOTS_PER_LEAF = 4;
+/** Summing a branch takes a few µs. Summing a whole tree of a million items would block the event loop for 10 ms. */
+const BRANCH_LEVELS = 10;
 /** Deepening takes about 10 ms at this size, and twice as long for each further level. So it then adds two levels at once. */
 const MANY_ITEMS = 1 << 17;
 /** In the place of a slot, where there is none. */
@@ -45,16 +50,14 @@ const LOW = 2;
 /** The first slot of a leaf, or the successor of a slot, plus `LINK_OFFSET`. It is 0 in an empty leaf and in an unused slot. */
 const LINK = 3;
 const LINK_OFFSET = 2;
+/** In an inner node, in place of a link: 1 at the root of a branch that has changed since it was summed. */
+const IS_STALE = 3;
 
 export class FingerprintTree {
   readonly #maxDepth: number;
   private levels = MIN_DEPTH;
   /** As in a heap: the root is 1, and the children of i are 2i and 2i + 1. */
   private nodes = new Uint32Array(FIELDS * (2 << MIN_DEPTH));
-  /** Changes since the nodes between the leaves and the root were last read. */
-  private unread = 0;
-  /** Whether only the leaves and the root are up to date. */
-  private isStale = false;
   private readonly pages: Uint32Array[] = [new Uint32Array(FIELDS * FIRST_CAPACITY)];
 
   constructor(maxDepth: number) {
@@ -154,7 +157,6 @@ export class FingerprintTree {
   sum(from: number, to: number): Sum {
     if (from <= 0 && to >= POSITIONS) return this.total;
     const sum = { count: 0, high: 0, low: 0 };
-    this.#refresh();
     if (from < to) this.#gather(1, 0, POSITIONS, from, to, sum);
     return { count: sum.count, high: sum.high >>> 0, low: sum.low >>> 0 };
   }
@@ -185,10 +187,10 @@ export class FingerprintTree {
 
   /** The position of the slot that has `rank` others before it, counted from the least position of all. */
   positionOfRank(rank: number): number {
-    this.#refresh();
     let node = 1;
     let left = rank;
     for (let depth = 0; depth < this.levels; depth++) {
+      this.#refresh(node);
       node *= 2;
       const count = this.#countOf(node);
       if (left >= count) {
@@ -217,7 +219,7 @@ export class FingerprintTree {
   /** Skips the largest empty subtree that begins at this leaf. During a first copy, most of the tree is empty. */
   #leafAfter(leaf: number): number {
     let span = 1;
-    if (this.isStale) return leaf + span;
+    if (this.nodes[FIELDS * this.#branchOf(leaf) + IS_STALE] === 1) return leaf + span;
     for (let node = leaf; node % 2 === 0 && this.#countOf((node >>>= 1)) === 0;) span *= 2;
     return leaf + span;
   }
@@ -244,25 +246,34 @@ export class FingerprintTree {
     this.nodes[FIELDS * leaf + LINK] = slot + LINK_OFFSET;
   }
 
-  /** Adds along the path from a leaf to the root, until the paths have cost as much as summing all nodes again. */
-  #climb(leaf: number, count: number, high: number, low: number): void {
-    const { nodes, levels } = this;
-    this.isStale ||= ++this.unread * levels > 1 << levels;
-    const step = this.isStale ? levels : 1;
-    for (let node = leaf; node > 0; node >>>= step) addTo(nodes, node, count, high | 0, low | 0);
+  /** The root of the branch that a leaf belongs to. */
+  #branchOf(leaf: number): number {
+    return leaf >>> Math.min(this.levels, BRANCH_LEVELS);
   }
 
-  #refresh(): void {
-    this.unread = 0;
-    if (!this.isStale) return;
-    this.isStale = false;
+  /** Adds to a leaf, and to the path from its branch to the root. */
+  #climb(leaf: number, count: number, high: number, low: number): void {
     const { nodes } = this;
-    for (let at = FIELDS * ((1 << this.levels) - 1); at > FIELDS; at -= FIELDS) {
-      const left = 2 * at;
-      const right = left + FIELDS;
-      nodes[at + COUNT] = (nodes[left + COUNT] as number) + (nodes[right + COUNT] as number);
-      nodes[at + HIGH] = (nodes[left + HIGH] as number) + (nodes[right + HIGH] as number);
-      nodes[at + LOW] = (nodes[left + LOW] as number) + (nodes[right + LOW] as number);
+    const branch = this.#branchOf(leaf);
+    addTo(nodes, leaf, count, high | 0, low | 0);
+    nodes[FIELDS * branch + IS_STALE] = 1;
+    for (let node = branch; node > 0; node >>>= 1) addTo(nodes, node, count, high | 0, low | 0);
+  }
+
+  /** Must be called before the children of an inner node are read. */
+  #refresh(node: number): void {
+    const { nodes } = this;
+    if (nodes[FIELDS * node + IS_STALE] === 0) return;
+    nodes[FIELDS * node + IS_STALE] = 0;
+    for (let depth = Math.min(this.levels, BRANCH_LEVELS) - 1; depth > 0; depth--) {
+      const end = FIELDS * ((node + 1) << depth);
+      for (let at = FIELDS * (node << depth); at < end; at += FIELDS) {
+        const left = 2 * at;
+        const right = left + FIELDS;
+        nodes[at + COUNT] = (nodes[left + COUNT] as number) + (nodes[right + COUNT] as number);
+        nodes[at + HIGH] = (nodes[left + HIGH] as number) + (nodes[right + HIGH] as number);
+        nodes[at + LOW] = (nodes[left + LOW] as number) + (nodes[right + LOW] as number);
+      }
     }
   }
 
@@ -286,6 +297,7 @@ export class FingerprintTree {
         sum.low = (sum.low + this.lowOf(slot)) | 0;
       }
     } else {
+      this.#refresh(node);
       this.#gather(2 * node, start, width / 2, from, to, sum);
       this.#gather(2 * node + 1, start + width / 2, width / 2, from, to, sum);
     }
@@ -295,17 +307,15 @@ export class FingerprintTree {
   #deepen(wanted: number): void {
     const levels = Math.min(wanted, this.#maxDepth);
     if (levels <= this.levels) return;
-    // The sums of the old nodes stay as they are.
-    this.isStale ||= levels > this.levels + 1 && this.size > 0;
     this.levels = levels;
-    const nodes = (this.nodes = grown(this.nodes, FIELDS * (2 << levels)));
+    this.nodes = new Uint32Array(FIELDS * (2 << levels));
     // In the order of the slots: following the chains would miss the cache at every step.
     for (const [number, page] of this.pages.entries()) {
       for (let at = 0; at < page.length; at += FIELDS) {
         if (page[at + LINK] === 0) continue;
         const leaf = this.#leafOf(page[at + POSITION] as number);
         this.#chain(page, (number << PAGE_BITS) + at / FIELDS, leaf);
-        addTo(nodes, leaf, 1, (page[at + HIGH] as number) | 0, (page[at + LOW] as number) | 0);
+        this.#climb(leaf, 1, page[at + HIGH] as number, page[at + LOW] as number);
       }
     }
   }
