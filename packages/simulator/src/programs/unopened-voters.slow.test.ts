@@ -40,10 +40,13 @@ test.for(["a", "new"])("after a crash, %s waits until the others open the map", 
   }),
 );
 
-test("after a graceful shutdown, the snapshots of the others are enough", () =>
-  play("a", "close", async (opener) => {
-    expect(await open(opener).add("n", 1)).toBe(7);
-  }));
+test.for(["a", "new"])(
+  "after a graceful shutdown, the others' snapshots are enough for %s",
+  (first) =>
+    play(first, "close", async (opener) => {
+      expect(await open(opener).add("n", 1)).toBe(7);
+    }),
+);
 
 test.for([
   { opener: "b", why: "its ledger is current, but the others may return as a quorum" },
@@ -62,5 +65,104 @@ test.for([
     await expect(add()).rejects.toMatchObject({ mayHaveRun: false });
     await Promise.all(nodes.map((node) => open(node).ready()));
     expect(await add()).toBe(2);
+  });
+});
+
+/** Seeds, because discovery would wait for the instances that it lists. */
+function restarts(program: (cluster: VirtualCluster, start: Start) => Promise<void>) {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 10] } });
+  const start: Start = async (name, ...seeds) => {
+    const node = cluster.createNode({ name, seeds, maps: options.maps });
+    node.on("trouble", () => {});
+    await node.start();
+    return node;
+  };
+  return cluster.run(() => program(cluster, start));
+}
+
+type Start = (name: string, ...seeds: string[]) => Promise<HearsayNode>;
+
+const add = (node: HearsayNode) => open(node).add("n", 1, { timeoutMs: 40_000 });
+
+async function closeInTurn(cluster: VirtualCluster, start: Start): Promise<void> {
+  const [a, b] = [await start("a"), await start("b", "a")];
+  await Promise.all([a, b].map((node) => open(node).ready()));
+  await add(a);
+  await cluster.sleep("7s");
+  await a.close();
+  expect(await add(b)).toBe(2);
+  await b.close();
+}
+
+test("an outdated replica waits for the last one, which returns later and does not open the map", () =>
+  restarts(async (cluster, start) => {
+    await closeInTurn(cluster, start);
+    const a = await start("a");
+    open(a);
+    await cluster.sleep("15s");
+    const b = await start("b", "a");
+    await expect(add(a)).rejects.toMatchObject({ mayHaveRun: false });
+    await open(b).ready();
+    expect(await add(a)).toBe(3);
+  }));
+
+test("a new instance does not continue from the snapshot of an outdated replica", () =>
+  restarts(async (cluster, start) => {
+    await closeInTurn(cluster, start);
+    const a = await start("a");
+    await cluster.sleep("15s");
+    const fresh = await start("new", "a");
+    await expect(add(fresh)).rejects.toMatchObject({ mayHaveRun: false });
+    const b = await start("b", "a");
+    await expect(add(fresh)).rejects.toMatchObject({ mayHaveRun: false });
+    await Promise.all([a, b].map((node) => open(node).ready()));
+    expect(await add(fresh)).toBe(3);
+  }));
+
+test("a new instance continues from the snapshot of the last replica", () =>
+  restarts(async (cluster, start) => {
+    await closeInTurn(cluster, start);
+    await start("b");
+    await cluster.sleep("15s");
+    expect(await add(await start("new", "b"))).toBe(3);
+  }));
+
+test("a voter with an empty disk does not replace one whose disk may return", () =>
+  restarts(async (cluster, start) => {
+    const a = await start("a");
+    const empty = cluster.disk("a").copy();
+    const [b, c] = [await start("b", "a"), await start("c", "a")];
+    await Promise.all([a, b, c].map((node) => open(node).ready()));
+    await add(a);
+    await cluster.sleep("7s");
+    await a.close();
+    await b.close();
+    expect(await add(c)).toBe(2);
+    await cluster.kill(c);
+    cluster.disk("b").replace(empty);
+    const outdated = await start("a");
+    open(await start("b", "a"));
+    await expect(add(outdated)).rejects.toMatchObject({ mayHaveRun: false });
+    await open(await start("c", "a")).ready();
+    expect(await add(outdated)).toBe(3);
+  }));
+
+test("two rings of one map report their loss also if they meet only after a crash of both", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [first] = await cluster.form(["a"], options);
+    await add(first);
+    await cluster.kill(first);
+    await cluster.sleep("15s");
+    const [fresh] = await cluster.form(["new"], options);
+    expect(await add(fresh)).toBe(1);
+    await cluster.kill(fresh);
+    const codes: unknown[] = [];
+    for (const node of await cluster.form(["a", "new"], options)) {
+      node.on("trouble", ({ error }) => codes.push(error.code));
+      open(node);
+    }
+    await cluster.sleep("30s");
+    expect(codes).toContain("ERR_MEMORY_LOST");
   });
 });

@@ -117,7 +117,7 @@ export class ClosingMaps {
    * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
    * `settle` gets the outcome of the opening if the program opens the map meanwhile.
    */
-  lend(store: string, settle: (error?: Error) => void): void {
+  lend(store: string, onLoaded: () => void, settle: (error?: Error) => void): void {
     const { host } = this.#ports;
     const read = readStoreName(store);
     if (this.#handing.has(store) || host.store(store) !== undefined) return;
@@ -129,6 +129,7 @@ export class ClosingMaps {
     this.#hosted.open(read.name, read.kind, (error) => {
       if (!isLent()) return settle(error);
       if (error === undefined) {
+        onLoaded();
         const cancel = host.after(LEND_MS, () => {
           this.#lendTimers.delete(cancel);
           if (isLent()) void this.#tracked(this.#close(store, closed, true));

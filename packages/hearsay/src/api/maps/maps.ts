@@ -293,7 +293,11 @@ export class Maps implements Subsystem {
         return true;
       case "storeSought":
         if (this.#open.has(event.store)) return true;
-        this.#closing.lend(event.store, (error) => this.#settle(event.store, error));
+        this.#closing.lend(
+          event.store,
+          () => this.#updates?.lent(event.store),
+          (error) => this.#settle(event.store, error),
+        );
         return true;
       case "mapPartial":
         // Another durable replica closes its plain store once the database has all rows.

@@ -96,7 +96,7 @@ export interface ClearOptions extends KeyOptions, WriteOptions {}
 export interface CloseOptions {
   /**
    * Whether the map's snapshot stays on this node's disk. With `false`, the snapshot is always
-   * deleted.
+   * deleted, even if it is the only copy of the latest writes.
    * @default kept if this disk has votes of the map's policy or the snapshot store is shared;
    *   otherwise deleted once another replica confirms that it has the latest writes
    */

@@ -29,7 +29,7 @@ import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts"
 import { askAgain, reconsider, retrySoon } from "./candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
-import { isAhead, viewsOf } from "./ledger.ts";
+import { viewsOf } from "./ledger.ts";
 import {
   advance,
   deadlineOf,
@@ -50,10 +50,11 @@ import { hasReadLease } from "./read-lease.ts";
 import { awaitsDrop } from "./roll-call.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
+import { storedLedgerOf, storedStatus } from "./stored-ledgers.ts";
+import type { StoredLedger } from "./stored-ledgers.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
-import { crashedVoterOf, restoreVoter, saveVoter } from "./voter-state.ts";
-import type { CrashedVoter } from "./voter-state.ts";
+import { restoreVoter, saveVoter } from "./voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
 import type { AgreementMessage, NoticeWave, RingMessage } from "./wire.ts";
 
@@ -88,8 +89,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #timing: AgreementTiming;
   private readonly rings = new LazyMap<string, RingState>();
   private readonly deadlines = new Deadlines<string>();
-  /** Ledgers that a crashed process has left on the disk, of rings that this process has not opened. */
-  private readonly unopened = new LazyMap<string, CrashedVoter>();
+  /** Ledgers that an earlier process has left on the disk, of rings that this process has not opened. */
+  private readonly unopened = new LazyMap<string, StoredLedger>();
   /** For each `forceLeave`, the members that have not answered. */
   private readonly forceLeaves = new LazyMap<number, Set<string>>();
   private readonly notices: Notices;
@@ -220,14 +221,12 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
+    const attempt = message.type === "canvass" ? message.attempt : 0;
+    const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
     const stored = this.unopened.get(message.ring);
     const isOfStored = message.type === "canvass" && message.rule === stored?.rule;
-    // An answer would let the candidate continue without the commits that the disk has.
-    if (isOfStored && isAhead(stored.position, message.position)) return;
-    const attempt = message.type === "canvass" ? message.attempt : 0;
-    const status = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
-    // Its votes return when it opens the ring, so no recovery may count them as lost.
-    effects.post(peer, isOfStored ? { ...status, isStarting: true } : status);
+    const status = isOfStored ? storedStatus(stored, message.position, closed) : closed;
+    if (status !== undefined) effects.post(peer, status);
   }
 
   /** Answers like a node that has not opened the ring yet: it neither votes nor blocks an election. */
@@ -264,8 +263,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (command.type === "listed") return this.#onListed(command.listing, context);
     const known = this.rings.get(command.ring);
     if (command.type === "stored") {
-      const voter = known ? undefined : crashedVoterOf(command.ring, command.bytes);
-      if (voter !== undefined) this.unopened.set(command.ring, voter);
+      const ledger = known ? undefined : storedLedgerOf(command.ring, command.bytes);
+      if (ledger !== undefined) this.unopened.set(command.ring, ledger);
+      return;
+    }
+    if (command.type === "lent") {
+      const stored = this.unopened.get(command.ring);
+      if (stored !== undefined) stored.isLent = true;
       return;
     }
     if (command.type === "open" || command.type === "discard") this.unopened.delete(command.ring);

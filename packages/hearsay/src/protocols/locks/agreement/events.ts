@@ -91,6 +91,8 @@ export type AgreementCommand =
   | RingCommand
   /** The disk has these bytes of an earlier process, for a ring that is not open yet. */
   | { readonly type: "stored"; readonly ring: string; readonly bytes: Uint8Array }
+  /** This node has loaded the snapshot of that ring's map for another node. */
+  | { readonly type: "lent"; readonly ring: string }
   /** From a provider that lists every instance; `undefined` before its first answer. */
   | { readonly type: "listed"; readonly listing: InstanceListing | undefined }
   /** An operator says that a member has ended for good. `memberDismissed` follows. */

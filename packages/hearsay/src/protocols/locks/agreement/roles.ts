@@ -74,9 +74,13 @@ export function leaveRing(step: RingStep): void {
 
 /** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */
 export function abandonHistory(step: RingStep, winner: string): void {
-  const hasActed = step.ring.committed !== undefined && isLeased(step.ring.rule);
+  const { committed, ledger, rule, seat } = step.ring;
+  // After a restart, only the ledger shows that this voter has taken part in updates.
+  const isSeated = ledger?.members.some((member) => member.seat === seat) === true;
+  const hasActed =
+    isLeased(rule) && (committed !== undefined || (isSeated && ledger.records.size > 0));
   const followers = [...(step.ring.lead?.followers.keys() ?? [])];
-  if (step.ring.ledger !== undefined && isLeased(step.ring.rule)) limitMemory(step, step.now);
+  if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
   endLedger(step);
   for (const name of followers) denyLeadership(step, name);
   if (hasActed) step.ring.strangersFloor = step.ring.floor;

@@ -197,6 +197,10 @@ function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Abs
     const isBack = answers.get(one.name)?.isStarting === false || formerSeats.has(one.seat);
     return isBack && !isPresent(one);
   };
+  const mayBringUpdates = (one: ViewMember): boolean => {
+    const hasDisk = ring.disk.keepsLedger && one.isVoter && one.process?.hasDisk === true;
+    return hasDisk && !isPresent(one) && !isRestarted(one);
+  };
   const decides = (view: readonly ViewMember[], passes: (one: ViewMember) => boolean): boolean =>
     isQuorum(rule, votersOf(view, passes));
   const views = viewsOf(ledger);
@@ -206,6 +210,7 @@ function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Abs
     if (decides(view, isPresent)) return true;
     // While the others could still be a quorum somewhere, a restarted voter has no vote.
     if (decides(view, (one) => !isRestarted(one))) return false;
+    if (view.some(mayBringUpdates)) return false;
     return decides(view, (one) => isPresent(one) || isRestarted(one));
   });
   const missing = areBack

@@ -4,7 +4,6 @@
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
 import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
-import type { LedgerPosition } from "./ledger.ts";
 import { makePromise } from "./read-lease.ts";
 import { DRAWS_PER_MS, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
@@ -70,7 +69,7 @@ export function restoreLate(step: RingStep, bytes: Uint8Array): void {
 /** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
 export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   const { ring, now, timing } = step;
-  const state = decode(bytes);
+  const state = decodeVoterState(bytes);
   if (state?.ring !== ring.name) return;
   ring.floor = state.floor;
   ring.ticks = state.ticks;
@@ -95,32 +94,18 @@ export function storedRingOf(
   name: string,
   bytes: Uint8Array,
 ): { readonly rule: string; readonly foundedMs: number } | undefined {
-  const state = decode(bytes);
+  const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
   return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
 }
 
 /** The name of the ring whose state a file has. */
 export function storedRingName(bytes: Uint8Array): string | undefined {
-  return decode(bytes)?.ring;
+  return decodeVoterState(bytes)?.ring;
 }
 
-export interface CrashedVoter {
-  readonly rule: string;
-  readonly position: LedgerPosition;
-}
-
-/** Describes the ledger in a file, if its process has ended without leaving the ring. */
-export function crashedVoterOf(name: string, bytes: Uint8Array): CrashedVoter | undefined {
-  const state = decode(bytes);
-  if (state?.ring !== name || state.ledger === undefined) return undefined;
-  const { members, position } = applyChange(emptyLedger(), state.ledger);
-  return members.some(({ seat }) => seat === state.seat)
-    ? { rule: state.rule, position }
-    : undefined;
-}
-
-function decode(bytes: Uint8Array): VoterState | undefined {
+/** `undefined` for bytes that are no voter's state. */
+export function decodeVoterState(bytes: Uint8Array): VoterState | undefined {
   const { prefix } = VOTER_STATE;
   if (prefix.some((byte, i) => bytes[i] !== byte)) return undefined;
   try {

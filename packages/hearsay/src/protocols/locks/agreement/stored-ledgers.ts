@@ -1,0 +1,48 @@
+/**
+ * Ledgers that an earlier process has left on the disk, of rings that this process has not opened. No election may continue without them.
+ *
+ *     the process crashed       its votes count until the program opens the ring
+ *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
+ *
+ * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
+ * @module
+ */
+import { applyChange, emptyLedger, isAhead } from "./ledger.ts";
+import type { LedgerPosition } from "./ledger.ts";
+import { decodeVoterState } from "./voter-state.ts";
+import type { RingStatus } from "./wire.ts";
+
+export interface StoredLedger {
+  readonly rule: string;
+  readonly position: LedgerPosition;
+  /** The voters that remained when its process left; `undefined` if it crashed. */
+  readonly successors: readonly string[] | undefined;
+  /** Whether this process has lent the snapshot of the ring's map. */
+  isLent: boolean;
+}
+
+/** `undefined` if the file has no ledger. */
+export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | undefined {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  const { members, position } = applyChange(emptyLedger(), state.ledger);
+  const hasCrashed = members.some(({ seat }) => seat === state.seat);
+  const voters = members.filter(({ isVoter }) => isVoter).map((voter) => voter.name);
+  return { rule: state.rule, position, successors: hasCrashed ? undefined : voters, isLent: false };
+}
+
+/** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
+export function storedStatus(
+  { position, successors, isLent }: StoredLedger,
+  candidate: LedgerPosition,
+  closed: RingStatus,
+): RingStatus | undefined {
+  if (successors === undefined || !isLent) {
+    // A node that is starting does not count as restarted without its state.
+    return isAhead(position, candidate) ? undefined : { ...closed, isStarting: true };
+  }
+  const isNews = closed.witnesses.length === 0 && isAhead(position, candidate);
+  // The exit of a process does not end a vote on a disk.
+  const processes = successors.map(() => "");
+  return isNews ? { ...closed, witnesses: successors, processes } : closed;
+}
