@@ -166,3 +166,91 @@ test("two rings of one map report their loss also if they meet only after a cras
     expect(codes).toContain("ERR_MEMORY_LOST");
   });
 });
+
+function troublesOf(...nodes: HearsayNode[]): string[] {
+  const troubles: string[] = [];
+  for (const node of nodes) {
+    node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
+  }
+  return troubles;
+}
+
+test("a current replica continues although the others return later and do not open the map", () =>
+  restarts(async (cluster, start) => {
+    const old = [await start("a"), await start("b", "a"), await start("c", "a")] as const;
+    await Promise.all(old.map((node) => open(node).ready()));
+    await add(old[0]);
+    await cluster.sleep("7s");
+    await Promise.all(old.map((node) => node.close()));
+    const a = await start("a");
+    open(a);
+    await cluster.sleep("15s");
+    await Promise.all([start("b", "a"), start("c", "a")]);
+    expect(await add(a)).toBe(2);
+  }));
+
+test("a map that passes from one replica to the next by its snapshot reports no loss", () =>
+  restarts(async (cluster, start) => {
+    const [a, b] = [await start("a"), await start("b", "a")];
+    const troubles = troublesOf(a, b);
+    await add(a);
+    await open(a).close();
+    await cluster.sleep("3s");
+    expect(await add(b)).toBe(2);
+    open(a);
+    await cluster.sleep("15s");
+    expect([await add(a), troubles]).toEqual([3, []]);
+  }));
+
+test("a halt names the restarted voters that have not opened the map", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [a, b, c] = await cluster.form(["a", "b", "c"], options);
+    await Promise.all([a, b, c].map((node) => open(node).ready()));
+    await add(a);
+    await cluster.sleep("7s");
+    const troubles = troublesOf(a);
+    await Promise.all([cluster.kill(b), cluster.kill(c)]);
+    await cluster.form(["b", "c"], options);
+    await cluster.sleep("30s");
+    const named = /^ERR_HALTED.*waits for the votes of [bc], [bc]\..*has opened the map/u;
+    expect(troubles).toContainEqual(expect.stringMatching(named));
+  });
+});
+
+/** The replicas end while "worker", which never opens the map, stays. Then a new instance opens the map. */
+function withoutReplicas(
+  how: "kill" | "close",
+  program: (cluster: VirtualCluster, fresh: HearsayNode) => Promise<void>,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b", "worker"], options);
+    await Promise.all([a, b].map((node) => open(node).ready()));
+    await add(a);
+    await cluster.sleep("10s");
+    for (const node of [a, b]) await (how === "kill" ? cluster.kill(node) : node.close());
+    await cluster.sleep("2s");
+    const [fresh] = await cluster.form(["new"], options);
+    await program(cluster, fresh);
+  });
+}
+
+test("replicas that had left report that a new instance has started their map", () =>
+  withoutReplicas("close", async (cluster, fresh) => {
+    await add(fresh);
+    const back = await cluster.form(["a", "b"], options);
+    const troubles = troublesOf(...back);
+    for (const node of back) open(node);
+    await cluster.sleep("30s");
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST.*twice/u));
+  }));
+
+test("forceLeave of all replicas reports the loss", () =>
+  withoutReplicas("kill", async (_, fresh) => {
+    const troubles = troublesOf(fresh);
+    await expect(add(fresh)).rejects.toMatchObject({ mayHaveRun: false });
+    for (const name of ["a", "b"]) await fresh.forceLeave(name);
+    expect(await add(fresh)).toBe(1);
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST.*without a, b/u));
+  }));

@@ -46,7 +46,6 @@ export class MapUpdates {
   readonly #entries = new LazyMap<string, Entry>();
   readonly #calls = new LazyMap<number, OpenCall>();
   #count = 0;
-  #votesFound: Promise<void> | undefined;
   #options: ResolvedRingOptions = resolveRingOptions({});
 
   constructor(node: UpdatingNode, host: NodeMapHost, hosted: HostedMaps) {
@@ -66,13 +65,12 @@ export class MapUpdates {
 
   /** Tells agreement of the votes on disk for maps that are not open. `names` lists the snapshot store. */
   findVotes(names: readonly string[]): Promise<void> {
-    return (this.#votesFound = this.#node.rings.groups.findVotes(names, GROUP_PREFIX));
+    return this.#node.rings.groups.findVotes(names, GROUP_PREFIX);
   }
 
   /** This node has loaded the snapshot of a map that is not open, for another node. */
   lent(store: string): void {
-    const { groups } = this.#node.rings;
-    void this.#votesFound?.then(() => groups.command({ type: "lent", ring: GROUP_PREFIX + store }));
+    this.#node.rings.groups.command({ type: "lent", ring: GROUP_PREFIX + store });
   }
 
   opened(store: string, policy: ResolvedRingOptions | undefined): void {

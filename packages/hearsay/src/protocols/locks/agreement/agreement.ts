@@ -225,7 +225,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
     const stored = this.unopened.get(message.ring);
     const isOfStored = message.type === "canvass" && message.rule === stored?.rule;
-    const status = isOfStored ? storedStatus(stored, message.position, closed) : closed;
+    const isLent = this.cluster.lentRings.has(message.ring);
+    const status = isOfStored ? storedStatus(stored, isLent, message.position, closed) : closed;
     if (status !== undefined) effects.post(peer, status);
   }
 
@@ -267,11 +268,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       if (ledger !== undefined) this.unopened.set(command.ring, ledger);
       return;
     }
-    if (command.type === "lent") {
-      const stored = this.unopened.get(command.ring);
-      if (stored !== undefined) stored.isLent = true;
-      return;
-    }
+    if (command.type === "lent") return void this.cluster.lentRings.add(command.ring);
     if (command.type === "open" || command.type === "discard") this.unopened.delete(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
       return this.#open(command, context);

@@ -226,6 +226,9 @@ function fail(step: RingStep): void {
   }
   if (election !== undefined) askAboutMissing(step, election);
   ring.unanswered = election?.pending ?? new Set();
+  ring.starting = [...(election?.answers ?? [])]
+    .filter(([, one]) => one.isStarting)
+    .map(([name]) => name);
   ring.election = undefined;
   ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
   step.notify({ type: "ringChanged" });

@@ -53,6 +53,8 @@ export class ClusterState {
   /** See `MemberProcess.hasExternalWork`. */
   readonly hasExternalWork: boolean;
   readonly instances: InstanceList = new InstanceList();
+  /** Rings whose map this node has lent to another node since it last had the ring open. */
+  readonly lentRings: Set<string> = new LazySet();
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
   /** All other members that the failure detector counts as alive. */

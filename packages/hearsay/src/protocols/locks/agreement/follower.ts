@@ -123,6 +123,7 @@ function follow(step: RingStep, coordinator: string, { term, memoryMs }: RingAnn
   ring.awaited = undefined;
   ring.obstacle = undefined;
   ring.unanswered.clear();
+  ring.starting = [];
   ring.contacts.clear();
   ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;
   step.relink(coordinator);

@@ -96,6 +96,14 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
       missing,
     };
   }
+  const unopened = ring.starting.filter((name) =>
+    views.some((view) => view.some((one) => one.isVoter && one.name === name)),
+  );
+  if (isStuck && unopened.length > 0) {
+    const why = ring.committed === undefined ? "notAgreed" : "noLease";
+    const words = `this node waits for the votes of ${listed(unopened)}`;
+    return { why, words, cure: `${OPEN}, and while its disk works`, missing: unopened };
+  }
   const unanswered = [...ring.unanswered];
   const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
   if (ring.committed === undefined) {

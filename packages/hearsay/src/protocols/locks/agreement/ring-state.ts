@@ -98,6 +98,8 @@ export interface RingState {
   election: Election | undefined;
   /** Members that did not answer its last attempt, and have sent nothing since. */
   unanswered: Set<string>;
+  /** Members that answered the last failed election, but may still open the ring. */
+  starting: readonly string[];
   /** In a large cluster, the members that have shown that they have the ring open, since it had a coordinator. */
   readonly contacts: Set<string>;
   /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
@@ -437,6 +439,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     highestTerm: 0,
     election: undefined,
     unanswered: new Set(),
+    starting: [],
     contacts: new Set(),
     awaited: undefined,
     obstacle: undefined,

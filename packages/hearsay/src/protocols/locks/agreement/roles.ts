@@ -67,6 +67,7 @@ function endLedger(step: RingStep): void {
 
 /** The node has left the ring gracefully, or the ring has ended. */
 export function leaveRing(step: RingStep): void {
+  step.cluster.lentRings.delete(step.ring.name);
   if (!keepsLedger(step.ring)) return endLedger(step);
   step.ring.hasLeft = true;
   becomeLeaderless(step);
@@ -74,11 +75,10 @@ export function leaveRing(step: RingStep): void {
 
 /** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */
 export function abandonHistory(step: RingStep, winner: string): void {
-  const { committed, ledger, rule, seat } = step.ring;
-  // After a restart, only the ledger shows that this voter has taken part in updates.
-  const isSeated = ledger?.members.some((member) => member.seat === seat) === true;
-  const hasActed =
-    isLeased(rule) && (committed !== undefined || (isSeated && ledger.records.size > 0));
+  const { name: ring, committed, ledger, rule } = step.ring;
+  // After a restart, only the records show that the ring has acted. The other ring has them if it began with this node's snapshot.
+  const hasRecords = (ledger?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
+  const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
   const followers = [...(step.ring.lead?.followers.keys() ?? [])];
   if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
   endLedger(step);

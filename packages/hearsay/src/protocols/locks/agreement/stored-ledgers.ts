@@ -17,8 +17,6 @@ export interface StoredLedger {
   readonly position: LedgerPosition;
   /** The voters that remained when its process left; `undefined` if it crashed. */
   readonly successors: readonly string[] | undefined;
-  /** Whether this process has lent the snapshot of the ring's map. */
-  isLent: boolean;
 }
 
 /** `undefined` if the file has no ledger. */
@@ -28,21 +26,22 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
   const { members, position } = applyChange(emptyLedger(), state.ledger);
   const hasCrashed = members.some(({ seat }) => seat === state.seat);
   const voters = members.filter(({ isVoter }) => isVoter).map((voter) => voter.name);
-  return { rule: state.rule, position, successors: hasCrashed ? undefined : voters, isLent: false };
+  return { rule: state.rule, position, successors: hasCrashed ? undefined : voters };
 }
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { position, successors, isLent }: StoredLedger,
+  { position, successors }: StoredLedger,
+  isLent: boolean,
   candidate: LedgerPosition,
   closed: RingStatus,
 ): RingStatus | undefined {
-  if (successors === undefined || !isLent) {
-    // A node that is starting does not count as restarted without its state.
-    return isAhead(position, candidate) ? undefined : { ...closed, isStarting: true };
+  if (!isAhead(position, candidate)) {
+    // A node that is starting does not count as restarted without its votes.
+    return successors === undefined ? { ...closed, isStarting: true } : closed;
   }
-  const isNews = closed.witnesses.length === 0 && isAhead(position, candidate);
+  if (successors === undefined || !isLent) return undefined;
+  if (closed.witnesses.length > 0) return closed;
   // The exit of a process does not end a vote on a disk.
-  const processes = successors.map(() => "");
-  return isNews ? { ...closed, witnesses: successors, processes } : closed;
+  return { ...closed, witnesses: successors, processes: successors.map(() => "") };
 }

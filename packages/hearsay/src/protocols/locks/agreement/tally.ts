@@ -269,7 +269,9 @@ function founding(
   if (awaited.length > 0 || founders < Math.max(1, minMembers(rule))) return undefined;
   const names = witnesses.filter((name) => !answers.has(name) && !cluster.hasEnded(name));
   if (names.length === 0)
-    return mayBootstrap(step, election) ? { type: "founded", loss: undefined } : undefined;
+    return mayBootstrap(step, election)
+      ? { type: "founded", loss: dismissedDisks(step) }
+      : undefined;
   // The ring has died with all its voters, which may have admitted others before.
   const processes = names.flatMap((name) => witnessProcesses(step, election, name));
   const exits = processes.map((process) => cluster.exitedAt(process));
@@ -279,6 +281,12 @@ function founding(
     type: "founded",
     loss: { cause: exits.includes(undefined) ? "unlisted" : "restarted", names },
   };
+}
+
+/** The members whose disks this node has waited for, until an operator removed them. */
+function dismissedDisks({ ring, cluster }: RingStep): MemoryLoss | undefined {
+  const names = [...ring.memory.awaited].filter((name) => cluster.isDismissed(name));
+  return ring.disk.keepsLedger && names.length > 0 ? { cause: "dismissed", names } : undefined;
 }
 
 /** Missing members that could bootstrap the ring on the other side of a partition. */
