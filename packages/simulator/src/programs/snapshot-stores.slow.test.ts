@@ -119,7 +119,7 @@ describe("a replica with a policy that has left", () => {
       expect(troubles).toEqual([]);
     }));
 
-  test("joins a ring that others have bootstrapped since its own has ended", () =>
+  test("joins and reports a ring that others have bootstrapped without its updates", () =>
     tell(async ({ cluster, start, troubles }) => {
       const a = await start("a");
       await draw(a);
@@ -128,7 +128,8 @@ describe("a replica with a policy that has left", () => {
       await b.map<number>("numbers", MAJORITY).add("other");
       expect(await draw(await start("a"))).toBe(2);
       await cluster.sleep("20s");
-      expect([await draw(b), troubles]).toEqual([3, []]);
+      const report = expect.stringMatching(/^a ERR_MEMORY_LOST .* bootstrapped twice/u);
+      expect([await draw(b), troubles]).toEqual([3, [report]]);
     }));
 
   test.each([
