@@ -7,7 +7,11 @@
  */
 import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agreement/index.ts";
 import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
-import { MAX_CLAIMS, oldMembersHalt } from "../../protocols/locks/agreement/index.ts";
+import {
+  MAX_CLAIMS,
+  needsOtherVoters,
+  oldMembersHalt,
+} from "../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
@@ -60,7 +64,7 @@ const HEAD_START_MS = 200;
 const NOT_READY: Halt = {
   why: "notReady",
   words: "this node has not joined its cluster yet: wait for ring.ready()",
-  cure: "Check its seeds",
+  cure: "Check its seeds. If no other instance exists, start it without seeds",
   missing: [],
 };
 
@@ -239,16 +243,10 @@ export class Group {
     if (host.running === undefined || this.isClosed) return;
     if (!this.isEligible) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
-    // A node that reaches no seed may be partitioned, and bootstrapping a ring would cause a split
-    // brain. An arbiter prevents that, and so does a list of all instances.
-    const isGuarded =
-      ["all", "arbiter"].includes(String(this.options.rule)) ||
-      host.running.agreement.cluster.instances.isExpected;
-    const isAlone = readiness.by === "alone" && !isGuarded;
-    if (this.#phase !== "new" || readiness.by === undefined || isAlone) return;
-    if (file === undefined) return this.#open(undefined);
+    if (this.#phase !== "new" || readiness.by === undefined) return;
+    if (file === undefined) return this.#openIfSafe(undefined);
     this.#phase = "loading";
-    void file.read().then((saved) => this.#phase === "loading" && this.#open(saved));
+    void file.read().then((saved) => this.#phase === "loading" && this.#openIfSafe(saved));
   }
 
   /** The machine leaves the view when all grants are released. */
@@ -280,6 +278,25 @@ export class Group {
   get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
     const weight = weightOf(this.#groups.host.need().membership.local, this.options);
     return { isEligible: this.isEligible, weight: this.options.locks === "standby" ? 0 : weight };
+  }
+
+  /**
+   * A node that reaches no seed may be partitioned, and acting alone would cause a split brain. An
+   * arbiter prevents that, and so do a list of all instances and a ledger that needs other voters.
+   */
+  #openIfSafe(saved: Uint8Array | undefined): void {
+    const { host, readiness } = this.#groups;
+    const { rule } = this.options;
+    if (host.running === undefined) return;
+    const { agreement, membership } = host.running;
+    const isSafe =
+      readiness.by !== "alone" ||
+      rule === "all" ||
+      rule === "arbiter" ||
+      agreement.cluster.instances.isExpected ||
+      (saved !== undefined && needsOtherVoters(membership.local.name, this.name, rule, saved));
+    if (isSafe) this.#open(saved);
+    else this.#phase = "new";
   }
 
   #open(saved: Uint8Array | undefined): void {

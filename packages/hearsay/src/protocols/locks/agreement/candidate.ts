@@ -120,14 +120,25 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
   const { election, rule } = step.ring;
   if (election === undefined) return undefined;
   const result = rule === "arbiter" ? undefined : tally(step, election);
-  if (result !== undefined && election.term !== 0)
-    return awaitsLostLease(step, election, result) ? undefined : result;
-  if (result !== undefined) requestVotes(step, nextTerm(step), election.isWide, election.asked);
-  else if (election.pending.size > 0) return undefined;
+  if (result !== undefined) {
+    if (election.term >= lowestTerm(step, result, election.startedAt))
+      return awaitsLostLease(step, election, result) ? undefined : result;
+    const term = Math.max(nextTerm(step), lowestTerm(step, result, step.now));
+    requestVotes(step, term, election.isWide, election.asked);
+  } else if (election.pending.size > 0) return undefined;
   else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {
     requestVotes(step, 0, true, step.cluster.participants);
   } else fail(step);
   return undefined;
+}
+
+/**
+ * The voters that a recovery gives up may have reached any term, and their disks may return. Terms
+ * grow slower than the wall clock's milliseconds, so the recovered ledger is ahead of theirs.
+ * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
+ */
+function lowestTerm({ ring }: RingStep, { type }: ElectionResult, at: Instant): number {
+  return type === "recovered" ? Math.max(1, Math.floor(ring.wallOrigin + at)) : 1;
 }
 
 export function askAgain(step: RingStep, name: string): void {

@@ -41,4 +41,4 @@ export { isRowRecorded, tickRouteOf } from "./tick-rows.ts";
 export type { TickRoute } from "./tick-rows.ts";
 export { READ_BEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
-export { storedRingName, storedRingOf } from "./voter-state.ts";
+export { needsOtherVoters, storedRingName, storedRingOf } from "./voter-state.ts";

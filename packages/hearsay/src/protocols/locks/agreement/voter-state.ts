@@ -3,11 +3,15 @@
  * @module
  */
 import { DecodeError, later } from "../../../core/kernel/index.ts";
-import { applyChange, emptyLedger, snapshotOf } from "./ledger.ts";
+import { applyChange, emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { isQuorum } from "./quorums.ts";
+import type { QuorumRule } from "./quorums.ts";
 import { makePromise } from "./read-lease.ts";
 import { DRAWS_PER_MS, persist } from "./ring-state.ts";
 import type { RingStep } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
+import { votersOf } from "./tally.ts";
 import { keepTicks } from "./tick-memory.ts";
 import { VOTER_STATE } from "./wire.ts";
 import type { VoterState } from "./wire.ts";
@@ -97,6 +101,22 @@ export function storedRingOf(
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
   return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
+}
+
+/** Whether a file has a ledger of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
+export function needsOtherVoters(
+  self: string,
+  ring: string,
+  rule: QuorumRule,
+  bytes: Uint8Array,
+): boolean {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== ring || state.rule !== String(rule) || state.ledger === undefined)
+    return false;
+  const isOwn = ({ name, seat }: ViewMember): boolean =>
+    name === self || seat === state.seat || seat === state.formerSeat;
+  const views = viewsOf(applyChange(emptyLedger(), state.ledger));
+  return views.some((view) => !isQuorum(rule, votersOf(view, isOwn)));
 }
 
 /** The name of the ring whose state a file has. */

@@ -1,0 +1,111 @@
+/** A map with updates on disk continues without some voters, whose disks may return later. */
+import { expect, test } from "vitest";
+import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { VirtualCluster } from "./virtual-cluster.ts";
+
+const maps = { snapshots: "data" } as const;
+const options = { discovery: "auto", maps } as const;
+const open = (node: HearsayNode) => node.map<number>("m", { policy: "majority" });
+const add = (node: HearsayNode, amount = 1) => open(node).add("n", amount, { timeoutMs: 40_000 });
+
+function troublesOf(...nodes: HearsayNode[]): string[] {
+  const troubles: string[] = [];
+  for (const node of nodes) {
+    node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
+  }
+  return troubles;
+}
+
+async function startAll(cluster: VirtualCluster, ...names: string[]): Promise<HearsayNode[]> {
+  const nodes = await cluster.form(names, options);
+  troublesOf(...nodes);
+  await Promise.all(nodes.map((node) => open(node).ready()));
+  return nodes;
+}
+
+test("updates after forceLeave survive the return of disks that had reached a later term", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const kill = (...names: string[]) => Promise.all(names.map((name) => cluster.kill(name)));
+  return cluster.run(async () => {
+    await startAll(cluster, "a", "b", "c");
+    await add(cluster.node("a"));
+    await cluster.sleep("7s");
+    await cluster.node("a").close();
+    for (let i = 0; i < 3; i++) {
+      await kill("b", "c");
+      await startAll(cluster, "b", "c");
+      await add(cluster.node("b"));
+    }
+    await kill("b", "c");
+
+    await startAll(cluster, "a");
+    for (const name of ["b", "c"]) await cluster.node("a").forceLeave(name);
+    expect(await add(cluster.node("a"), 100)).toBe(101);
+    await kill("a");
+
+    await startAll(cluster, "a", "b", "c");
+    expect(await add(cluster.node("c"))).toBe(102);
+  });
+});
+
+test("updates after a recovery survive the voters that had only lent their snapshots", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [a, b, c] = await startAll(cluster, "a", "b", "c");
+    await add(c!);
+    await cluster.sleep("20s");
+    await Promise.all([b!.close(), cluster.kill(a!), c!.close()]);
+    await startAll(cluster, "b");
+    expect(await add(cluster.node("b"))).toBe(2);
+    await cluster.node("b").close();
+
+    const nodes = await cluster.form(["a", "b", "c"], options);
+    const troubles = troublesOf(...nodes);
+    expect(await add(nodes[0])).toBe(3);
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
+    await Promise.all(nodes.map((node) => cluster.kill(node)));
+
+    await startAll(cluster, "a", "b", "c");
+    expect(await add(cluster.node("c"))).toBe(4);
+  });
+});
+
+/** "b" leaves, then "a" ends, and only one of them returns. Each has the other as its seed. */
+function returnsAlone(
+  name: "a" | "b",
+  program: (node: HearsayNode, troubles: string[]) => Promise<void>,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const start = async (one: string) => {
+    const node = cluster.createNode({ name: one, seeds: ["a", "b"], maps });
+    await node.start();
+    return node;
+  };
+  return cluster.run(async () => {
+    const [a, b] = await Promise.all([start("a"), start("b")]);
+    await Promise.all([a, b].map((node) => open(node).ready()));
+    await add(a);
+    await cluster.sleep("7s");
+    await b.close();
+    await cluster.sleep("7s");
+    await cluster.kill(a);
+    const node = await start(name);
+    const troubles = troublesOf(node);
+    await expect(add(node)).rejects.toMatchObject({ mayHaveRun: false });
+    await cluster.sleep("10s");
+    await program(node, troubles);
+  });
+}
+
+test("a survivor that reaches no seed names the missing voter, and continues after forceLeave", () =>
+  returnsAlone("b", async (node, troubles) => {
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*without a\..*forceLeave/u));
+    await node.forceLeave("a");
+    expect(await add(node)).toBe(2);
+  }));
+
+test("an only voter that reaches no seed does not act, because its seeds may run another ring", () =>
+  returnsAlone("a", async (node, troubles) => {
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*without seeds/u));
+    await expect(add(node)).rejects.toMatchObject({ mayHaveRun: false });
+  }));
