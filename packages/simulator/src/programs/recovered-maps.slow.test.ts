@@ -109,3 +109,27 @@ test("an only voter that reaches no seed does not act, because its seeds may run
     expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*without seeds/u));
     await expect(add(node)).rejects.toMatchObject({ mayHaveRun: false });
   }));
+
+test("a recovered ledger does not replace the ring that has continued from its snapshot", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    await startAll(cluster, "a");
+    await add(cluster.node("a"));
+    const [a, b] = [cluster.node("a"), ...(await startAll(cluster, "b"))];
+    await cluster.sleep("7s");
+    await b!.close();
+    await a.close();
+
+    await startAll(cluster, "b");
+    await cluster.node("b").forceLeave("a");
+    expect(await add(cluster.node("b"))).toBe(2);
+    await cluster.node("b").close();
+
+    const nodes = await cluster.form(["a", "b"], options);
+    troublesOf(...nodes);
+    expect([await add(nodes[0]), await add(nodes[0])]).toEqual([3, 4]);
+    await Promise.all(nodes.map((node) => cluster.kill(node)));
+    await startAll(cluster, "a", "b");
+    expect(await add(cluster.node("b"))).toBe(5);
+  });
+});

@@ -41,7 +41,9 @@ export function storedStatus(
     return successors === undefined ? { ...closed, isStarting: true } : closed;
   }
   if (successors === undefined || !isLent) return undefined;
-  if (closed.witnesses.length > 0) return closed;
+  // The candidate takes a later term, so that this ledger cannot replace its successor.
+  const status = { ...closed, term: position.term };
+  if (closed.witnesses.length > 0) return status;
   // The exit of a process does not end a vote on a disk.
-  return { ...closed, witnesses: successors, processes: successors.map(() => "") };
+  return { ...status, witnesses: successors, processes: successors.map(() => "") };
 }
