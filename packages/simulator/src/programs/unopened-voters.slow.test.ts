@@ -68,6 +68,30 @@ test.for([
   });
 });
 
+test.for([
+  { isOpen: false, delayMs: 400 },
+  { isOpen: true, delayMs: 1500 },
+])("a new instance waits while the voters read their slow disks: %o", ({ isOpen, delayMs }) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await cluster.form(["a", "b"], options);
+    await Promise.all(old.map((node) => open(node).ready()));
+    await add(old[0]);
+    await Promise.all(old.map((node) => cluster.kill(node)));
+    const disks = [cluster.disk("a"), cluster.disk("b")];
+    for (const disk of disks) disk.delayMs = delayMs;
+    const nodes = ["new", "a", "b"].map((name) => cluster.createNode({ ...options, name }));
+    const troubles = troublesOf(...nodes);
+    await Promise.all(nodes.map((node) => node.start()));
+    for (const node of isOpen ? nodes : nodes.slice(0, 1)) open(node);
+    await cluster.sleep("15s");
+    for (const disk of disks) disk.delayMs = 1;
+    await Promise.all(nodes.map((node) => open(node).ready()));
+    expect(await add(nodes[0]!)).toBe(2);
+    expect(troubles).not.toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
+  });
+});
+
 /** Seeds, because discovery would wait for the instances that it lists. */
 function restarts(program: (cluster: VirtualCluster, start: Start) => Promise<void>) {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 10] } });

@@ -3,7 +3,7 @@
  * @module
  */
 import type { AgreementCommand, AgreementEvent } from "../../protocols/locks/agreement/index.ts";
-import { listed, needsNoStandby } from "../../protocols/locks/agreement/index.ts";
+import { listed, MAP_RING_PREFIX, needsNoStandby } from "../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { MemberEvent } from "../../protocols/membership/swim/index.ts";
@@ -143,13 +143,14 @@ export class Groups implements Subsystem {
     return this.#files.areUsed ? this.#files.open(name) : undefined;
   }
 
-  /** Tells the machine of the vote files among `names` whose rings begin with `prefix`, and are not open. */
-  async findVotes(names: readonly string[], prefix: string): Promise<void> {
-    for (const ring of await this.#files.ringsIn(names)) {
-      if (!ring.startsWith(prefix) || this.#entries.has(ring)) continue;
-      const bytes = await this.storedVotes(ring)?.read();
-      if (bytes !== undefined) this.command({ type: "stored", ring, bytes });
-    }
+  /** Tells the machine of the vote files of maps. `names` lists the snapshot store. */
+  async findVotes(names: Promise<readonly string[]>): Promise<void> {
+    if (!this.#files.areUsed) return;
+    this.command({ type: "readingVotes", isReading: true });
+    await this.#files.readAll(await names, (ring, bytes) => {
+      if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+    });
+    this.command({ type: "readingVotes", isReading: false });
   }
 
   /** Calls back when another member founds or coordinates a ring that is not open here. */

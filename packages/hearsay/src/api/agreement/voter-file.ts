@@ -44,15 +44,20 @@ export class VoterFiles {
     return this.#store?.isExclusive === true;
   }
 
-  /** The rings that have a file among these names of the store. A file that is unreadable is reported when its ring opens. */
-  async ringsIn(names: readonly string[]): Promise<string[]> {
-    const ringOf = async (name: string): Promise<string | undefined> => {
-      const bytes = (await this.#store?.read(name)) ?? (await this.#store?.readPrevious?.(name));
-      return bytes && storedRingName(bytes.subarray(0, -CHECKSUM_BYTES));
+  /** Reads the vote files among these names of the store. A file that is unreadable or damaged is reported when its ring opens. */
+  async readAll(
+    names: readonly string[],
+    found: (ring: string, state: Uint8Array) => void,
+  ): Promise<void> {
+    const store = this.#store;
+    if (store === undefined) return;
+    const read = async (name: string): Promise<void> => {
+      const bytes = await readLatest(store, name).catch(noop);
+      const state = bytes ? intactStateOf(bytes) : undefined;
+      const ring = state && storedRingName(state);
+      if (state !== undefined && ring !== undefined) found(ring, state);
     };
-    const files = names.filter((name) => name.startsWith(FILE_PREFIX));
-    const rings = await Promise.all(files.map((name) => ringOf(name).catch(noop)));
-    return rings.flatMap((ring) => ring ?? []);
+    await Promise.all(names.filter((name) => name.startsWith(FILE_PREFIX)).map(read));
   }
 
   /** `undefined` if the votes stay in memory. */
@@ -185,15 +190,12 @@ export class VoterFile {
 
   /** `undefined` if there is no intact file. */
   async #load(): Promise<Uint8Array | undefined> {
-    // A crash during a write can leave only the previous file, which then has all that was promised.
-    const bytes =
-      (await this.#store.read(this.#name)) ?? (await this.#store.readPrevious?.(this.#name));
+    const bytes = await readLatest(this.#store, this.#name);
     if (bytes === undefined) return undefined;
-    const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
-    if (isSame(trailerOf(state), bytes.subarray(state.length))) return state;
-    if (this.#known === undefined)
+    const state = intactStateOf(bytes);
+    if (state === undefined && this.#known === undefined)
       this.#report("is damaged, so this node takes part as a new voter. Check the disk");
-    return undefined;
+    return state;
   }
 
   #failed(act: "read" | "written", cause: unknown): void {
@@ -208,6 +210,17 @@ export class VoterFile {
     const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
     if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
+}
+
+/** A crash during a write can leave only the previous file, which then has all that was promised. */
+async function readLatest(store: SnapshotStore, name: string): Promise<Uint8Array | undefined> {
+  return (await store.read(name)) ?? (await store.readPrevious?.(name));
+}
+
+/** `undefined` if the file is damaged. */
+function intactStateOf(bytes: Uint8Array): Uint8Array | undefined {
+  const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
+  return isSame(trailerOf(state), bytes.subarray(state.length)) ? state : undefined;
 }
 
 function isSame(one: Uint8Array | undefined, other: Uint8Array): boolean {

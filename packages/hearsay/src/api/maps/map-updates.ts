@@ -63,9 +63,9 @@ export class MapUpdates {
     });
   }
 
-  /** Tells agreement of the votes on disk for maps that are not open. `names` lists the snapshot store. */
-  findVotes(names: readonly string[]): Promise<void> {
-    return this.#node.rings.groups.findVotes(names, GROUP_PREFIX);
+  /** Tells agreement of the votes on disk. `names` lists the snapshot store. */
+  findVotes(names: Promise<readonly string[]>): Promise<void> {
+    return this.#node.rings.groups.findVotes(names);
   }
 
   /** This node has loaded the snapshot of a map that is not open, for another node. */

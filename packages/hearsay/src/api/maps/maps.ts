@@ -255,7 +255,8 @@ export class Maps implements Subsystem {
   start(): void {
     this.#hosted.start();
     this.#durable?.start();
-    void this.#closing.start().then((names) => this.#updates?.findVotes(names));
+    const names = this.#closing.start();
+    void this.#updates?.findVotes(names);
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }

@@ -50,7 +50,7 @@ import { hasReadLease } from "./read-lease.ts";
 import { awaitsDrop } from "./roll-call.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
-import { storedLedgerOf, storedStatus } from "./stored-ledgers.ts";
+import { mayNeedStoredLedger, storedLedgerOf, storedStatus } from "./stored-ledgers.ts";
 import type { StoredLedger } from "./stored-ledgers.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
@@ -91,6 +91,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   private readonly deadlines = new Deadlines<string>();
   /** Ledgers that an earlier process has left on the disk, of rings that this process has not opened. */
   private readonly unopened = new LazyMap<string, StoredLedger>();
+  /** Whether `unopened` may still lack some of them. */
+  private isReadingVotes = false;
   /** For each `forceLeave`, the members that have not answered. */
   private readonly forceLeaves = new LazyMap<number, Set<string>>();
   private readonly notices: Notices;
@@ -221,6 +223,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
+    if (this.isReadingVotes && message.type === "canvass" && mayNeedStoredLedger(message)) return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
     const stored = this.unopened.get(message.ring);
@@ -262,6 +265,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   #onCommand(command: AgreementCommand, context: Context): void {
     if (command.type === "dismiss") return this.#forceLeave(command.id, command.name, context);
     if (command.type === "listed") return this.#onListed(command.listing, context);
+    if (command.type === "readingVotes") return void (this.isReadingVotes = command.isReading);
     const known = this.rings.get(command.ring);
     if (command.type === "stored") {
       const ledger = known ? undefined : storedLedgerOf(command.ring, command.bytes);

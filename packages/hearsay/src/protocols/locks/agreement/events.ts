@@ -89,6 +89,8 @@ export type RingCommand =
 
 export type AgreementCommand =
   | RingCommand
+  /** Whether `stored` commands may still come for the rings of maps. */
+  | { readonly type: "readingVotes"; readonly isReading: boolean }
   /** The disk has these bytes of an earlier process, for a ring that is not open yet. */
   | { readonly type: "stored"; readonly ring: string; readonly bytes: Uint8Array }
   /** This node has loaded the snapshot of that ring's map for another node. */

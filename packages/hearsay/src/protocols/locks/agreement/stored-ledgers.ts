@@ -1,22 +1,28 @@
 /**
  * Ledgers that an earlier process has left on the disk, of rings that this process has not opened. No election may continue without them.
  *
+ *     the disk is not read yet  the node answers no candidate
  *     the process crashed       its votes count until the program opens the ring
  *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
  *
  * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
  * @module
  */
-import { applyChange, emptyLedger, isAhead } from "./ledger.ts";
+import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "./ledger.ts";
 import type { LedgerPosition } from "./ledger.ts";
 import { decodeVoterState } from "./voter-state.ts";
-import type { RingStatus } from "./wire.ts";
+import type { RingStatus, VoteRequest } from "./wire.ts";
 
 export interface StoredLedger {
   readonly rule: string;
   readonly position: LedgerPosition;
   /** The voters that remained when its process left; `undefined` if it crashed. */
   readonly successors: readonly string[] | undefined;
+}
+
+/** Whether a candidate's ring is of a kind whose ledgers count while it is not open. */
+export function mayNeedStoredLedger({ ring, rule }: VoteRequest): boolean {
+  return ring.startsWith(MAP_RING_PREFIX) && rule !== "all" && rule !== "arbiter";
 }
 
 /** `undefined` if the file has no ledger. */
