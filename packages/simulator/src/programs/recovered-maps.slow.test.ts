@@ -133,3 +133,78 @@ test("a recovered ledger does not replace the ring that has continued from its s
     expect(await add(cluster.node("b"))).toBe(5);
   });
 });
+
+test("a removed voter that is a quorum of its old view does not replace the recovered ledger", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [a, b] = await startAll(cluster, "a", "b");
+    await add(a!);
+    await cluster.sleep("7s");
+    await cluster.kill(a!);
+    await cluster.sleep("15s");
+    await b!.forceLeave("a");
+    expect(await add(b!)).toBe(2);
+    await cluster.kill(b!);
+
+    const nodes = await cluster.form(["a", "b"], options);
+    troublesOf(...nodes);
+    // "b" has read its votes, but its first attempt is slower than that of "a".
+    cluster.disk("b").delayMs = 150;
+    open(nodes[1]);
+    await cluster.sleep("200ms");
+    expect(await add(nodes[0])).toBe(3);
+  });
+});
+
+test("the last replica waits for those that have continued from its snapshot, or reports their loss", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await startAll(cluster, "a", "b");
+    await add(old[0]!);
+    await cluster.sleep("7s");
+    for (const node of old.toReversed()) await node.close();
+    const [a, b] = await cluster.form(["a", "b"], options);
+    troublesOf(b);
+    expect(await add(b)).toBe(2);
+    await cluster.kill(b);
+
+    const troubles = troublesOf(a);
+    await expect(add(a)).rejects.toMatchObject({ mayHaveRun: false });
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_HALTED.*active on b/u));
+    await a.forceLeave("b");
+    await cluster.sleep("10s");
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST.*without b/u));
+  });
+});
+
+/** All three leave in one step, so their ledgers have no members. Then `names` return, and the first opens the map. */
+function leftTogether(
+  names: string[],
+  program: (opener: HearsayNode, troubles: string[]) => Promise<void>,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await startAll(cluster, "a", "b", "c");
+    await add(old[0]!);
+    await cluster.sleep("7s");
+    await Promise.all(old.map((node) => node.close()));
+    const [opener] = await cluster.form(names, options);
+    const troubles = troublesOf(opener!);
+    open(opener!);
+    await cluster.sleep("15s");
+    await program(opener!, troubles);
+  });
+}
+
+test("forceLeave of a majority that has left together reports the loss", () =>
+  leftTogether(["a"], async (a, troubles) => {
+    for (const name of ["b", "c"]) await a.forceLeave(name);
+    expect(await add(a)).toBe(2);
+    expect(troubles).toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST.*without [bc], [bc]/u));
+  }));
+
+test("voters that have not opened the map, and whose disks are not ahead, are no loss", () =>
+  leftTogether(["a", "b", "c"], async (a, troubles) => {
+    expect(await add(a)).toBe(2);
+    expect(troubles).not.toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
+  }));

@@ -4,6 +4,7 @@
  */
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Refused, SideRefusal } from "../ownership/index.ts";
+import { laterLedgerHolder } from "./later-ledger.ts";
 import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
@@ -95,6 +96,12 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
       cure: "The ERR_HALTED error on those members names the missing members",
       missing,
     };
+  }
+  const holder = laterLedgerHolder(ring);
+  if (holder !== undefined) {
+    const words = `${holder} has a later state of the ring than this node`;
+    const cure = "The ERR_HALTED error on that member names the missing members";
+    return { why: "notAgreed", words, cure, missing };
   }
   const unopened = ring.starting.filter((name) =>
     views.some((view) => view.some((one) => one.isVoter && one.name === name)),

@@ -11,6 +11,7 @@
  *     try-claims, standby-voters                what only locks need
  *     checkpoints                               how records leave it
  *     voter-state, kept-ledgers                 what a disk keeps
+ *     stored-ledgers, later-ledger              when a disk counts after a restart
  *     leases, follower, own-claims              who may act now
  *     read-lease                                when a leader may answer reads from memory
  *     tick-memory, recorded-ticks               what a ring inherits from its predecessor

@@ -17,7 +17,9 @@ import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from ".
 import type { RingCommand } from "./events.ts";
 import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
 import { isOnlyRestored, keepsLedger } from "./kept-ledgers.ts";
+import { noteLedgerOf } from "./later-ledger.ts";
 import { winElection } from "./leadership.ts";
+import { NO_POSITION } from "./ledger.ts";
 import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts";
 import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
@@ -99,6 +101,8 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
     ring.contacts.add(from);
   if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
   else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
+  if (message.type === "canvass" || message.type === "status")
+    noteLedgerOf(ring, from, message.position);
   switch (message.type) {
     case "canvass":
       // A leader that campaigns has resigned.
@@ -149,6 +153,7 @@ export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.election?.pending.delete(name);
   ring.contacts.delete(name);
+  noteLedgerOf(ring, name, NO_POSITION);
   for (const { name: member, process } of ring.ledger?.members ?? [])
     if (member === name && process !== undefined) step.inquire(name, process.id);
   if (ring.lead !== undefined) dropFollower(step, ring.lead, name);

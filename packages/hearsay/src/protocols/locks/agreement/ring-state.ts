@@ -107,6 +107,8 @@ export interface RingState {
   obstacle: ListObstacle | undefined;
   /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
   sighted: { readonly name: string; readonly lineage: number } | undefined;
+  /** A member that has shown a ledger of a later term. See `later-ledger.ts`. */
+  laterLedger: { readonly name: string; readonly position: LedgerPosition } | undefined;
 
   lead: CoordinatorState | undefined;
   readonly arbitration: Arbitration;
@@ -444,6 +446,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     awaited: undefined,
     obstacle: undefined,
     sighted: undefined,
+    laterLedger: undefined,
     lead: undefined,
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {

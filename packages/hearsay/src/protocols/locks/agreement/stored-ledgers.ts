@@ -15,6 +15,7 @@ import type { RingStatus, VoteRequest } from "./wire.ts";
 
 export interface StoredLedger {
   readonly rule: string;
+  readonly seat: number;
   readonly position: LedgerPosition;
   /** The voters that remained when its process left; `undefined` if it crashed. */
   readonly successors: readonly string[] | undefined;
@@ -32,19 +33,26 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
   const { members, position } = applyChange(emptyLedger(), state.ledger);
   const hasCrashed = members.some(({ seat }) => seat === state.seat);
   const voters = members.filter(({ isVoter }) => isVoter).map((voter) => voter.name);
-  return { rule: state.rule, position, successors: hasCrashed ? undefined : voters };
+  return {
+    rule: state.rule,
+    seat: state.seat,
+    position,
+    successors: hasCrashed ? undefined : voters,
+  };
 }
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { position, successors }: StoredLedger,
+  { seat, position, successors }: StoredLedger,
   isLent: boolean,
   candidate: LedgerPosition,
   closed: RingStatus,
 ): RingStatus | undefined {
   if (!isAhead(position, candidate)) {
     // A node that is starting does not count as restarted without its votes.
-    return successors === undefined ? { ...closed, isStarting: true } : closed;
+    if (successors === undefined) return { ...closed, isStarting: true };
+    // The seat shows that this voter has accepted nothing that the candidate lacks.
+    return { ...closed, seat };
   }
   if (successors === undefined || !isLent) return undefined;
   // The candidate takes a later term, so that this ledger cannot replace its successor.

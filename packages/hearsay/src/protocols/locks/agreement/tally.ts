@@ -13,6 +13,7 @@
 import { OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { isOnlyRestored } from "./kept-ledgers.ts";
+import { laterLedgerHolder } from "./later-ledger.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { Ledger, ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum, minMembers } from "./quorums.ts";
@@ -67,12 +68,13 @@ export function tally(step: RingStep, election: Election): ElectionResult | unde
   const hasQuorum = ledger !== undefined && isLeased(rule) && viewsOf(ledger).every(decides);
   // After the end of a ring, other members may have bootstrapped a new one.
   const hasEnded = ledger?.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
+  if (hasQuorum && laterLedgerHolder(ring) !== undefined) return undefined;
   if (hasQuorum && !hasEnded)
     return mayContinue(step, election, ledger, supporters) ? { type: "elected" } : undefined;
   if (!isAnswered || hasObjection(step, election, supporters)) return undefined;
   if (ledger !== undefined && !isLeased(rule)) return { type: "elected" };
   if (!election.isWide) return undefined;
-  if (hasQuorum) return mayBootstrap(step, election) ? { type: "resumed" } : undefined;
+  if (hasQuorum) return resumption(step, election);
   if (ledger !== undefined) return recovery(step, election, ledger);
   const founders = [...supporters.values()].filter(({ wish }) => wish.isEligible);
   return founding(step, election, founders.length);
@@ -144,6 +146,17 @@ function hasObjection(
     if (rule === "" || rule === own) return rule === own && !supporters.has(name);
     return ring.ledger === undefined && (position.lineage !== 0 || rule < own);
   });
+}
+
+/** A recovery may have given up this quorum's disks. Then a member may know who has continued the ring. */
+function resumption(step: RingStep, election: Election): ElectionResult | undefined {
+  const { ring } = step;
+  const missing = namedWitnesses(election).filter((name) => isAwaited(step, election, name));
+  ring.awaited = missing.length > 0 ? missing : undefined;
+  for (const name of missing) ring.memory.awaited.add(name);
+  if (missing.length > 0 || !mayBootstrap(step, election)) return undefined;
+  const loss = dismissedDisks(step);
+  return loss === undefined ? { type: "resumed" } : { type: "recovered", loss };
 }
 
 function recovery(step: RingStep, election: Election, ledger: Ledger): ElectionResult | undefined {
@@ -229,8 +242,12 @@ function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Abs
   const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
-  const lostView = views.find((view) => decides(view, (one) => !isPresent(one)));
-  const lost = lostView?.filter((one) => one.isVoter && isLost(one)) ?? [];
+  const closedSeats = new Set(
+    [...answers.values()].flatMap((one) => (one.rule === "" ? one.seat : [])),
+  );
+  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !closedSeats.has(one.seat);
+  const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
+  const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
   const cause =
     unproven.length > 0 ? "unlisted" : lost.some(isDismissed) ? "dismissed" : "restarted";
   const names = lost.map(({ name }) => name);

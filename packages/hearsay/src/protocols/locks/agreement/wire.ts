@@ -82,6 +82,7 @@ export interface RingStatus extends OfTerm<"status"> {
   /** It has promised this term to the candidate. */
   readonly isVote: boolean;
   readonly position: LedgerPosition;
+  /** If the ring is not open: 0, or the seat of a stored ledger that is not ahead of the candidate's. */
   readonly seat: number;
   /** The seat whose ledger it has given up. */
   readonly formerSeat: number;
