@@ -134,7 +134,10 @@ test("a recovered ledger does not replace the ring that has continued from its s
   });
 });
 
-test("a removed voter that is a quorum of its old view does not replace the recovered ledger", () => {
+/** "b" continues without "a", which is a quorum of their view, and counts to 2. Then both restart. */
+function bothReturn(
+  program: (cluster: VirtualCluster, a: HearsayNode, b: HearsayNode) => Promise<void>,
+): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
     const [a, b] = await startAll(cluster, "a", "b");
@@ -148,13 +151,29 @@ test("a removed voter that is a quorum of its old view does not replace the reco
 
     const nodes = await cluster.form(["a", "b"], options);
     troublesOf(...nodes);
+    await program(cluster, ...nodes);
+  });
+}
+
+test("a removed voter that is a quorum of its old view does not replace the recovered ledger", () =>
+  bothReturn(async (cluster, a, b) => {
     // "b" has read its votes, but its first attempt is slower than that of "a".
     cluster.disk("b").delayMs = 150;
-    open(nodes[1]);
+    open(b);
     await cluster.sleep("200ms");
-    expect(await add(nodes[0])).toBe(3);
-  });
-});
+    expect(await add(a)).toBe(3);
+  }));
+
+test("a removed voter waits while the disk with the recovered ledger is full", () =>
+  bothReturn(async (cluster, a, b) => {
+    cluster.disk("b").isFull = true;
+    open(b);
+    await cluster.sleep("3s");
+    await expect(add(a)).rejects.toMatchObject({ mayHaveRun: false });
+    cluster.disk("b").isFull = false;
+    await cluster.sleep("10s");
+    expect(await add(a)).toBe(3);
+  }));
 
 test("the last replica waits for those that have continued from its snapshot, or reports their loss", () => {
   const cluster = new VirtualCluster({ seed: 1 });
@@ -208,3 +227,38 @@ test("voters that have not opened the map, and whose disks are not ahead, are no
     expect(await add(a)).toBe(2);
     expect(troubles).not.toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
   }));
+
+test("a recovery outranks the lost voters after an earlier recovery by a clock that is ahead", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const kill = (...names: string[]) => Promise.all(names.map((name) => cluster.kill(name)));
+  const recover = async (name: string, lost: string[]) => {
+    await cluster.sleep("20s");
+    for (const other of lost) await cluster.node(name).forceLeave(other);
+  };
+  return cluster.run(async () => {
+    const [a] = await cluster.form(["a", "b", "c"], options);
+    cluster.stepClock("a", "1h");
+    troublesOf(a);
+    await Promise.all(["a", "b", "c"].map((name) => open(cluster.node(name)).ready()));
+    await kill("b", "c");
+    await recover("a", ["b", "c"]);
+    await add(a);
+    await startAll(cluster, "d", "e");
+    await cluster.sleep("7s");
+    await kill("d");
+    await cluster.sleep("8s");
+    for (let i = 0; i < 3; i++) {
+      await kill("a", "e");
+      await startAll(cluster, "a", "e");
+      await add(cluster.node("a"));
+    }
+    await kill("a", "e");
+
+    await startAll(cluster, "d");
+    await recover("d", ["a", "e"]);
+    await open(cluster.node("d")).add("other", 1);
+    await kill("d");
+    await startAll(cluster, "a", "d", "e");
+    expect(await open(cluster.node("e")).add("other", 1)).toBe(2);
+  });
+});

@@ -71,6 +71,7 @@ test.for([
 test.for([
   { isOpen: false, delayMs: 400 },
   { isOpen: true, delayMs: 1500 },
+  { isOpen: true, delayMs: 12_000 },
 ])("a new instance waits while the voters read their slow disks: %o", ({ isOpen, delayMs }) => {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
@@ -86,9 +87,28 @@ test.for([
     for (const node of isOpen ? nodes : nodes.slice(0, 1)) open(node);
     await cluster.sleep("15s");
     for (const disk of disks) disk.delayMs = 1;
+    await cluster.sleep("15s");
     await Promise.all(nodes.map((node) => open(node).ready()));
     expect(await add(nodes[0]!)).toBe(2);
     expect(troubles).not.toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
+  });
+});
+
+test("after a crash, one slow disk does not keep the others from electing a leader", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await cluster.form(["a", "b", "c"], options);
+    await Promise.all(old.map((node) => open(node).ready()));
+    await add(old[0]);
+    await cluster.sleep("7s");
+    await Promise.all(old.map((node) => cluster.kill(node)));
+    cluster.disk("c").delayMs = 2000;
+    const [a, b, c] = await cluster.form(["a", "b", "c"], options);
+    troublesOf(a, b, c);
+    open(c);
+    await cluster.sleep("15s");
+    open(b);
+    expect(await add(a)).toBe(2);
   });
 });
 

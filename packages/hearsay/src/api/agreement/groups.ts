@@ -143,16 +143,6 @@ export class Groups implements Subsystem {
     return this.#files.areUsed ? this.#files.open(name) : undefined;
   }
 
-  /** Tells the machine of the vote files of maps. `names` lists the snapshot store. */
-  async findVotes(names: Promise<readonly string[]>): Promise<void> {
-    if (!this.#files.areUsed) return;
-    this.command({ type: "readingVotes", isReading: true });
-    await this.#files.readAll(await names, (ring, bytes) => {
-      if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
-    });
-    this.command({ type: "readingVotes", isReading: false });
-  }
-
   /** Calls back when another member founds or coordinates a ring that is not open here. */
   watchAsked(watcher: (ring: string, rule: string) => void): void {
     this.#onAsked = watcher;
@@ -200,6 +190,7 @@ export class Groups implements Subsystem {
   }
 
   start(): void {
+    if (this.#files.areUsed) void this.#readVotes();
     this.refresh();
   }
 
@@ -225,6 +216,15 @@ export class Groups implements Subsystem {
     const agreement = this.host.running?.agreement;
     const groups = Array.from(this.#entries.values(), ({ group }) => group);
     return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+  }
+
+  /** Tells the machine of the vote files of maps, which count also while a map is not open. */
+  async #readVotes(): Promise<void> {
+    this.command({ type: "readingVotes", isReading: true });
+    await this.#files.readAll((ring, bytes) => {
+      if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+    });
+    this.command({ type: "readingVotes", isReading: false });
   }
 
   #handle(event: AgreementEvent): void {

@@ -44,11 +44,8 @@ export class VoterFiles {
     return this.#store?.isExclusive === true;
   }
 
-  /** Reads the vote files among these names of the store. A file that is unreadable or damaged is reported when its ring opens. */
-  async readAll(
-    names: readonly string[],
-    found: (ring: string, state: Uint8Array) => void,
-  ): Promise<void> {
+  /** Reads all vote files, however long that takes. A file that is unreadable or damaged is reported when its ring opens. */
+  async readAll(found: (ring: string, state: Uint8Array) => void): Promise<void> {
     const store = this.#store;
     if (store === undefined) return;
     const read = async (name: string): Promise<void> => {
@@ -57,6 +54,7 @@ export class VoterFiles {
       const ring = state && storedRingName(state);
       if (state !== undefined && ring !== undefined) found(ring, state);
     };
+    const names = await (async () => store.maps())().catch(() => []);
     await Promise.all(names.filter((name) => name.startsWith(FILE_PREFIX)).map(read));
   }
 

@@ -102,15 +102,13 @@ export class ClosingMaps {
     return this.#tracked(this.#close(store, remove(), isKept));
   }
 
-  /** Lists the snapshots for the machine, and resolves with them. A shared store has none that the other nodes lack. */
-  async start(): Promise<readonly string[]> {
+  /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
+  async start(): Promise<void> {
     const { host } = this.#ports;
     const listed = host.snapshots?.ownMaps();
-    if (listed === undefined) return [];
+    if (listed === undefined) return;
     host.command({ type: "saved", stores: undefined });
-    const stores = await listed;
-    host.command({ type: "saved", stores });
-    return stores;
+    host.command({ type: "saved", stores: await listed });
   }
 
   /**

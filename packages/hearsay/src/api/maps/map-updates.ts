@@ -63,11 +63,6 @@ export class MapUpdates {
     });
   }
 
-  /** Tells agreement of the votes on disk. `names` lists the snapshot store. */
-  findVotes(names: Promise<readonly string[]>): Promise<void> {
-    return this.#node.rings.groups.findVotes(names);
-  }
-
   /** This node has loaded the snapshot of a map that is not open, for another node. */
   lent(store: string): void {
     this.#node.rings.groups.command({ type: "lent", ring: GROUP_PREFIX + store });

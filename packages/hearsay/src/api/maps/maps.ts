@@ -255,8 +255,7 @@ export class Maps implements Subsystem {
   start(): void {
     this.#hosted.start();
     this.#durable?.start();
-    const names = this.#closing.start();
-    void this.#updates?.findVotes(names);
+    void this.#closing.start();
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
   }

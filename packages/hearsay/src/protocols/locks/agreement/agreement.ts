@@ -29,7 +29,7 @@ import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts"
 import { askAgain, reconsider, retrySoon } from "./candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./follower.ts";
-import { viewsOf } from "./ledger.ts";
+import { isOfLaterTerm, viewsOf } from "./ledger.ts";
 import {
   advance,
   deadlineOf,
@@ -50,13 +50,13 @@ import { hasReadLease } from "./read-lease.ts";
 import { awaitsDrop } from "./roll-call.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
-import { mayNeedStoredLedger, storedLedgerOf, storedStatus } from "./stored-ledgers.ts";
+import { storedLedgerOf, storedStatus, unreadStatus } from "./stored-ledgers.ts";
 import type { StoredLedger } from "./stored-ledgers.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import { restoreVoter, saveVoter } from "./voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
-import type { AgreementMessage, NoticeWave, RingMessage } from "./wire.ts";
+import type { AgreementMessage, NoticeWave, RingMessage, RingStatus, VoteRequest } from "./wire.ts";
 
 export interface AgreementParts {
   readonly name: string;
@@ -223,22 +223,28 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
-    if (this.isReadingVotes && message.type === "canvass" && mayNeedStoredLedger(message)) return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
-    const stored = this.unopened.get(message.ring);
-    const isOfStored = message.type === "canvass" && message.rule === stored?.rule;
-    const isLent = this.cluster.lentRings.has(message.ring);
-    const status = isOfStored ? storedStatus(stored, isLent, message.position, closed) : closed;
+    const status = message.type === "canvass" ? this.#answerFromDisk(message, closed) : closed;
     if (status !== undefined) effects.post(peer, status);
+  }
+
+  #answerFromDisk(request: VoteRequest, closed: RingStatus): RingStatus | undefined {
+    const stored = this.unopened.get(request.ring);
+    if (request.rule !== stored?.rule)
+      return this.isReadingVotes ? unreadStatus(request, closed) : closed;
+    return storedStatus(stored, this.cluster.lentRings.has(request.ring), request.position, closed);
   }
 
   /** Answers like a node that has not opened the ring yet: it neither votes nor blocks an election. */
   #abstain(ring: RingState, peer: PeerId, message: RingMessage, { now, effects }: Context): void {
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const isCanvass = message.type === "canvass";
-    // Without this node's ledger, the candidate would bootstrap a second ring.
-    if (isCanvass && message.position.lineage === 0 && ring.ledger !== undefined) return;
+    // Without this node's ledger, the candidate would bootstrap a second ring, or undo a recovery.
+    if (isCanvass && ring.ledger !== undefined) {
+      const { position } = message;
+      if (position.lineage === 0 || isOfLaterTerm(ring.ledger.position, position)) return;
+    }
     const attempt = isCanvass ? message.attempt : 0;
     const status = closedStatus(ring.name, attempt, this.cluster, this.#timing, now);
     effects.post(peer, { ...status, isStarting: true });

@@ -20,7 +20,7 @@ import type { Election, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
 import { awaitsDrop } from "./roll-call.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { mayRecover, mayRunOtherwise, tally } from "./tally.ts";
+import { mayRecover, mayRunOtherwise, rivalsOf, tally } from "./tally.ts";
 import type { ElectionResult } from "./tally.ts";
 import { inheritAnswers, onHolderStatus } from "./tick-memory.ts";
 import type { VoteRequest, RingStatus } from "./wire.ts";
@@ -28,6 +28,9 @@ import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** Members that a node asks for the coordinator. One may be down. */
 const FIRST_CONTACTS = 2;
+
+/** A recovery skips at least this many terms, because an earlier one may have had a clock that is ahead. */
+const SKIPPED_TERMS = 1024;
 
 /**
  * The election timer has fired: the coordinator is silent, an attempt has timed out, or a wait is
@@ -124,7 +127,13 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
     if (election.term >= lowestTerm(step, result, election.startedAt))
       return awaitsLostLease(step, election, result) ? undefined : result;
     const term = Math.max(nextTerm(step), lowestTerm(step, result, step.now));
-    requestVotes(step, term, election.isWide, election.asked);
+    requestVotes(
+      step,
+      term,
+      election.isWide,
+      election.asked,
+      rivalsOf(step, election).length === 0,
+    );
   } else if (election.pending.size > 0) return undefined;
   else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {
     requestVotes(step, 0, true, step.cluster.participants);
@@ -133,12 +142,13 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
 }
 
 /**
- * The voters that a recovery gives up may have reached any term, and their disks may return. Terms
+ * The voters that a recovery gives up may have reached later terms, and their disks may return. Terms
  * grow slower than the wall clock's milliseconds, so the recovered ledger is ahead of theirs.
  * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
  */
 function lowestTerm({ ring }: RingStep, { type }: ElectionResult, at: Instant): number {
-  return type === "recovered" ? Math.max(1, Math.floor(ring.wallOrigin + at)) : 1;
+  if (type !== "recovered") return 1;
+  return Math.max(Math.floor(ring.wallOrigin + at), ledgerPositionOf(ring).term + SKIPPED_TERMS);
 }
 
 export function askAgain(step: RingStep, name: string): void {
@@ -168,11 +178,13 @@ function requestVotes(
   term: number,
   isWide: boolean,
   names: Iterable<string>,
+  isUnrivaled = false,
 ): void {
   const { ring, now, timing } = step;
   const election: Election = {
     term,
     isWide,
+    isUnrivaled,
     startedAt: now,
     asked: new Set(),
     pending: new Set(),

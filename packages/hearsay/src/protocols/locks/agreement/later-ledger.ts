@@ -6,23 +6,22 @@
  * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
  * @module
  */
+import { isOfLaterTerm } from "./ledger.ts";
 import type { LedgerPosition } from "./ledger.ts";
 import { ledgerPositionOf } from "./ring-state.ts";
 import type { RingState } from "./ring-state.ts";
 
 /** A member has shown the position of its ledger, or `NO_POSITION` if it is lost. */
 export function noteLedgerOf(ring: RingState, name: string, position: LedgerPosition): void {
-  if (ring.disk.isUsed && isOfLaterTerm(ring, position)) ring.laterLedger = { name, position };
+  if (ring.disk.isUsed && isOfLaterTerm(position, ledgerPositionOf(ring)))
+    ring.laterLedger = { name, position };
   else if (ring.laterLedger?.name === name) ring.laterLedger = undefined;
 }
 
 /** A member whose ledger is of a later term than this node's. */
 export function laterLedgerHolder(ring: RingState): string | undefined {
   const { laterLedger } = ring;
-  return laterLedger && isOfLaterTerm(ring, laterLedger.position) ? laterLedger.name : undefined;
-}
-
-function isOfLaterTerm(ring: RingState, { lineage, term }: LedgerPosition): boolean {
-  const own = ledgerPositionOf(ring);
-  return lineage === own.lineage && term > own.term;
+  return laterLedger && isOfLaterTerm(laterLedger.position, ledgerPositionOf(ring))
+    ? laterLedger.name
+    : undefined;
 }

@@ -170,3 +170,7 @@ export function isAhead(one: LedgerPosition, other: LedgerPosition): boolean {
   if (one.lineage !== other.lineage) return one.lineage < other.lineage;
   return one.term === other.term ? one.version > other.version : one.term > other.term;
 }
+
+export function isOfLaterTerm(one: LedgerPosition, other: LedgerPosition): boolean {
+  return one.lineage === other.lineage && one.term > other.term;
+}

@@ -155,6 +155,8 @@ export interface Election {
   readonly term: number;
   /** Whether all members of the cluster are asked. */
   readonly isWide: boolean;
+  /** Its pre-vote has found no other ring, so a quorum need not wait for the slowest disk to store its vote. */
+  readonly isUnrivaled: boolean;
   readonly startedAt: Instant;
   readonly asked: Set<string>;
   readonly pending: Set<string>;

@@ -1,7 +1,7 @@
 /**
  * Ledgers that an earlier process has left on the disk, of rings that this process has not opened. No election may continue without them.
  *
- *     the disk is not read yet  the node answers no candidate
+ *     the disk is not read yet  the node does not answer a candidate that could bootstrap the ring
  *     the process crashed       its votes count until the program opens the ring
  *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
  *
@@ -21,9 +21,13 @@ export interface StoredLedger {
   readonly successors: readonly string[] | undefined;
 }
 
-/** Whether a candidate's ring is of a kind whose ledgers count while it is not open. */
-export function mayNeedStoredLedger({ ring, rule }: VoteRequest): boolean {
-  return ring.startsWith(MAP_RING_PREFIX) && rule !== "all" && rule !== "arbiter";
+/** The answer to a candidate while the vote files are not read, in place of `closed`. */
+export function unreadStatus(
+  { ring, rule, position }: VoteRequest,
+  closed: RingStatus,
+): RingStatus | undefined {
+  if (!ring.startsWith(MAP_RING_PREFIX) || rule === "all" || rule === "arbiter") return closed;
+  return position.lineage === 0 ? undefined : { ...closed, isStarting: true };
 }
 
 /** `undefined` if the file has no ledger. */

@@ -42,6 +42,7 @@ test("a living member that has not answered does not count at a founding", () =>
   const election = {
     term: 0,
     isWide: true,
+    isUnrivaled: false,
     startedAt: step.now,
     asked,
     pending: new Set<string>(),
@@ -68,6 +69,7 @@ test("a recovery is worth a question to all if voters have restarted, and not if
     return mayRecover(step, {
       term: 0,
       isWide: false,
+      isUnrivaled: false,
       startedAt: step.now,
       asked,
       pending,

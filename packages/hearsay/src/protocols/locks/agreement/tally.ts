@@ -90,16 +90,21 @@ function mayContinue(
   ledger: Ledger,
   supporters: ReadonlyMap<string, RingStatus>,
 ): boolean {
-  if (!step.cluster.instances.isExpected) return true;
+  if (!step.cluster.instances.isExpected || election.isUnrivaled) return true;
   const runs = new Set(viewsOf(ledger).flatMap((view) => view.map(({ run }) => run)));
   if ([...supporters.values()].some(({ run }) => runs.has(run))) return true;
-  const isRival = ({ position }: RingStatus): boolean =>
-    position.lineage !== 0 && position.lineage !== ledger.position.lineage;
-  const rivals = [...election.answers.values()].filter(isRival);
   // A younger ring yields when it is asked for its vote.
   const willYield = ({ position }: RingStatus): boolean =>
     election.term === 0 && isAhead(ledger.position, position);
-  return rivals.every(willYield) && mayBootstrap(step, election);
+  return rivalsOf(step, election).every(willYield) && mayBootstrap(step, election);
+}
+
+/** The answers that show a ledger of a ring that was bootstrapped separately. */
+export function rivalsOf({ ring }: RingStep, { answers }: Election): RingStatus[] {
+  const { lineage } = ledgerPositionOf(ring);
+  return [...answers.values()].filter(
+    ({ position }) => position.lineage !== 0 && position.lineage !== lineage,
+  );
 }
 
 function supports(
