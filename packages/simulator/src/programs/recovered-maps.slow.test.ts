@@ -240,6 +240,8 @@ test("a recovery outranks the lost voters after an earlier recovery by a clock t
     cluster.stepClock("a", "1h");
     troublesOf(a);
     await Promise.all(["a", "b", "c"].map((name) => open(cluster.node(name)).ready()));
+    await add(a);
+    await cluster.sleep("7s");
     await kill("b", "c");
     await recover("a", ["b", "c"]);
     await add(a);
