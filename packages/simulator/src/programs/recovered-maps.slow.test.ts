@@ -264,3 +264,36 @@ test("a recovery outranks the lost voters after an earlier recovery by a clock t
     expect(await open(cluster.node("e")).add("other", 1)).toBe(2);
   });
 });
+
+test.for([
+  { names: ["a", "b", "c"], reopeners: 1, pauseMs: 3000 },
+  { names: ["a", "b"], reopeners: 2, pauseMs: 30 },
+])("replicas that close a map together and open it again report no loss: %o", (plan) => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 4] } });
+  return cluster.run(async () => {
+    const nodes = await startAll(cluster, ...plan.names);
+    for (const node of nodes) await add(node);
+    await cluster.sleep("2s");
+    const troubles = troublesOf(...nodes);
+    for (const node of nodes) void open(node).close();
+    await cluster.sleep(plan.pauseMs);
+    const counts = await Promise.all(nodes.slice(0, plan.reopeners).map((node) => add(node)));
+    expect(Math.max(...counts)).toBe(nodes.length + plan.reopeners);
+    expect(troubles).not.toContainEqual(expect.stringMatching(/^ERR_MEMORY_LOST/u));
+  });
+});
+
+test("a node whose disk hangs says so, and the others name it", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const a = cluster.createNode({ ...options, name: "a" });
+    const b = cluster.createNode({ ...options, name: "b" });
+    cluster.disk("b").delayMs = 3_600_000;
+    await Promise.all([a.start(), b.start()]);
+    const [ofA, ofB] = [troublesOf(a), troublesOf(b)];
+    for (const node of [a, b]) open(node);
+    await expect(add(a)).rejects.toMatchObject({ mayHaveRun: false });
+    expect(ofA).toContainEqual(expect.stringMatching(/^ERR_HALTED.*answer from b.*its disk/u));
+    expect(ofB).toContainEqual(expect.stringMatching(/^ERR_HALTED.*not read its votes/u));
+  });
+});

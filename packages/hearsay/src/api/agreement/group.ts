@@ -68,6 +68,13 @@ const NOT_READY: Halt = {
   missing: [],
 };
 
+const NOT_READ: Halt = {
+  why: "notReady",
+  words: "this node has not read its votes from its snapshot store yet",
+  cure: "Repair the disk or store, or start this node without snapshots",
+  missing: [],
+};
+
 export class Group {
   readonly name: string;
   readonly options: ResolvedRingOptions;
@@ -162,6 +169,7 @@ export class Group {
   /** Why it may not act, or has no coordinator. */
   get halt(): Halt {
     if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
+    if (this.#phase === "loading") return NOT_READ;
     const { state } = this;
     return (state && this.#groups.host.running?.agreement.haltOf(state)) ?? NOT_READY;
   }

@@ -50,7 +50,7 @@ import { hasReadLease } from "./read-lease.ts";
 import { awaitsDrop } from "./roll-call.ts";
 import { isInvited } from "./standby-voters.ts";
 import { closedStatus, noticeOf } from "./status-messages.ts";
-import { storedLedgerOf, storedStatus, unreadStatus } from "./stored-ledgers.ts";
+import { keptLedgerOf, storedLedgerOf, storedStatus, unreadStatus } from "./stored-ledgers.ts";
 import type { StoredLedger } from "./stored-ledgers.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
@@ -89,7 +89,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #timing: AgreementTiming;
   private readonly rings = new LazyMap<string, RingState>();
   private readonly deadlines = new Deadlines<string>();
-  /** Ledgers that an earlier process has left on the disk, of rings that this process has not opened. */
+  /** Ledgers on the disk, of rings that are not open. */
   private readonly unopened = new LazyMap<string, StoredLedger>();
   /** Whether `unopened` may still lack some of them. */
   private isReadingVotes = false;
@@ -274,7 +274,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (command.type === "readingVotes") return void (this.isReadingVotes = command.isReading);
     const known = this.rings.get(command.ring);
     if (command.type === "stored") {
-      const ledger = known ? undefined : storedLedgerOf(command.ring, command.bytes);
+      const isOutdated = known !== undefined || this.unopened.has(command.ring);
+      const ledger = isOutdated ? undefined : storedLedgerOf(command.ring, command.bytes);
       if (ledger !== undefined) this.unopened.set(command.ring, ledger);
       return;
     }
@@ -422,6 +423,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     saveVoter(step);
     if (ring.hasLeft && (ring.disk.saved === ring.disk.count || ring.disk.isFailing)) {
       this.rings.delete(ring.name);
+      const kept = keptLedgerOf(ring);
+      if (kept !== undefined) this.unopened.set(ring.name, kept);
       report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
     } else if (isChanged) report({ type: "ringChanged", ring: ring.name });
     const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);

@@ -27,7 +27,8 @@ export interface Halt extends Refused<SideRefusal | "notReady"> {
 const MAX_LISTED = 5;
 const REMOVE =
   "Bring those members back. If they have exited permanently, remove each with forceLeave";
-const OPEN = "A member that has restarted votes only after it has opened the map or ring again";
+const OPEN =
+  "A member that has restarted votes only after it has opened the map or ring again, and while its disk works";
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
@@ -109,7 +110,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   if (isStuck && unopened.length > 0) {
     const why = ring.committed === undefined ? "notAgreed" : "noLease";
     const words = `this node waits for the votes of ${listed(unopened)}`;
-    return { why, words, cure: `${OPEN}, and while its disk works`, missing: unopened };
+    return { why, words, cure: OPEN, missing: unopened };
   }
   const unanswered = [...ring.unanswered];
   const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";

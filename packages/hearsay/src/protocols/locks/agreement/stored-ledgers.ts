@@ -1,15 +1,18 @@
 /**
- * Ledgers that an earlier process has left on the disk, of rings that this process has not opened. No election may continue without them.
+ * Ledgers on the disk, of rings that are not open. No election may continue without those of an earlier process.
  *
  *     the disk is not read yet  the node does not answer a candidate that could bootstrap the ring
  *     the process crashed       its votes count until the program opens the ring
  *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
+ *     this process has left     the node answers every candidate
  *
  * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
  * @module
  */
+import { keepsLedger } from "./kept-ledgers.ts";
 import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "./ledger.ts";
 import type { LedgerPosition } from "./ledger.ts";
+import type { RingState } from "./ring-state.ts";
 import { decodeVoterState } from "./voter-state.ts";
 import type { RingStatus, VoteRequest } from "./wire.ts";
 
@@ -19,6 +22,20 @@ export interface StoredLedger {
   readonly position: LedgerPosition;
   /** The voters that remained when its process left; `undefined` if it crashed. */
   readonly successors: readonly string[] | undefined;
+  readonly isOfThisProcess?: true;
+}
+
+/** What the disk keeps of a ring that this process has left. */
+export function keptLedgerOf(ring: RingState): StoredLedger | undefined {
+  const { ledger, seat, rule } = ring;
+  if (ledger === undefined || !keepsLedger(ring)) return undefined;
+  return {
+    rule: String(rule),
+    seat,
+    position: ledger.position,
+    successors: [],
+    isOfThisProcess: true,
+  };
 }
 
 /** The answer to a candidate while the vote files are not read, in place of `closed`. */
@@ -47,7 +64,7 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { seat, position, successors }: StoredLedger,
+  { seat, position, successors, isOfThisProcess }: StoredLedger,
   isLent: boolean,
   candidate: LedgerPosition,
   closed: RingStatus,
@@ -58,7 +75,7 @@ export function storedStatus(
     // The seat shows that this voter has accepted nothing that the candidate lacks.
     return { ...closed, seat };
   }
-  if (successors === undefined || !isLent) return undefined;
+  if (successors === undefined || !(isLent || isOfThisProcess)) return undefined;
   // The candidate takes a later term, so that this ledger cannot replace its successor.
   const status = { ...closed, term: position.term };
   if (closed.witnesses.length > 0) return status;

@@ -247,10 +247,8 @@ function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Abs
   const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
-  const closedSeats = new Set(
-    [...answers.values()].flatMap((one) => (one.rule === "" ? one.seat : [])),
-  );
-  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !closedSeats.has(one.seat);
+  const intact = intactSeats(election, ledger);
+  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.seat);
   const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
   const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
   const cause =
@@ -261,6 +259,13 @@ function explainAbsence(step: RingStep, election: Election, ledger: Ledger): Abs
     isByOperator,
     since: since as Instant,
   };
+}
+
+/** Seats that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
+function intactSeats({ answers }: Election, { members }: Ledger): Set<number> {
+  const seatOf = ({ rule, seat, formerSeat }: RingStatus): number | never[] =>
+    rule === "" ? seat : members.length === 0 ? formerSeat : [];
+  return new Set([...answers.values()].flatMap(seatOf));
 }
 
 /** Whether the ring may continue at a voter that an announcement has named. */
