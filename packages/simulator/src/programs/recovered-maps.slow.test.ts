@@ -1,20 +1,13 @@
 /** A map with updates on disk continues without some voters, whose disks may return later. */
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { troublesOf } from "../../../hearsay/src/api/test/troubles.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const maps = { snapshots: "data" } as const;
 const options = { discovery: "auto", maps } as const;
 const open = (node: HearsayNode) => node.map<number>("m", { policy: "majority" });
 const add = (node: HearsayNode, amount = 1) => open(node).add("n", amount, { timeoutMs: 40_000 });
-
-function troublesOf(...nodes: HearsayNode[]): string[] {
-  const troubles: string[] = [];
-  for (const node of nodes) {
-    node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
-  }
-  return troubles;
-}
 
 async function startAll(cluster: VirtualCluster, ...names: string[]): Promise<HearsayNode[]> {
   const nodes = await cluster.form(names, options);

@@ -1,6 +1,7 @@
 /** Votes on disk count after a restart, also while their node has not opened the map. */
 import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { troublesOf } from "../../../hearsay/src/api/test/troubles.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const options = { discovery: "auto", maps: { snapshots: "data" } } as const;
@@ -210,14 +211,6 @@ test("two rings of one map report their loss also if they meet only after a cras
     expect(codes).toContain("ERR_MEMORY_LOST");
   });
 });
-
-function troublesOf(...nodes: HearsayNode[]): string[] {
-  const troubles: string[] = [];
-  for (const node of nodes) {
-    node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
-  }
-  return troubles;
-}
 
 test("a current replica continues although the others return later and do not open the map", () =>
   restarts(async (cluster, start) => {

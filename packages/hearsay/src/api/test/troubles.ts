@@ -1,13 +1,14 @@
 /**
- * Collects what a node reports as `trouble`.
+ * Collects what nodes report as `trouble`.
  * @module
  */
 import type { HearsayNode } from "../node.ts";
 
 /** The list grows by a line `CODE: message` for each trouble. */
-export function troublesOf(node: HearsayNode): string[] {
+export function troublesOf(...nodes: HearsayNode[]): string[] {
   const troubles: string[] = [];
-  node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
+  for (const node of nodes)
+    node.on("trouble", ({ error }) => troubles.push(`${error.code}: ${error.message}`));
   return troubles;
 }
 

@@ -236,7 +236,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return storedStatus(stored, this.cluster.lentRings.has(request.ring), request.position, closed);
   }
 
-  /** Answers like a node that has not opened the ring yet: it neither votes nor blocks an election. */
+  /** With a failing disk, the node does not vote, and answers as if it had not opened the ring yet. */
   #abstain(ring: RingState, peer: PeerId, message: RingMessage, { now, effects }: Context): void {
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const isCanvass = message.type === "canvass";
