@@ -6,7 +6,7 @@
  * Every round runs each command once, and `node -e 0` just before it, so that both run under the same load. A figure is the median
  * of the differences within these pairs: of the time until the end, and of the CPU time. While other programs run, only the CPU
  * time and its share of what an empty process takes say something.
- * Commands that ask an agent ask the first of two that this program starts on loopback.
+ * Commands that ask an agent ask the first of two that this program starts on loopback. The floor is `cli-floor.cjs`.
  * @module
  */
 import { spawn } from "node:child_process";
@@ -18,6 +18,8 @@ import { digits, median, printMachine, spread, table } from "./measure.mjs";
 const PROGRAM = fileURLToPath(new URL("../packages/agent/bin/hearsay.js", import.meta.url));
 
 const REPORT_CPU = fileURLToPath(new URL("cpu-at-exit.cjs", import.meta.url));
+
+const FLOOR = fileURLToPath(new URL("cli-floor.cjs", import.meta.url));
 
 /** A ping of memberlist. */
 const PACKET = "0082a55365714e6f01a44e6f6465a162";
@@ -73,7 +75,9 @@ try {
 
 async function measure() {
   const pairs = new Map(commands.map((command) => [command, []]));
+  const floor = [];
   for (let round = 0; round < Number(rounds); round++) {
+    floor.push((await runOnce([FLOOR])).ms);
     for (const [command, measured] of pairs) {
       const empty = await runOnce(["-e", "0"]);
       const args = command.replace("ADDRESS", peer.address).split(" ");
@@ -93,6 +97,10 @@ async function measure() {
   const [ours, theirs] = ["full", "empty"].map((side) => {
     return median([...pairs.values()].flat().map((pair) => pair[side].ms)).median;
   });
+  const floorMs = median(floor).median;
+  console.log(
+    `floor: ${spread(floor)} ms; a command takes ${digits(ours / floorMs)} times as long`,
+  );
   reportGoal("a CLI command, ms", ours, { peer: "`node -e 0`", theirs, times: 1.7 });
 }
 

@@ -3,7 +3,8 @@
  *
  *     packages/hearsay/dist   a file for each subpath and shared ones, for `import` and for `require`; declarations
  *     packages/lab/dist       index.js, a file for what each command needs, and the modules that its threads load
- *     packages/agent/dist     hearsay.js, and the same: everything inside but @hearsay/lab; page/ has the dashboard
+ *     packages/agent/dist     hearsay.js, and the same: everything inside but @hearsay/lab; page/ has the dashboard,
+ *                             and bytecode/ has the compiled code of commands
  *     packages/adapters/dist  a file for each subpath, for `import` and for `require`; declarations
  *
  * A package whose `dist/` is newer than its sources is skipped. `npm run build` runs this after the

@@ -2,9 +2,11 @@
  * The command `hearsay` with all it needs but the laboratory, and `@hearsay/agent/handler`.
  * @module
  */
-import { copyFileSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { copyFileSync, existsSync, writeFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
 import { join } from "node:path";
+import { cacheFolderOf } from "../../packages/agent/bin/bytecode.js";
 import { root } from "../bootstrap.mjs";
 import { bundleProgram } from "./program.mjs";
 
@@ -22,7 +24,7 @@ const UNUSED = {
     worker_threads: "exports.isMainThread = true",
   },
   pg: { "pg-native": "module.exports = undefined", "pg-cloudflare": "" },
-  commander: { "node:child_process": "" },
+  commander: { "node:child_process": "", "node:process": "module.exports = process" },
 };
 const PREFIX = "\0unused:";
 const withoutUnused = {
@@ -80,12 +82,16 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
     plugins: [withoutUnused, ...plugins],
     // Each file costs a command as much time as some 20 KB of code.
     groups: [
-      { name: "program", test: /agent.build.cli\.js$/u },
-      { name: "client", test: /agent.build.client.client-of\.js$/u },
+      { name: "program", test: /agent.build.cli\.js$|terminal.build.printable\.js$/u },
+      {
+        name: "client",
+        test: /agent.build.(?:client.client-of|output.members-table|output.member-filter)\.js$/u,
+      },
     ],
   });
   const agent = join(root, "packages", "agent");
   const { dist = join(agent, "dist") } = changes;
+  if (!existsSync(cacheFolderOf(dist))) storeBytecode(dist);
   // Its own bundle: chunks that it shared with the command would bring the whole command into a program.
   await bundleProgram({
     folder: "packages/agent",
@@ -98,4 +104,16 @@ export async function bundleAgent({ plugins = [], ...changes } = {}) {
   for (const file of ["handler.d.ts", "metric-bridges.d.ts"]) {
     copyFileSync(join(agent, "build", "handler", file), join(dist, file));
   }
+}
+
+/** A failure is no error, because a sandbox for builds may lack loopback, and the commands also run without bytecode. */
+function storeBytecode(/** @type {string} */ dist) {
+  const program = join(root, "scripts", "bundle", "bytecode.cjs");
+  const env = { ...process.env, HEARSAY_HTTP_TOKEN: undefined, HEARSAY_HTTP_TOKEN_FILE: undefined };
+  const { status, stderr } = spawnSync(process.execPath, [program, dist], {
+    env,
+    encoding: "utf8",
+  });
+  if (status !== 0)
+    console.warn(`No bytecode was stored, so commands start more slowly: ${stderr}`);
 }

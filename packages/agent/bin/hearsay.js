@@ -22,7 +22,9 @@ const FLAGS_OF_V8_11 = [
 // Before anything is loaded, which takes a while.
 // On SIGUSR1 Node opens its debugger, and through it other users of this machine could run code as this process.
 process.on("SIGUSR1", () => {});
-if (process.argv[2] === "agent") {
+const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
+const isAgent = process.argv[2] === "agent";
+if (isAgent) {
   // Until the agent listens itself, there is nothing to leave. Without a listener, the first process of a container ignores these.
   for (const signal of ["SIGINT", "SIGTERM"]) {
     process.on(signal, () => process.listenerCount(signal) > 1 || process.exit(0));
@@ -32,8 +34,9 @@ if (process.argv[2] === "agent") {
   const more = process.versions.v8.startsWith("11.") ? FLAGS_OF_V8_11 : [];
   const { setFlagsFromString } = require("node:v8");
   for (const flag of [...FLAGS, ...more]) setFlagsFromString(flag);
-  const isNode = process.versions.bun === undefined && process.versions.deno === undefined;
   if (isNode) require("./large-heap.js");
   if (isNode && process.platform === "linux") require("./large-files.js");
 }
-require("../dist/hearsay.js");
+// With the agent's flags, V8 would reject the stored bytecode.
+if (isAgent || !isNode) require("../dist/hearsay.js");
+else require("./bytecode.js").loaderOf(`${__dirname}/../dist`)("./hearsay.js");

@@ -2,6 +2,7 @@
  * The `hearsay` command as a process.
  * @module
  */
+import type { Terminal } from "@hearsay/terminal";
 import { runCommand } from "./cli.ts";
 
 /**
@@ -10,10 +11,25 @@ import { runCommand } from "./cli.ts";
  */
 const LINGER_MS = 500;
 
-// The reader may end first, as in `hearsay members | head -1`.
-for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
+/** The reader may exit first, as in `hearsay members | head -1`. */
+function ignoringErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {
+  return stream.on("error", () => {});
+}
 
-void runCommand(process.argv.slice(2), process).then((status) => {
+let stderr: NodeJS.WriteStream | undefined;
+// Node.js opens a standard stream when it is first used.
+const terminal: Terminal = {
+  env: process.env,
+  stdout: ignoringErrors(process.stdout),
+  get stdin() {
+    return process.stdin;
+  },
+  get stderr() {
+    return (stderr ??= ignoringErrors(process.stderr));
+  },
+};
+
+void runCommand(process.argv.slice(2), terminal).then((status) => {
   process.exitCode = status;
   setTimeout(() => process.exit(), LINGER_MS).unref();
 });

@@ -12,7 +12,6 @@ import type { Terminal } from "@hearsay/terminal";
 import { runProgram } from "@hearsay/terminal/program";
 import { CommandContext } from "./commands/command.ts";
 import { loadCommands, withoutHelp } from "./commands/index.ts";
-import { PACKAGE_FOLDER } from "./package-folder.ts";
 
 /** A flag after a non-breaking space becomes part of the previous value, which may still be valid. */
 const HIDDEN_FLAG = /[\u00A0\u2007\u202F]--?[a-z]/u;
@@ -31,11 +30,11 @@ export async function runCommand(args: readonly string[], terminal: Terminal): P
   const hasHiddenFlag = args.some((arg) => HIDDEN_FLAG.test(arg));
   if (hasHiddenFlag) await reportInvisible(args, terminal);
   const commands = await loadCommands(line);
+  // A named command does not accept `--version`.
+  const version = commands.length === 1 ? undefined : await packageVersion();
   const status = await runProgram(line, terminal, (program, end) => {
-    program
-      .description("Run, watch and debug a gossip cluster.")
-      .version(packageVersion(), "-V, --version")
-      .addHelpText("after", EXIT_HELP);
+    program.description("Run, watch and debug a gossip cluster.").addHelpText("after", EXIT_HELP);
+    if (version !== undefined) program.version(version, "-V, --version");
     const context = new CommandContext(terminal, end, serf);
     for (const add of commands) add(program, context);
   });
@@ -51,7 +50,8 @@ async function reportInvisible(args: readonly string[], { stderr }: Terminal): P
   if (at >= 0) stderr.write(`hearsay: argument ${at + 1} has ${advices[at]}\n`);
 }
 
-function packageVersion(): string {
+async function packageVersion(): Promise<string> {
+  const { PACKAGE_FOLDER } = await import("./package-folder.ts");
   const file = new URL("package.json", PACKAGE_FOLDER);
   return (JSON.parse(readFileSync(file, "utf8")) as { version: string }).version;
 }

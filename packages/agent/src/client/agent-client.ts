@@ -127,8 +127,7 @@ export class AgentClient extends AgentConnection {
 
   askSerfQuery(name: string, query: SerfQueryBody): Promise<Of<typeof isSerfAnswers>> {
     const path = `/v1/serf/queries/${segment(name)}`;
-    const signal = AbortSignal.timeout((query.timeoutMs ?? 0) + ANSWER_MS);
-    return this.call("POST", path, isSerfAnswers, query, signal);
+    return this.call("POST", path, isSerfAnswers, query, (query.timeoutMs ?? 0) + ANSWER_MS);
   }
 
   distances(from?: string, to?: string): Promise<Of<typeof isDistances>> {

@@ -7,8 +7,8 @@ import { printable } from "@hearsay/terminal/printable";
 import type { TypeGuard } from "../answers/type-guards.ts";
 import { isError } from "../answers/members.ts";
 import { UnreadableAnswer } from "./key-pages.ts";
-import { jsonOf, request } from "./request.ts";
-import type { AgentAnswer } from "./request.ts";
+import { AnswerTimeout, jsonOf, request } from "./request.ts";
+import type { AgentAnswer, RequestLimit } from "./request.ts";
 
 /** Timeout of the health check before an examination. Ten times the probe timeout of `lan`. */
 const HEALTH_TIMEOUT_MS = 5000;
@@ -28,11 +28,12 @@ export class AgentConnection {
   /** Whether the process answers at all. @throws CommandError if there is none */
   async isAwake(): Promise<boolean> {
     try {
-      const signal = AbortSignal.timeout(HEALTH_TIMEOUT_MS);
-      await jsonOf(await request(this.at, { method: "GET", path: "/health", signal }));
+      await jsonOf(
+        await request(this.at, { method: "GET", path: "/health", limit: HEALTH_TIMEOUT_MS }),
+      );
       return true;
     } catch (error) {
-      if ((error as Error).name === "TimeoutError") return false;
+      if (error instanceof AnswerTimeout) return false;
       throw noAgent(this.at, error);
     }
   }
@@ -61,9 +62,9 @@ export class AgentConnection {
     path: string,
     guard: TypeGuard<T>,
     body?: object | Uint8Array,
-    signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
+    limit?: RequestLimit,
   ): Promise<T> {
-    return this.read(await this.request(method, path, body, signal), guard);
+    return this.read(await this.request(method, path, body, limit), guard);
   }
 
   protected async read<T>(answer: AgentAnswer, guard: TypeGuard<T>): Promise<T> {
@@ -84,7 +85,7 @@ export class AgentConnection {
     method: string,
     path: string,
     body?: object | Uint8Array,
-    signal: AbortSignal = AbortSignal.timeout(ANSWER_MS),
+    limit: RequestLimit = ANSWER_MS,
     more: Readonly<Record<string, string>> = {},
   ): Promise<AgentAnswer> {
     const isBytes = body instanceof Uint8Array;
@@ -100,7 +101,7 @@ export class AgentConnection {
     };
     const rest = sent === undefined ? {} : { body: sent };
     try {
-      return await request(this.at, { method, path, signal, headers, ...rest });
+      return await request(this.at, { method, path, limit, headers, ...rest });
     } catch (error) {
       throw noAgent(this.at, error);
     }
@@ -119,7 +120,6 @@ const ADVICE = "start one with `hearsay agent`, or pass the address of its HTTP 
 const TOKEN_ADVICE = "requires a valid token; pass it with --http-token-file or HEARSAY_HTTP_TOKEN";
 
 function whyNot(error: unknown): string {
-  const { code, message, name } = error as NodeJS.ErrnoException;
-  if (name === "TimeoutError") return `no answer within ${ANSWER_MS / 1000} s`;
+  const { code, message } = error as NodeJS.ErrnoException;
   return code ?? message;
 }

@@ -3,7 +3,6 @@
  * @module
  */
 import { readLines } from "@hearsay/terminal/lines";
-import type { AgentAnswer } from "./request.ts";
 
 /**
  * Characters of one event. The longest event is the list of all members. The limit equals
@@ -21,7 +20,13 @@ export interface SourceEvent {
 }
 
 /** Each event, with the last id that there was. */
-export async function* readEvents({ status, body }: AgentAnswer): AsyncGenerator<SourceEvent> {
+export async function* readEvents({
+  status,
+  body,
+}: {
+  readonly status: number;
+  readonly body: AsyncIterable<Uint8Array>;
+}): AsyncGenerator<SourceEvent> {
   if (status !== 200) return;
   let id: string | undefined;
   for await (const line of readLines(body, MAX_LINE_CHARS)) {

@@ -63,8 +63,7 @@ export class GuardedRun {
 
   /** Lets the next holder begin at once. If the agent does not answer, the lease runs out by itself. */
   async release(): Promise<void> {
-    const signal = AbortSignal.timeout(ANSWER_MS);
-    await this.#agent.call("DELETE", this.#path, anything, undefined, signal).catch(() => {});
+    await this.#agent.call("DELETE", this.#path, anything, undefined, ANSWER_MS).catch(() => {});
   }
 
   async #renew(over: AbortSignal): Promise<void> {
@@ -72,10 +71,9 @@ export class GuardedRun {
     let longestMs = 0;
     while (!over.aborted) {
       const askedAt = machineMs();
-      const signal = AbortSignal.timeout(ANSWER_MS);
       // Whatever goes wrong here, the guard ends the program in time.
       const { validMs } = await this.#agent
-        .call("POST", this.#path, isRenewal, undefined, signal)
+        .call("POST", this.#path, isRenewal, undefined, ANSWER_MS)
         .catch(() => ({ validMs: 0 }));
       longestMs = Math.max(longestMs, validMs);
       const endsAt = askedAt + validMs;

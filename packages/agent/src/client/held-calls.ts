@@ -46,8 +46,7 @@ export class HeldCalls {
     query: { readonly timeoutMs: number },
   ): Promise<{ isFirst: boolean }> {
     const path = `/v1/rings/${segment(ring)}/once/${segment(key)}${queryText(query)}`;
-    const signal = AbortSignal.timeout(query.timeoutMs + MARGIN_MS);
-    return this.#agent.call("POST", path, isOnce, undefined, signal);
+    return this.#agent.call("POST", path, isOnce, undefined, query.timeoutMs + MARGIN_MS);
   }
 
   request(
@@ -56,8 +55,7 @@ export class HeldCalls {
     body: object | undefined,
   ): Promise<ValueJson> {
     const path = `/v1/requests/${segment(name)}${queryText(query)}`;
-    const signal = AbortSignal.timeout(query.timeoutMs + MARGIN_MS);
-    return this.#agent.call("POST", path, isAnswerValue, body, signal);
+    return this.#agent.call("POST", path, isAnswerValue, body, query.timeoutMs + MARGIN_MS);
   }
 
   /** All pages. */

@@ -1,32 +1,31 @@
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { createServer } from "node:https";
+import { createServer } from "node:http";
+import type { RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { fileURLToPath } from "node:url";
-import { expect, it } from "vitest";
-import { Command } from "@hearsay/terminal/test/processes";
+import { expect, it, onTestFinished } from "vitest";
+import { jsonOf, request } from "./request.ts";
 
-const TLS = new URL("../test/tls/", import.meta.url);
-const CERTIFICATE = new URL("certificate.pem", TLS);
-
-it("a command asks an agent behind a proxy with TLS, under a path", async () => {
-  const asked: unknown[] = [];
-  const options = { key: readFileSync(new URL("key.pem", TLS)), cert: readFileSync(CERTIFICATE) };
-  const server = createServer(options, ({ url, headers }, answer) => {
-    asked.push([url, headers.authorization]);
-    answer.setHeader("content-type", "application/json");
-    answer.end(JSON.stringify({ members: [] }));
-  }).listen(0, "127.0.0.1");
+async function ask(listener: RequestListener, limit: number | AbortSignal = 60_000) {
+  const server = createServer(listener).listen(0, "127.0.0.1");
   await once(server, "listening");
+  onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
-  const command = new Command(["members", "--json"], {
-    HEARSAY_HTTP: `https://localhost:${port}/agents/a/`,
-    HEARSAY_HTTP_TOKEN: "0123456789abcdef",
-    NODE_EXTRA_CA_CERTS: fileURLToPath(CERTIFICATE),
-  });
-  const { status } = await command.ended;
-  server.close();
-  expect({ status, stderr: command.stderr }).toEqual({ status: 0, stderr: "" });
-  expect(JSON.parse(command.stdout)).toEqual({ members: [] });
-  expect(asked).toEqual([["/agents/a/v1/members", "Bearer 0123456789abcdef"]]);
+  return request(`127.0.0.1:${port}`, { method: "GET", path: "/", limit });
+}
+
+it("a request without an answer fails with its own timeout", async () => {
+  await expect(ask(() => {}, 20)).rejects.toThrow("no answer within 0.02 s");
+});
+
+it("an answer in several pieces is one value", async () => {
+  const answer = await ask((_, response) => response.write("[1,", () => response.end("2]")));
+  expect(await jsonOf(answer)).toEqual([1, 2]);
+});
+
+it("an answer that breaks off has no value, even if its first part is valid JSON", async () => {
+  const breakOff: RequestListener = (_, response) => response.write("12", () => response.destroy());
+  expect(await jsonOf(await ask(breakOff))).toBeUndefined();
+  const late = await ask(breakOff);
+  await new Promise((resolve) => late.body.once("close", resolve));
+  expect(await jsonOf(late)).toBeUndefined();
 });

@@ -4,6 +4,7 @@
  */
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Readable } from "node:stream";
 
 /**
  * Bytes of one answer. The longest is the list of all members. The limit leaves room for some
@@ -11,11 +12,20 @@ import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
  */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
+/** Ends a request and its answer: a signal, or a timeout in ms. A process's first `AbortSignal` takes more than 1 ms to load. */
+export type RequestLimit = AbortSignal | number;
+
+export class AnswerTimeout extends Error {
+  constructor(ms: number) {
+    super(`no answer within ${ms / 1000} s`);
+  }
+}
+
 export interface Request {
   readonly method: string;
   /** Every part of it encoded. */
   readonly path: string;
-  readonly signal: AbortSignal;
+  readonly limit: RequestLimit;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string | Uint8Array;
 }
@@ -25,26 +35,31 @@ export interface AgentAnswer {
   /** Without parameters, such as `application/json`; empty if the answer does not say. */
   readonly type: string;
   readonly etag?: string | undefined;
-  readonly body: AsyncIterable<Uint8Array>;
+  readonly body: Readable;
 }
 
 /**
  * Resolves when the headers of the answer have arrived.
  * @param at `host:port` or a URL
- * @throws what Node's sockets report, or the reason of `signal`
+ * @throws what Node's sockets report, `AnswerTimeout`, or the reason of the signal
  */
 export async function request(
   at: string,
-  { body, path, ...options }: Request,
+  { body, path, limit, ...options }: Request,
 ): Promise<AgentAnswer> {
-  const { signal } = options;
+  const signal = typeof limit === "number" ? undefined : limit;
   const url = new URL(`${at.includes("://") ? at : `http://${at}`}${path}`);
-  // TLS takes a while to load.
-  const send = url.protocol === "https:" ? (await import("node:https")).request : httpRequest;
+  const send = url.protocol === "https:" ? (await import("./https.ts")).httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     // A keep-alive connection would keep the process running.
-    const sent = send(url, { ...options, agent: false }, (answer) => resolve(answerOf(answer)));
-    sent.on("error", (error) => reject(signal.aborted ? signal.reason : error));
+    const sent = send(url, { ...options, signal, agent: false }, (answer) =>
+      resolve(answerOf(answer)),
+    );
+    sent.on("error", (error) => reject(signal?.aborted === true ? signal.reason : error));
+    if (typeof limit === "number") {
+      const timer = setTimeout(() => sent.destroy(new AnswerTimeout(limit)), limit);
+      sent.on("close", () => clearTimeout(timer));
+    }
     sent.end(body);
   });
 }
@@ -55,16 +70,24 @@ function answerOf(message: IncomingMessage): AgentAnswer {
 }
 
 /** The JSON of an answer; `undefined` if it is invalid, too long or incomplete. */
-export async function jsonOf({ body }: AgentAnswer): Promise<unknown> {
+export function jsonOf({ body }: AgentAnswer): Promise<unknown> {
   const pieces: Uint8Array[] = [];
   let bytes = 0;
-  try {
-    for await (const piece of body) {
+  return new Promise((resolve) => {
+    if (body.destroyed) resolve(undefined);
+    body.on("data", (piece: Uint8Array) => {
       bytes += piece.length;
-      if (bytes > MAX_ANSWER_BYTES) return undefined;
-      pieces.push(piece);
-    }
-    return JSON.parse(Buffer.concat(pieces).toString("utf8"));
+      if (bytes > MAX_ANSWER_BYTES) body.destroy();
+      else pieces.push(piece);
+    });
+    body.on("end", () => resolve(parsed(Buffer.concat(pieces).toString("utf8"))));
+    for (const event of ["error", "close"]) body.on(event, () => resolve(undefined));
+  });
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
   } catch {
     return undefined;
   }

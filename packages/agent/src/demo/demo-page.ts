@@ -89,7 +89,13 @@ export class DemoPage {
       const body = method === "GET" ? undefined : await asked.body(MAX_BODY_BYTES);
       const type = asked.header("content-type");
       const headers = type === undefined ? {} : { "content-type": type };
-      const answer = await request(http, { method, path, signal, headers, ...(body && { body }) });
+      const answer = await request(http, {
+        method,
+        path,
+        limit: signal,
+        headers,
+        ...(body && { body }),
+      });
       const isEvents = answer.type === "text/event-stream";
       if (isEvents) this.#watchers++;
       const pieces = this.#pieces(answer.body, gone, isEvents);

@@ -68,7 +68,11 @@ export class Watcher {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       try {
-        const answer = await request(this.#http, { method: "GET", path: `/v1/${path}`, signal });
+        const answer = await request(this.#http, {
+          method: "GET",
+          path: `/v1/${path}`,
+          limit: signal,
+        });
         for await (const { data } of readEvents(answer)) take(data);
       } catch {
         // The agent is gone or ends; the code that started it knows and stops the watcher.
@@ -118,7 +122,11 @@ export class Watcher {
     try {
       const bound = AbortSignal.timeout(LIST_TIMEOUT_MS);
       const signal = AbortSignal.any([this.#stop.signal, bound]);
-      const answer = await request(this.#http, { method: "GET", path: "/v1/members", signal });
+      const answer = await request(this.#http, {
+        method: "GET",
+        path: "/v1/members",
+        limit: signal,
+      });
       const list = await jsonOf(answer);
       if (isMembers(list) && !this.#stop.signal.aborted) this.#listener.members(list.members);
     } catch {
