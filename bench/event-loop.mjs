@@ -2,7 +2,7 @@
  * Measures how long the event loop is blocked: the longest interval between two callbacks of a 1 ms timer.
  * @module
  */
-import { readFileSync } from "node:fs";
+import { openSync, readSync } from "node:fs";
 import { setImmediate as nextIteration } from "node:timers/promises";
 
 /** Returns a function that ends the measurement. */
@@ -36,7 +36,12 @@ export async function longestBlockOfFloor(ms) {
   return stop().longestMs;
 }
 
+/** Opening the file for each reading would take a twentieth of the measured time. */
+const schedstat = process.platform === "linux" ? openSync("/proc/thread-self/schedstat") : undefined;
+const reading = Buffer.alloc(32);
+
 function threadCpuMs() {
-  if (process.platform !== "linux") return Number.NaN;
-  return Number.parseInt(readFileSync("/proc/thread-self/schedstat", "latin1"), 10) / 1e6;
+  if (schedstat === undefined) return Number.NaN;
+  readSync(schedstat, reading, 0, reading.length, 0);
+  return Number.parseInt(reading.toString("latin1"), 10) / 1e6;
 }
