@@ -39,7 +39,7 @@ function loaderOf(dist, onCompile) {
     });
     onCompile?.(id, source, script);
     const loaded = { id: filename, filename, exports: {}, loaded: true };
-    require.cache[filename] = loaded;
+    require.cache[filename] = /** @type {NodeJS.Module} */ (loaded);
     script.runInThisContext()(loaded.exports, load, loaded, filename, dist);
     return loaded.exports;
   };
