@@ -13,14 +13,13 @@ import type { PackedRows, Row, RowObserver } from "../crdt/index.ts";
 /** A million rows at eight to a leaf. Adding another level would block the event loop for more than 20 ms. */
 const DEEPEST_LEVEL = 17;
 
-/**
- * Rows that are replaced enter the tree together, so that a single write does not wait for it. That
- * takes some µs.
- */
+/** Rows enter the tree in batches, which take a few µs, so that a single write does not wait for the tree. */
 const BATCH_ROWS = 32;
 
 export class RowIndex implements RowObserver {
   readonly #tree = new FingerprintTree(DEEPEST_LEVEL);
+  /** The arguments of `FingerprintTree.add`, for each new row. */
+  #added: number[] = [];
   readonly #replaced: (readonly [slot: number, row: Row<unknown>])[] = [];
   /** Packed rows have slots, and the tree uses the same slots. Other rows get their slots here. */
   readonly #packed: PackedRows | undefined;
@@ -44,7 +43,7 @@ export class RowIndex implements RowObserver {
     const hash = hashOfKey(row);
     const position = hash.high;
     const { high, low } = withWrite(hash, row);
-    this.#tree.add(slot, position, high, low);
+    if (this.#added.push(slot, position, high, low) === 4 * BATCH_ROWS) this.#addBatch();
   }
 
   removed(row: Row<unknown>): void {
@@ -67,7 +66,14 @@ export class RowIndex implements RowObserver {
     return this.#packed?.at(slot) ?? (this.#rows[slot] as Row<unknown>);
   }
 
+  #addBatch(): void {
+    if (this.#added.length === 0) return;
+    this.#tree.addAll(this.#added);
+    this.#added = [];
+  }
+
   #catchUp(): void {
+    this.#addBatch();
     if (this.#replaced.length === 0) return;
     for (const [slot, row] of this.#replaced.splice(0)) {
       const { high, low } = rowVersion(row);
@@ -78,6 +84,7 @@ export class RowIndex implements RowObserver {
   /** Of the row that has just been removed or replaced. */
   #slotOf(row: Row<unknown>): number {
     if (this.#packed !== undefined) return this.#packed.changedSlot;
+    this.#addBatch();
     const tree = this.#tree;
     let slot = tree.firstNear(hashOfKey(row).high);
     while (slot !== NO_SLOT && this.#rows[slot] !== row) slot = tree.nextNear(slot);
