@@ -18,7 +18,16 @@ const load = loaderOf(dist, (name, source, script) => {
   caches.set(name, () => Buffer.concat([source, script.createCachedData()]));
 });
 
-const server = createServer((_, response) => response.end('{"members":[]}'));
+const member = {
+  name: "one",
+  address: "127.0.0.1:7946",
+  state: "alive",
+  incarnation: 1,
+  tags: { role: "web" },
+  since: new Date(0),
+  reason: { type: "started", text: "started here" },
+};
+const server = createServer((_, response) => response.end(JSON.stringify({ members: [member] })));
 server.listen(0, "127.0.0.1", () => {
   const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
   process.argv.splice(2, 1, "members", "--http", `127.0.0.1:${port}`);
