@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
 import { troublesOf } from "../../../hearsay/src/api/test/troubles.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
+import type { VirtualDisk } from "./virtual-disk.ts";
 
 const options = { discovery: "auto", maps: { snapshots: "data" } } as const;
 const open = (node: HearsayNode) => node.map<number>("m", { policy: "majority" });
@@ -110,6 +111,73 @@ test("after a crash, one slow disk does not keep the others from electing a lead
     await cluster.sleep("15s");
     open(b);
     expect(await add(a)).toBe(2);
+  });
+});
+
+/** "a" and "b" crash with the number 1, and restart with a fault of both disks. Neither opens the map. */
+function restartWith(
+  fault: (disk: VirtualDisk) => void,
+  tell: (cluster: VirtualCluster, troubles: string[]) => Promise<void> | void,
+): Promise<void> {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const old = await cluster.form(["a", "b"], options);
+    await Promise.all(old.map((node) => open(node).ready()));
+    await add(old[0]);
+    await Promise.all(old.map((node) => cluster.kill(node)));
+    for (const name of ["a", "b"]) fault(cluster.disk(name));
+    const nodes = ["a", "b"].map((name) => cluster.createNode({ ...options, name }));
+    const troubles = troublesOf(...nodes);
+    await Promise.all(nodes.map((node) => node.start()));
+    await cluster.sleep("15s");
+    await tell(cluster, troubles);
+  });
+}
+
+test("a damaged vote file is reported although its map is not open", () =>
+  restartWith(
+    (disk) => disk.damage(disk.files.find((file) => file.startsWith("data/~ring~"))),
+    (_, troubles) => {
+      const damage = expect.stringMatching(/^ERR_SNAPSHOT.*vote file.*is damaged/u);
+      expect(troubles).toEqual([damage, damage]);
+    },
+  ));
+
+test("votes that are unreadable at the start are reported once, and count when the disk works", () =>
+  restartWith(
+    (disk) => (disk.isDenied = true),
+    async (cluster, troubles) => {
+      const failure = expect.stringMatching(/^ERR_SNAPSHOT.*cannot be read.*EACCES/u);
+      expect(troubles).toEqual([failure, failure]);
+      for (const name of ["a", "b"]) cluster.disk(name).mend();
+      await cluster.sleep("2s");
+      const fresh = cluster.createNode({ ...options, name: "new" });
+      troublesOf(fresh);
+      await fresh.start();
+      await expect(add(fresh)).rejects.toMatchObject({ mayHaveRun: false });
+      await Promise.all(["a", "b"].map((name) => open(cluster.node(name)).ready()));
+      expect(await add(fresh)).toBe(2);
+    },
+  ));
+
+test("snapshots that cannot be listed at the start are lent when the disk works", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    const [old] = await cluster.form(["a"], options);
+    await old.map("plain").set("key", 1);
+    await old.close();
+    cluster.disk("a").isDenied = true;
+    const nodes = ["a", "new"].map((name) => cluster.createNode({ ...options, name }));
+    const troubles = troublesOf(...nodes);
+    await Promise.all(nodes.map((node) => node.start()));
+    await cluster.sleep("15s");
+    cluster.disk("a").mend();
+    await cluster.sleep("2s");
+    const map = nodes[1]!.map("plain");
+    await map.ready();
+    expect(map.get("key")).toBe(1);
+    expect(troubles).toEqual([expect.stringMatching(/^ERR_SNAPSHOT.*cannot be read/u)]);
+    expect(nodes[0]!.stats().snapshots.failing).toBe(0);
   });
 });
 

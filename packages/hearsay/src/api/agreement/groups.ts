@@ -203,6 +203,7 @@ export class Groups implements Subsystem {
 
   close(): void {
     this.#isOver = true;
+    this.#files.end();
     for (const { group, file, arbiter } of this.#entries.values()) {
       group.close();
       file?.end();

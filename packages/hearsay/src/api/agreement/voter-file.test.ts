@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Clock } from "../host/clock.ts";
-import { VoterFile } from "./voter-file.ts";
+import { VoterFile, VoterFiles } from "./voter-file.ts";
 
 test("an unreadable file is reported once, and read again every second until it works", async () => {
   let stored: Uint8Array | undefined;
@@ -30,4 +30,30 @@ test("an unreadable file is reported once, and read again every second until it 
   read.mockRejectedValueOnce(new Error("EIO")).mockRejectedValueOnce(new Error("EIO"));
   expect([await open().readPatiently(), now]).toEqual([state, 2000]);
   expect(troubles).toEqual([expect.stringContaining("ring jobs cannot be read (EIO)")]);
+});
+
+test("at the start, an unreadable file is reported once, and only that file is read again", async () => {
+  let failures = 2;
+  const read = vi.fn<SnapshotStore["read"]>(async (name) => {
+    if (name === "~ring~b" && failures-- > 0) throw new Error("EIO");
+    return undefined;
+  });
+  const timers: (() => void)[] = [];
+  const wake: Clock["wake"] = (_, callback) => {
+    timers.push(callback);
+    return () => {};
+  };
+  const troubles: string[] = [];
+  const files = new VoterFiles(
+    { read, maps: async () => ["~ring~a", "~ring~b", "map"] } as unknown as SnapshotStore,
+    { now: () => 0, wake } as Clock,
+    ({ message }) => troubles.push(message),
+  );
+  await files.readAll(() => {});
+  for (const retry of timers) {
+    retry();
+    await new Promise((resolve) => void setImmediate(resolve));
+  }
+  expect(read.mock.calls.flat()).toEqual(["~ring~a", "~ring~b", "~ring~b", "~ring~b"]);
+  expect(troubles).toEqual([expect.stringContaining("a vote file cannot be read (EIO)")]);
 });

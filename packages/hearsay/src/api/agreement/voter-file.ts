@@ -31,7 +31,12 @@ export class VoterFiles {
   readonly #store: SnapshotStore | undefined;
   readonly #clock: Clock;
   readonly #trouble: (error: Error) => void;
+  /** The files that `readAll` has read. */
+  readonly #read = new Set<string>();
+  #hasFailed = false;
   #hasReported = false;
+  #isOver = false;
+  #cancel: () => void = noop;
 
   constructor(store: SnapshotStore | undefined, clock: Clock, trouble: (error: Error) => void) {
     this.#store = store;
@@ -44,18 +49,44 @@ export class VoterFiles {
     return this.#store?.isExclusive === true;
   }
 
-  /** Reads all vote files, however long that takes. A file that is unreadable or damaged is reported when its ring opens. */
+  /**
+   * Reads all vote files, however long that takes. Resolves after the first attempt. If that has failed, further attempts follow
+   * until `end`.
+   */
   async readAll(found: (ring: string, state: Uint8Array) => void): Promise<void> {
     const store = this.#store;
     if (store === undefined) return;
     const read = async (name: string): Promise<void> => {
-      const bytes = await readLatest(store, name).catch(noop);
-      const state = bytes ? intactStateOf(bytes) : undefined;
+      if (this.#read.has(name)) return;
+      const bytes = await readLatest(store, name);
+      this.#read.add(name);
+      if (bytes === undefined) return;
+      const state = intactStateOf(bytes);
       const ring = state && storedRingName(state);
-      if (state !== undefined && ring !== undefined) found(ring, state);
+      if (state === undefined) this.#report(`the vote file ${name} is damaged. Check the disk`);
+      else if (ring !== undefined) found(ring, state);
     };
-    const names = await (async () => store.maps())().catch(() => []);
-    await Promise.all(names.filter((name) => name.startsWith(FILE_PREFIX)).map(read));
+    // The listing of snapshots fails too, and reports that.
+    const names = await (async () => store.maps())().catch(noop);
+    const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
+    const reads = await Promise.allSettled(files.map(read));
+    const failed = reads.find((outcome) => outcome.status === "rejected");
+    if (failed !== undefined && !this.#hasFailed) {
+      this.#hasFailed = true;
+      const why = describeThrown(failed.reason).message;
+      this.#report(
+        `a vote file cannot be read (${why}). The node retries every second`,
+        failed.reason,
+      );
+    }
+    if ((names !== undefined && failed === undefined) || this.#isOver) return;
+    const retryAt = later(this.#clock.now(), RETRY_MS);
+    this.#cancel = this.#clock.wake(retryAt, () => void this.readAll(found));
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#cancel();
   }
 
   /** `undefined` if the votes stay in memory. */
@@ -68,6 +99,11 @@ export class VoterFiles {
     const error = new HearsayError("ERR_SNAPSHOT", message, { option: "maps.snapshots" });
     void Promise.resolve().then(() => this.#trouble(error));
     return undefined;
+  }
+
+  #report(what: string, cause?: unknown): void {
+    const message = `${what}. Without this node's votes, other nodes can start a map with a policy from an older state`;
+    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
 }
 

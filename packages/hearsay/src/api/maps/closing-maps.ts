@@ -41,6 +41,8 @@ const COPY_TIMEOUT_MS = OUTAGE_MS;
  * this time, so they find a complete replica and do not ask for the snapshot again.
  */
 const LEND_MS = 2 * RESPONSE_MS;
+/** Soon, because other nodes start maps without this node's snapshots meanwhile. */
+const LIST_RETRY_MS = 1000;
 /** The share of an event-loop iteration that starting one hand-over takes. */
 const START_SHARE = 1 / 64;
 
@@ -52,11 +54,12 @@ export class ClosingMaps {
   /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
   readonly #handing = new LazyMap<string, Error>();
   readonly #inFlight = new LazySet<Promise<void>>();
-  readonly #lendTimers = new LazySet<() => void>();
+  readonly #timers = new LazySet<() => void>();
   /** The outcome of `beginAll`, until `all` has reported it. */
   #begun: Promise<string[]> | undefined;
   /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
   #isNodeEnding = false;
+  #isFinished = false;
 
   constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites) {
     this.#ports = ports;
@@ -105,10 +108,17 @@ export class ClosingMaps {
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
   async start(): Promise<void> {
     const { host } = this.#ports;
-    const listed = host.snapshots?.ownMaps();
-    if (listed === undefined) return;
+    const { snapshots } = host;
+    if (snapshots?.isExclusive !== true) return;
     host.command({ type: "saved", stores: undefined });
-    host.command({ type: "saved", stores: await listed });
+    let stores = await snapshots.maps();
+    // The failure is reported, and other nodes do not wait for this store.
+    if (stores === undefined) host.command({ type: "saved", stores: [] });
+    while (stores === undefined && !this.#isFinished) {
+      await new Promise<void>((resolve) => this.#after(LIST_RETRY_MS, resolve));
+      stores = await snapshots.maps();
+    }
+    if (stores !== undefined) host.command({ type: "saved", stores });
   }
 
   /**
@@ -128,11 +138,9 @@ export class ClosingMaps {
       if (!isLent()) return settle(error);
       if (error === undefined) {
         onLoaded();
-        const cancel = host.after(LEND_MS, () => {
-          this.#lendTimers.delete(cancel);
+        this.#after(LEND_MS, () => {
           if (isLent()) void this.#tracked(this.#close(store, closed, true));
         });
-        this.#lendTimers.add(cancel);
         return;
       }
       this.#handing.delete(store);
@@ -160,12 +168,22 @@ export class ClosingMaps {
 
   /** The node stops, and the time for hand-overs is over. Resolves when the maps that were being closed are closed. */
   async finish(): Promise<void> {
-    for (const cancel of this.#lendTimers) cancel();
+    this.#isFinished = true;
+    for (const cancel of this.#timers) cancel();
     for (const store of this.#handing.keys()) {
       void this.#handOver(store, 0, 0);
       this.#hosted.get(store)?.end();
     }
     await Promise.all(this.#inFlight);
+  }
+
+  /** A timer that `finish` cancels. */
+  #after(ms: number, callback: () => void): void {
+    const cancel = this.#ports.host.after(ms, () => {
+      this.#timers.delete(cancel);
+      callback();
+    });
+    this.#timers.add(cancel);
   }
 
   #tracked(closing: Promise<void>): Promise<void> {

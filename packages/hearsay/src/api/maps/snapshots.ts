@@ -105,14 +105,6 @@ export class Snapshots implements MapSnapshots {
     }
   }
 
-  /** The maps of which only this node has these snapshots; `undefined` for a store that may be shared. */
-  ownMaps(): Promise<readonly string[]> | undefined {
-    const { store } = this.#ports;
-    if (!this.isExclusive) return undefined;
-    // A store that fails is reported when a map is opened, and then retried.
-    return this.#inTime((async () => store.maps())()).catch(() => []);
-  }
-
   /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
   isNeeded(map: string): boolean {
     return this.#ports.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
