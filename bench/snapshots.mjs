@@ -34,6 +34,8 @@ async function lead(args) {
   try {
     await peer.start();
     await writer.ask({ type: "fill", directory, keys, bytes });
+    writer.end("SIGKILL");
+    await sleep(200);
     const load = await saver.ask({ type: "load", directory, keys, seeds: [peer.address] });
     const save = await saver.ask({ type: "awaitSave" });
     const base = size();
