@@ -48,7 +48,12 @@ function loaderOf(dist, onCompile) {
 /** @type {(file: string, source: Buffer) => Buffer | undefined} */
 function bytecodeOf(file, source) {
   if (!existsSync(file)) return undefined;
-  const stored = readFileSync(file);
+  let stored;
+  try {
+    stored = readFileSync(file);
+  } catch {
+    return undefined;
+  }
   // V8 compares only the length of the source, and would ignore a patch of the same length.
   return source.equals(stored.subarray(0, source.length))
     ? stored.subarray(source.length)

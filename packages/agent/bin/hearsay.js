@@ -37,6 +37,6 @@ if (isAgent) {
   if (isNode) require("./large-heap.js");
   if (isNode && process.platform === "linux") require("./large-files.js");
 }
-// With the agent's flags, V8 would reject the stored bytecode.
-if (isAgent || !isNode) require("../dist/hearsay.js");
+// With the agent's flags, V8 would reject the stored bytecode. If Node's loader of ES modules runs this file, `require` has no cache.
+if (isAgent || !isNode || require.cache === undefined) require("../dist/hearsay.js");
 else require("./bytecode.js").loaderOf(`${__dirname}/../dist`)("./hearsay.js");

@@ -2,6 +2,7 @@
  * The `hearsay` command as a process.
  * @module
  */
+import { EXIT } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { runCommand } from "./cli.ts";
 
@@ -12,24 +13,33 @@ import { runCommand } from "./cli.ts";
 const LINGER_MS = 500;
 
 /** The reader may exit first, as in `hearsay members | head -1`. */
-function ignoringErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {
-  return stream.on("error", () => {});
+const READER_GONE = new Set(["EPIPE", "ECONNRESET"]);
+
+const args = process.argv.slice(2);
+let hasLostOutput = false;
+
+/** An agent outlives a full disk, and its exit status must not depend on its log. */
+function onOutputError({ code = "", message }: NodeJS.ErrnoException): void {
+  if (READER_GONE.has(code) || args[0] === "agent" || hasLostOutput) return;
+  hasLostOutput = true;
+  process.exitCode ||= EXIT.failed;
+  terminal.stderr.write(`hearsay: cannot write the output: ${message}\n`);
 }
 
 let stderr: NodeJS.WriteStream | undefined;
 // Node.js opens a standard stream when it is first used.
 const terminal: Terminal = {
   env: process.env,
-  stdout: ignoringErrors(process.stdout),
+  stdout: process.stdout.on("error", onOutputError),
   get stdin() {
     return process.stdin;
   },
   get stderr() {
-    return (stderr ??= ignoringErrors(process.stderr));
+    return (stderr ??= process.stderr.on("error", () => {}));
   },
 };
 
-void runCommand(process.argv.slice(2), terminal).then((status) => {
-  process.exitCode = status;
+void runCommand(args, terminal).then((status) => {
+  process.exitCode = status === EXIT.ok && hasLostOutput ? EXIT.failed : status;
   setTimeout(() => process.exit(), LINGER_MS).unref();
 });

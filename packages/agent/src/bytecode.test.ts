@@ -1,5 +1,13 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -40,10 +48,23 @@ it("a patch of the source takes effect, even if it keeps the length", () => {
   expect(help()).toContain("Fly, watch");
 });
 
-it("a command runs with truncated bytecode, and without bytecode", () => {
+it("a command runs with truncated, missing or unreadable bytecode", () => {
   const expected = help();
   edit(CACHES, (bytes) => bytes.subarray(0, bytes.length - 1000));
   expect(help()).toBe(expected);
   rmSync(join(copy, CACHES), { recursive: true });
   expect(help()).toBe(expected);
+  mkdirSync(join(copy, CACHES, "hearsay.js.bin"), { recursive: true });
+  expect(help()).toBe(expected);
+});
+
+it("a command runs under a loader that supplies its source", () => {
+  const hooks = `
+    import { readFileSync } from "node:fs";
+    export const load = async (url, context, next) => {
+      const loaded = await next(url, context);
+      return loaded.format === "commonjs" ? { ...loaded, source: readFileSync(new URL(url)) } : loaded;
+    };`;
+  const loader = `--loader=data:text/javascript,${encodeURIComponent(hooks)}`;
+  expect(run("--no-warnings", loader, "bin/hearsay.js", "--help")).toBe(help());
 });

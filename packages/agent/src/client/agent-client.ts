@@ -42,6 +42,7 @@ import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
 import { ignoresConditions, upgradeMessage } from "./agents-0.2.ts";
 import { readPages } from "./key-pages.ts";
+import { AnswerTimeout } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /**
@@ -290,11 +291,12 @@ export class AgentClient extends AgentConnection {
 
   /** `undefined` if the agent is too slow to finish. */
   async examine(): Promise<NodeReport | undefined> {
-    const signal = AbortSignal.timeout(EXAMINATION_MS);
     try {
-      return reportFrom(await this.call("POST", "/v1/examination", isReport, undefined, signal));
+      return reportFrom(
+        await this.call("POST", "/v1/examination", isReport, undefined, EXAMINATION_MS),
+      );
     } catch (error) {
-      if (signal.aborted) return undefined;
+      if ((error as Error).cause instanceof AnswerTimeout) return undefined;
       throw error;
     }
   }

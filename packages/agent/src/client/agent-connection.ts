@@ -69,6 +69,11 @@ export class AgentConnection {
 
   protected async read<T>(answer: AgentAnswer, guard: TypeGuard<T>): Promise<T> {
     const json = await jsonOf(answer);
+    if (json === undefined && answer.body.errored) {
+      throw new CommandError(
+        `the answer from ${this.at} is incomplete, because the connection broke or timed out; the request may have been carried out`,
+      );
+    }
     if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
     if (guard(json)) return json;
     throw new UnreadableAnswer(`the server at ${this.at} is not a hearsay agent of this version`);
@@ -101,7 +106,14 @@ export class AgentConnection {
     };
     const rest = sent === undefined ? {} : { body: sent };
     try {
-      return await request(this.at, { method, path, limit, headers, ...rest });
+      return await request(this.at, {
+        method,
+        path,
+        limit,
+        headersMs: ANSWER_MS,
+        headers,
+        ...rest,
+      });
     } catch (error) {
       throw noAgent(this.at, error);
     }
@@ -113,7 +125,9 @@ function notAnAgent(at: string): CommandError {
 }
 
 function noAgent(at: string, error: unknown): CommandError {
-  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`);
+  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`, {
+    cause: error,
+  });
 }
 
 const ADVICE = "start one with `hearsay agent`, or pass the address of its HTTP API with --http";
@@ -121,5 +135,5 @@ const TOKEN_ADVICE = "requires a valid token; pass it with --http-token-file or 
 
 function whyNot(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
-  return code ?? message;
+  return typeof code === "string" ? code : message;
 }

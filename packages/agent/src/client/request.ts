@@ -26,6 +26,8 @@ export interface Request {
   /** Every part of it encoded. */
   readonly path: string;
   readonly limit: RequestLimit;
+  /** With a signal as the limit, the timeout for the answer's headers, in ms. @default none */
+  readonly headersMs?: number | undefined;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string | Uint8Array;
 }
@@ -45,21 +47,28 @@ export interface AgentAnswer {
  */
 export async function request(
   at: string,
-  { body, path, limit, ...options }: Request,
+  { body, path, limit, headersMs, ...options }: Request,
 ): Promise<AgentAnswer> {
   const signal = typeof limit === "number" ? undefined : limit;
   const url = new URL(`${at.includes("://") ? at : `http://${at}`}${path}`);
   const send = url.protocol === "https:" ? (await import("./https.ts")).httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     // A keep-alive connection would keep the process running.
-    const sent = send(url, { ...options, signal, agent: false }, (answer) =>
-      resolve(answerOf(answer)),
-    );
+    const sent = send(url, { ...options, signal, agent: false });
+    const ms = typeof limit === "number" ? limit : headersMs;
+    const timer =
+      ms === undefined ? undefined : setTimeout(() => sent.destroy(new AnswerTimeout(ms)), ms);
+    let isAnswered = false;
+    sent.on("response", (answer) => {
+      isAnswered = true;
+      if (signal !== undefined) clearTimeout(timer);
+      resolve(answerOf(answer));
+    });
     sent.on("error", (error) => reject(signal?.aborted === true ? signal.reason : error));
-    if (typeof limit === "number") {
-      const timer = setTimeout(() => sent.destroy(new AnswerTimeout(limit)), limit);
-      sent.on("close", () => clearTimeout(timer));
-    }
+    sent.on("close", () => {
+      clearTimeout(timer);
+      if (!isAnswered) reject(new Error("the connection was closed without an answer"));
+    });
     sent.end(body);
   });
 }
