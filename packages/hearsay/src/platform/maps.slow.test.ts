@@ -218,7 +218,7 @@ describe("a map", () => {
     await a.start();
     await a.map("flags").set("x", 1);
     await until(() => expect(troubles).toHaveLength(1));
-    expect(troubles[0]).toMatch(/cannot be read: the node leaves it unchanged and retries/);
+    expect(troubles[0]).toMatch(/cannot be read: the node leaves them unchanged and retries/);
     await a.map("flags").set("x", 2);
     // Real time: several attempts at a snapshot fail meanwhile, and more of them change nothing.
     await new Promise((done) => void setTimeout(done, 100));

@@ -181,6 +181,18 @@ test("snapshots that cannot be listed at the start are lent when the disk works"
   });
 });
 
+test("a store that is slower than the timeout is reported, and is listed in the end", () =>
+  restartWith(
+    (disk) => (disk.delayMs = 12_000),
+    async (cluster, troubles) => {
+      await cluster.sleep("30s");
+      expect(troubles.join("\n")).toMatch(/snapshots of maps cannot be read/u);
+      expect(troubles.join("\n")).toMatch(/vote file has not been read within 10000 ms/u);
+      expect(troubles).toHaveLength(4);
+      expect(cluster.node("a").stats().snapshots.failing).toBe(0);
+    },
+  ));
+
 /** Seeds, because discovery would wait for the instances that it lists. */
 function restarts(program: (cluster: VirtualCluster, start: Start) => Promise<void>) {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 10] } });

@@ -1,3 +1,4 @@
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import type { Instant } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
@@ -32,16 +33,16 @@ test("an unreadable file is reported once, and read again every second until it 
   expect(troubles).toEqual([expect.stringContaining("ring jobs cannot be read (EIO)")]);
 });
 
-test("at the start, an unreadable file is reported once, and only that file is read again", async () => {
-  let failures = 2;
-  const read = vi.fn<SnapshotStore["read"]>(async (name) => {
-    if (name === "~ring~b" && failures-- > 0) throw new Error("EIO");
-    return undefined;
-  });
-  const timers: (() => void)[] = [];
+/** Reads two vote files. `fault` is the result of the first two reads of one of them. */
+async function readAllWith(fault: () => Promise<never>) {
+  let faults = 2;
+  const read = vi.fn<SnapshotStore["read"]>(async (name) =>
+    name === "~ring~b" && faults-- > 0 ? fault() : undefined,
+  );
+  const timers = new Set<() => void>();
   const wake: Clock["wake"] = (_, callback) => {
-    timers.push(callback);
-    return () => {};
+    timers.add(callback);
+    return () => void timers.delete(callback);
   };
   const troubles: string[] = [];
   const files = new VoterFiles(
@@ -49,11 +50,24 @@ test("at the start, an unreadable file is reported once, and only that file is r
     { now: () => 0, wake } as Clock,
     ({ message }) => troubles.push(message),
   );
-  await files.readAll(() => {});
-  for (const retry of timers) {
-    retry();
-    await new Promise((resolve) => void setImmediate(resolve));
+  const first = files.readAll(() => {});
+  await nextIteration();
+  for (const timer of timers) {
+    timers.delete(timer);
+    timer();
+    await nextIteration();
   }
+  await first;
   expect(read.mock.calls.flat()).toEqual(["~ring~a", "~ring~b", "~ring~b", "~ring~b"]);
+  return troubles;
+}
+
+test("at the start, a read that fails is reported once, and repeated", async () => {
+  const troubles = await readAllWith(() => Promise.reject(new Error("EIO")));
   expect(troubles).toEqual([expect.stringContaining("a vote file cannot be read (EIO)")]);
+});
+
+test("at the start, a read that hangs is reported once, and repeated", async () => {
+  const troubles = await readAllWith(() => new Promise(() => {}));
+  expect(troubles).toEqual([expect.stringContaining("has not been read within")]);
 });

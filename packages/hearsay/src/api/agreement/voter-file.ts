@@ -7,7 +7,7 @@
  * @module
  */
 import { crc32, encodeUtf8 } from "../../core/codec/index.ts";
-import { describeThrown, HearsayError, later } from "../../core/kernel/index.ts";
+import { describeThrown, HearsayError, later, LazySet } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { storedRingName } from "../../protocols/locks/agreement/index.ts";
@@ -25,6 +25,11 @@ const FILE_PREFIX = "~ring~";
 const CHECKSUM_BYTES = 4;
 /** Soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
+/** A read at the start is repeated after this time, in case only that call hangs. */
+const SLOW_READ_MS = 10_000;
+
+const RISK =
+  "Without this node's votes, other nodes can start a map with a policy from an older state";
 
 /** Decides whether the votes of a node go into its snapshot store. */
 export class VoterFiles {
@@ -33,10 +38,10 @@ export class VoterFiles {
   readonly #trouble: (error: Error) => void;
   /** The files that `readAll` has read. */
   readonly #read = new Set<string>();
+  readonly #timers = new LazySet<() => void>();
   #hasFailed = false;
   #hasReported = false;
   #isOver = false;
-  #cancel: () => void = noop;
 
   constructor(store: SnapshotStore | undefined, clock: Clock, trouble: (error: Error) => void) {
     this.#store = store;
@@ -56,37 +61,40 @@ export class VoterFiles {
   async readAll(found: (ring: string, state: Uint8Array) => void): Promise<void> {
     const store = this.#store;
     if (store === undefined) return;
+    const onSlow = (): void => {
+      const what = `a vote file has not been read within ${SLOW_READ_MS} ms. Check the disk`;
+      this.#reportFailure(`${what}. Until it is read, no node can start a new map with a policy`);
+    };
     const read = async (name: string): Promise<void> => {
       if (this.#read.has(name)) return;
-      const bytes = await readLatest(store, name);
+      const bytes = await this.#repeated(() => readLatest(store, name), onSlow);
       this.#read.add(name);
       if (bytes === undefined) return;
       const state = intactStateOf(bytes);
       const ring = state && storedRingName(state);
-      if (state === undefined) this.#report(`the vote file ${name} is damaged. Check the disk`);
+      if (state === undefined)
+        this.#report(`the vote file ${name} is damaged. Check the disk. ${RISK}`);
       else if (ring !== undefined) found(ring, state);
     };
     // The listing of snapshots fails too, and reports that.
-    const names = await (async () => store.maps())().catch(noop);
+    const names = await this.#repeated(async () => store.maps(), noop).catch(noop);
     const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
     const reads = await Promise.allSettled(files.map(read));
     const failed = reads.find((outcome) => outcome.status === "rejected");
-    if (failed !== undefined && !this.#hasFailed) {
-      this.#hasFailed = true;
+    if (failed !== undefined) {
       const why = describeThrown(failed.reason).message;
-      this.#report(
-        `a vote file cannot be read (${why}). The node retries every second`,
+      this.#reportFailure(
+        `a vote file cannot be read (${why}). The node retries every second. ${RISK}`,
         failed.reason,
       );
     }
-    if ((names !== undefined && failed === undefined) || this.#isOver) return;
-    const retryAt = later(this.#clock.now(), RETRY_MS);
-    this.#cancel = this.#clock.wake(retryAt, () => void this.readAll(found));
+    if (names === undefined || failed !== undefined)
+      this.#after(RETRY_MS, () => void this.readAll(found));
   }
 
   end(): void {
     this.#isOver = true;
-    this.#cancel();
+    for (const cancel of this.#timers) cancel();
   }
 
   /** `undefined` if the votes stay in memory. */
@@ -101,8 +109,39 @@ export class VoterFiles {
     return undefined;
   }
 
-  #report(what: string, cause?: unknown): void {
-    const message = `${what}. Without this node's votes, other nodes can start a map with a policy from an older state`;
+  /** Settles as the first attempt that settles. */
+  #repeated<T>(attempt: () => Promise<T>, onSlow: () => void): Promise<T> {
+    return new Promise((resolve, reject) => {
+      let cancel: () => void;
+      const begin = (): void => {
+        cancel = this.#after(SLOW_READ_MS, () => {
+          onSlow();
+          begin();
+        });
+        void attempt()
+          .then(resolve, reject)
+          .then(() => cancel());
+      };
+      begin();
+    });
+  }
+
+  #after(ms: number, callback: () => void): () => void {
+    if (this.#isOver) return noop;
+    const stop = this.#clock.wake(later(this.#clock.now(), ms), () => {
+      this.#timers.delete(stop);
+      callback();
+    });
+    this.#timers.add(stop);
+    return () => void (this.#timers.delete(stop) && stop());
+  }
+
+  #reportFailure(message: string, cause?: unknown): void {
+    if (!this.#hasFailed) this.#report(message, cause);
+    this.#hasFailed = true;
+  }
+
+  #report(message: string, cause?: unknown): void {
     if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
 }

@@ -66,8 +66,13 @@ export class Snapshots implements MapSnapshots {
   readonly #writer: SnapshotWriter;
   /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
   readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
+  /** A listing that has timed out. The next attempt also takes its result. */
+  #lateListing: ReturnType<SnapshotStore["maps"]> | undefined;
   /** By map: the write or deletion in progress. A map that is opened again reads its result. */
   readonly #changing = new Map<string, Promise<void>>();
+  /** Each ends the wait for a call of the store. */
+  readonly #calls = new Set<(error: Error) => void>();
+  #isClosed = false;
   #written = 0;
   #failures = 0;
   #damaged = 0;
@@ -96,11 +101,15 @@ export class Snapshots implements MapSnapshots {
   /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
   async maps(): Promise<readonly string[] | undefined> {
     try {
-      const maps = await this.#inTime(this.#ports.store.maps());
+      const listing = this.#ports.store.maps();
+      const calls = this.#lateListing === undefined ? [listing] : [this.#lateListing, listing];
+      this.#lateListing = undefined;
+      const maps = await this.#inTime(Promise.race(calls), () => (this.#lateListing = listing));
       this.#troubles.delete(ALL);
       return maps;
     } catch (error) {
-      this.#failed(ALL, "read", error);
+      // The listing is retried often, and a store's errors may differ each time.
+      if (!this.#isClosed && !this.#troubles.has(ALL)) this.#failed(ALL, "read", error);
       return undefined;
     }
   }
@@ -117,6 +126,8 @@ export class Snapshots implements MapSnapshots {
 
   /** The node has written its last snapshot. */
   async close(): Promise<void> {
+    this.#isClosed = true;
+    for (const giveUp of this.#calls) giveUp(new Error("the node has stopped"));
     try {
       await this.#ports.store.close?.();
     } catch (error) {
@@ -207,9 +218,18 @@ export class Snapshots implements MapSnapshots {
     return new Promise((resolve, reject) => {
       const cancel = this.#ports.after?.(READ_TIMEOUT_MS, () => {
         onLate?.();
-        reject(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`));
+        giveUp(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`));
       });
-      void Promise.resolve(call).then(resolve, reject).then(cancel);
+      const end = (): void => {
+        cancel?.();
+        this.#calls.delete(giveUp);
+      };
+      const giveUp = (error: Error): void => {
+        end();
+        reject(error);
+      };
+      this.#calls.add(giveUp);
+      void Promise.resolve(call).then(resolve, reject).then(end);
     });
   }
 
@@ -249,12 +269,7 @@ export class Snapshots implements MapSnapshots {
     const isReported = [...this.#troubles.values()].some((one) => one.reason === reason);
     this.#troubles.set(map, { map, act, reason });
     if (isReported) return;
-    const then =
-      act === "read"
-        ? "the node leaves it unchanged and retries, and saves no new snapshot of the map until then"
-        : "the node tries again";
-    const what = map === ALL ? "the snapshots of maps" : `the snapshot of map ${map}`;
-    this.#report(`${what} cannot be ${PARTICIPLES[act]}: ${then}`, error);
+    this.#report(failureWords(map, act), error);
   }
 
   async #setAside(map: string, what: string, error?: unknown): Promise<void> {
@@ -290,4 +305,11 @@ function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | 
 
 /** Stands for the list of all snapshots. */
 const ALL = "*";
-const PARTICIPLES = { read: "read", write: "written" } as const;
+
+function failureWords(map: string, act: "read" | "write"): string {
+  if (map === ALL)
+    return "the snapshots of maps cannot be read: the node leaves them unchanged and retries, and cannot offer them to other nodes until then";
+  return act === "read"
+    ? `the snapshot of map ${map} cannot be read: the node leaves it unchanged and retries, and saves no new snapshot of the map until then`
+    : `the snapshot of map ${map} cannot be written: the node tries again`;
+}
