@@ -37,7 +37,8 @@ export async function longestBlockOfFloor(ms) {
 }
 
 /** Opening the file for each reading would take a twentieth of the measured time. */
-const schedstat = process.platform === "linux" ? openSync("/proc/thread-self/schedstat") : undefined;
+const schedstat =
+  process.platform === "linux" ? openSync("/proc/thread-self/schedstat") : undefined;
 const reading = Buffer.alloc(32);
 
 function threadCpuMs() {

@@ -50,24 +50,24 @@ async function readAllWith(fault: () => Promise<never>) {
     { now: () => 0, wake } as Clock,
     ({ message }) => troubles.push(message),
   );
-  const first = files.readAll(() => {});
+  void files.readAll(() => {});
   await nextIteration();
   for (const timer of timers) {
     timers.delete(timer);
     timer();
     await nextIteration();
   }
-  await first;
-  expect(read.mock.calls.flat()).toEqual(["~ring~a", "~ring~b", "~ring~b", "~ring~b"]);
-  return troubles;
+  return { troubles, reads: read.mock.calls.flat() };
 }
 
 test("at the start, a read that fails is reported once, and repeated", async () => {
-  const troubles = await readAllWith(() => Promise.reject(new Error("EIO")));
+  const { troubles, reads } = await readAllWith(() => Promise.reject(new Error("EIO")));
+  expect(reads).toEqual(["~ring~a", "~ring~b", "~ring~b", "~ring~b"]);
   expect(troubles).toEqual([expect.stringContaining("a vote file cannot be read (EIO)")]);
 });
 
-test("at the start, a read that hangs is reported once, and repeated", async () => {
-  const troubles = await readAllWith(() => new Promise(() => {}));
+test("at the start, a read that hangs is reported once, and not repeated", async () => {
+  const { troubles, reads } = await readAllWith(() => new Promise(() => {}));
+  expect(reads).toEqual(["~ring~a", "~ring~b"]);
   expect(troubles).toEqual([expect.stringContaining("has not been read within")]);
 });

@@ -25,7 +25,7 @@ const FILE_PREFIX = "~ring~";
 const CHECKSUM_BYTES = 4;
 /** Soon, because the node does not vote meanwhile. */
 const RETRY_MS = 1000;
-/** A read at the start is repeated after this time, in case only that call hangs. */
+/** As long as the read of a snapshot may take. */
 const SLOW_READ_MS = 10_000;
 
 const RISK =
@@ -37,11 +37,11 @@ export class VoterFiles {
   readonly #clock: Clock;
   readonly #trouble: (error: Error) => void;
   /** The files that `readAll` has read. */
-  readonly #read = new Set<string>();
-  readonly #timers = new LazySet<() => void>();
+  readonly #read = new LazySet<string>();
   #hasFailed = false;
   #hasReported = false;
   #isOver = false;
+  #cancel: () => void = noop;
 
   constructor(store: SnapshotStore | undefined, clock: Clock, trouble: (error: Error) => void) {
     this.#store = store;
@@ -61,13 +61,9 @@ export class VoterFiles {
   async readAll(found: (ring: string, state: Uint8Array) => void): Promise<void> {
     const store = this.#store;
     if (store === undefined) return;
-    const onSlow = (): void => {
-      const what = `a vote file has not been read within ${SLOW_READ_MS} ms. Check the disk`;
-      this.#reportFailure(`${what}. Until it is read, no node can start a new map with a policy`);
-    };
     const read = async (name: string): Promise<void> => {
       if (this.#read.has(name)) return;
-      const bytes = await this.#repeated(() => readLatest(store, name), onSlow);
+      const bytes = await readLatest(store, name);
       this.#read.add(name);
       if (bytes === undefined) return;
       const state = intactStateOf(bytes);
@@ -77,9 +73,15 @@ export class VoterFiles {
       else if (ring !== undefined) found(ring, state);
     };
     // The listing of snapshots fails too, and reports that.
-    const names = await this.#repeated(async () => store.maps(), noop).catch(noop);
+    const names = await (async () => store.maps())().catch(noop);
     const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
+    // A read that hangs is not repeated, because each may occupy a thread of the process.
+    this.#after(SLOW_READ_MS, () => {
+      const what = `a vote file has not been read within ${SLOW_READ_MS} ms. Check the disk`;
+      this.#reportFailure(`${what}. Until it is read, no node can start a new map with a policy`);
+    });
     const reads = await Promise.allSettled(files.map(read));
+    this.#cancel();
     const failed = reads.find((outcome) => outcome.status === "rejected");
     if (failed !== undefined) {
       const why = describeThrown(failed.reason).message;
@@ -94,7 +96,7 @@ export class VoterFiles {
 
   end(): void {
     this.#isOver = true;
-    for (const cancel of this.#timers) cancel();
+    this.#cancel();
   }
 
   /** `undefined` if the votes stay in memory. */
@@ -109,31 +111,8 @@ export class VoterFiles {
     return undefined;
   }
 
-  /** Settles as the first attempt that settles. */
-  #repeated<T>(attempt: () => Promise<T>, onSlow: () => void): Promise<T> {
-    return new Promise((resolve, reject) => {
-      let cancel: () => void;
-      const begin = (): void => {
-        cancel = this.#after(SLOW_READ_MS, () => {
-          onSlow();
-          begin();
-        });
-        void attempt()
-          .then(resolve, reject)
-          .then(() => cancel());
-      };
-      begin();
-    });
-  }
-
-  #after(ms: number, callback: () => void): () => void {
-    if (this.#isOver) return noop;
-    const stop = this.#clock.wake(later(this.#clock.now(), ms), () => {
-      this.#timers.delete(stop);
-      callback();
-    });
-    this.#timers.add(stop);
-    return () => void (this.#timers.delete(stop) && stop());
+  #after(ms: number, callback: () => void): void {
+    if (!this.#isOver) this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), callback);
   }
 
   #reportFailure(message: string, cause?: unknown): void {

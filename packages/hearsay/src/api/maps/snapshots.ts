@@ -66,7 +66,7 @@ export class Snapshots implements MapSnapshots {
   readonly #writer: SnapshotWriter;
   /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
   readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
-  /** A listing that has timed out. The next attempt also takes its result. */
+  /** A listing that has timed out. The next attempt waits for the same call. */
   #lateListing: ReturnType<SnapshotStore["maps"]> | undefined;
   /** By map: the write or deletion in progress. A map that is opened again reads its result. */
   readonly #changing = new Map<string, Promise<void>>();
@@ -101,10 +101,9 @@ export class Snapshots implements MapSnapshots {
   /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
   async maps(): Promise<readonly string[] | undefined> {
     try {
-      const listing = this.#ports.store.maps();
-      const calls = this.#lateListing === undefined ? [listing] : [this.#lateListing, listing];
+      const listing = this.#lateListing ?? this.#ports.store.maps();
       this.#lateListing = undefined;
-      const maps = await this.#inTime(Promise.race(calls), () => (this.#lateListing = listing));
+      const maps = await this.#inTime(listing, () => (this.#lateListing = listing));
       this.#troubles.delete(ALL);
       return maps;
     } catch (error) {
