@@ -8,6 +8,14 @@ import type { VirtualDisk } from "./virtual-disk.ts";
 const options = { discovery: "auto", maps: { snapshots: "data" } } as const;
 const open = (node: HearsayNode) => node.map<number>("m", { policy: "majority" });
 
+/** "a" and "b" crash with the number 1. */
+async function crashAfterOneUpdate(cluster: VirtualCluster): Promise<void> {
+  const old = await cluster.form(["a", "b"], options);
+  await Promise.all(old.map((node) => open(node).ready()));
+  await add(old[0]);
+  await Promise.all(old.map((node) => cluster.kill(node)));
+}
+
 /** "a" ends at 1, and the others at 6. Then they restart, together with `first`. */
 function play(
   first: string,
@@ -77,10 +85,7 @@ test.for([
 ])("a new instance waits while the voters read their slow disks: %o", ({ isOpen, delayMs }) => {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
-    const old = await cluster.form(["a", "b"], options);
-    await Promise.all(old.map((node) => open(node).ready()));
-    await add(old[0]);
-    await Promise.all(old.map((node) => cluster.kill(node)));
+    await crashAfterOneUpdate(cluster);
     const disks = [cluster.disk("a"), cluster.disk("b")];
     for (const disk of disks) disk.delayMs = delayMs;
     const nodes = ["new", "a", "b"].map((name) => cluster.createNode({ ...options, name }));
@@ -114,17 +119,14 @@ test("after a crash, one slow disk does not keep the others from electing a lead
   });
 });
 
-/** "a" and "b" crash with the number 1, and restart with a fault of both disks. Neither opens the map. */
+/** "a" and "b" crash, and restart with a fault of both disks. Neither opens the map. */
 function restartWith(
   fault: (disk: VirtualDisk) => void,
   tell: (cluster: VirtualCluster, troubles: string[]) => Promise<void> | void,
 ): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
-    const old = await cluster.form(["a", "b"], options);
-    await Promise.all(old.map((node) => open(node).ready()));
-    await add(old[0]);
-    await Promise.all(old.map((node) => cluster.kill(node)));
+    await crashAfterOneUpdate(cluster);
     for (const name of ["a", "b"]) fault(cluster.disk(name));
     const nodes = ["a", "b"].map((name) => cluster.createNode({ ...options, name }));
     const troubles = troublesOf(...nodes);
