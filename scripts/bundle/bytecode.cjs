@@ -15,7 +15,10 @@ const folder = cacheFolderOf(dist);
 const caches = new Map();
 
 const load = loaderOf(dist, (name, source, script) => {
-  caches.set(name, () => Buffer.concat([source, script.createCachedData()]));
+  caches.set(name, () => {
+    const bytecode = script.createCachedData();
+    return Buffer.concat([source, bytecode, bytecode]);
+  });
 });
 
 const member = {

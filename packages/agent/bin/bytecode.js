@@ -1,7 +1,7 @@
 // Loads the files of a command with the bytecode that the build has stored, because compiling them takes a seventh of a command's time.
 //
 //     dist/program-HASH.js                               the source
-//     dist/bytecode/v20.19.0-x64/program-HASH.js.bin     the same source, followed by V8's code cache
+//     dist/bytecode/v20.19.0-x64/program-HASH.js.bin     the same source, and V8's code cache twice
 //
 // See docs/decisions/0092-the-build-stores-bytecode.md.
 "use strict";
@@ -55,9 +55,11 @@ function bytecodeOf(file, source) {
     return undefined;
   }
   // V8 compares only the length of the source, and would ignore a patch of the same length.
-  return source.equals(stored.subarray(0, source.length))
-    ? stored.subarray(source.length)
-    : undefined;
+  if (!source.equals(stored.subarray(0, source.length))) return undefined;
+  // V8 crashes on a damaged cache. Comparing two copies is faster than loading a module with a checksum.
+  const middle = (source.length + stored.length) >>> 1;
+  const bytecode = stored.subarray(source.length, middle);
+  return bytecode.equals(stored.subarray(middle)) ? bytecode : undefined;
 }
 
 module.exports = { cacheFolderOf, loaderOf };

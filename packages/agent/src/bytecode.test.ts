@@ -48,8 +48,10 @@ it("a patch of the source takes effect, even if it keeps the length", () => {
   expect(help()).toContain("Fly, watch");
 });
 
-it("a command runs with truncated, missing or unreadable bytecode", () => {
+it("a command runs with damaged, truncated, missing or unreadable bytecode", () => {
   const expected = help();
+  edit(CACHES, (bytes) => bytes.fill(0xff, bytes.length >> 1, (bytes.length >> 1) + 1000));
+  expect(help()).toBe(expected);
   edit(CACHES, (bytes) => bytes.subarray(0, bytes.length - 1000));
   expect(help()).toBe(expected);
   rmSync(join(copy, CACHES), { recursive: true });
