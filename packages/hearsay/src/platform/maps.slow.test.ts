@@ -252,6 +252,18 @@ describe("a map", () => {
     expect(b.map("flags").get("y")).toBe(2);
   });
 
+  test("starts with a policy although another process has a member's directory", async () => {
+    const a = await start("a", { snapshots: directory });
+    await until(() => expect(readdirSync(directory)).not.toEqual([]));
+    const maps = { snapshots: directory };
+    const b = createNode({ name: "b", bind: "127.0.0.1:0", seeds: [a.address!], maps });
+    nodes.push(b);
+    b.on("trouble", () => {});
+    await b.start();
+    await until(() => expect(a.members()).toHaveLength(2));
+    expect(await a.map<number>("m", { policy: "majority" }).add("n", 1)).toBe(1);
+  });
+
   test("is what its node says: who opens it as something else is told, and so are nodes that differ", async () => {
     const troubles: unknown[] = [];
     const [a, b] = await cluster("a", "b");

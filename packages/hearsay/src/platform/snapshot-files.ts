@@ -163,7 +163,7 @@ export class SnapshotFiles implements SnapshotStore {
     const outcome = await this.#lock.acquire();
     if (outcome === "taken") {
       const message = `another process keeps its snapshots in ${this.directory}; give each process a directory of its own`;
-      throw new HearsayError("ERR_SNAPSHOT", message);
+      throw new HearsayError("ERR_SNAPSHOT", message, { received: "taken" });
     }
     this.#isReady = outcome === "held";
     const oldest = outcome === "held" ? Infinity : Date.now() - ABANDONED_MS;

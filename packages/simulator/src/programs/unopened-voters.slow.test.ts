@@ -162,6 +162,25 @@ test("votes that are unreadable at the start are reported once, and count when t
     },
   ));
 
+test.for([false, true])(
+  "a new instance waits while the voters' disks fail; map open: %s",
+  (isOpen) =>
+    restartWith(
+      (disk) => (disk.isDenied = true),
+      async (cluster) => {
+        const old = ["a", "b"].map((name) => cluster.node(name));
+        if (isOpen) for (const node of old) open(node);
+        const fresh = cluster.createNode({ ...options, name: "new" });
+        troublesOf(fresh);
+        await fresh.start();
+        await expect(add(fresh)).rejects.toMatchObject({ mayHaveRun: false });
+        for (const { name } of old) cluster.disk(name).mend();
+        await Promise.all(old.map((node) => open(node).ready()));
+        expect(await add(fresh)).toBe(2);
+      },
+    ),
+);
+
 test("snapshots that cannot be listed at the start are lent when the disk works", () => {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {

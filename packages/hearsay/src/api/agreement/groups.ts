@@ -190,7 +190,7 @@ export class Groups implements Subsystem {
   }
 
   start(): void {
-    if (this.#files.areUsed) void this.#readVotes();
+    if (this.#files.areUsed) this.#readVotes();
     this.refresh();
   }
 
@@ -220,12 +220,14 @@ export class Groups implements Subsystem {
   }
 
   /** Tells the machine of the vote files of maps, which count also while a map is not open. */
-  async #readVotes(): Promise<void> {
+  #readVotes(): void {
     this.command({ type: "readingVotes", isReading: true });
-    await this.#files.readAll((ring, bytes) => {
-      if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
-    });
-    this.command({ type: "readingVotes", isReading: false });
+    void this.#files.readAll(
+      (ring, bytes) => {
+        if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+      },
+      () => this.command({ type: "readingVotes", isReading: false }),
+    );
   }
 
   #handle(event: AgreementEvent): void {

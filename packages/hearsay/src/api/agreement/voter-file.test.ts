@@ -50,18 +50,20 @@ async function readAllWith(fault: () => Promise<never>) {
     { now: () => 0, wake } as Clock,
     ({ message }) => troubles.push(message),
   );
-  void files.readAll(() => {});
+  const onKnown = vi.fn<() => void>();
+  void files.readAll(() => {}, onKnown);
   await nextIteration();
   for (const timer of timers) {
     timers.delete(timer);
     timer();
     await nextIteration();
   }
-  return { troubles, reads: read.mock.calls.flat() };
+  return { troubles, onKnown, reads: read.mock.calls.flat() };
 }
 
 test("at the start, a read that fails is reported once, and repeated", async () => {
-  const { troubles, reads } = await readAllWith(() => Promise.reject(new Error("EIO")));
+  const { troubles, reads, onKnown } = await readAllWith(() => Promise.reject(new Error("EIO")));
+  expect(onKnown).toHaveBeenCalledOnce();
   expect(reads).toEqual(["~ring~a", "~ring~b", "~ring~b", "~ring~b"]);
   expect(troubles).toEqual([expect.stringContaining("a vote file cannot be read (EIO)")]);
 });

@@ -28,8 +28,7 @@ const RETRY_MS = 1000;
 /** As long as the read of a snapshot may take. */
 const SLOW_READ_MS = 10_000;
 
-const RISK =
-  "Without this node's votes, other nodes can start a map with a policy from an older state";
+const BLOCKS = "Until it is read, no node can start a new map with a policy";
 
 /** Decides whether the votes of a node go into its snapshot store. */
 export class VoterFiles {
@@ -55,10 +54,13 @@ export class VoterFiles {
   }
 
   /**
-   * Reads all vote files, however long that takes. Resolves after the first attempt. If that has failed, further attempts follow
-   * until `end`.
+   * Reads all vote files, and retries until that succeeds or until `end`.
+   * @param onKnown called when no unread votes are this node's: all files are read, or another process has the directory
    */
-  async readAll(found: (ring: string, state: Uint8Array) => void): Promise<void> {
+  async readAll(
+    found: (ring: string, state: Uint8Array) => void,
+    onKnown: () => void,
+  ): Promise<void> {
     const store = this.#store;
     if (store === undefined) return;
     const read = async (name: string): Promise<void> => {
@@ -69,16 +71,20 @@ export class VoterFiles {
       const state = intactStateOf(bytes);
       const ring = state && storedRingName(state);
       if (state === undefined)
-        this.#report(`the vote file ${name} is damaged. Check the disk. ${RISK}`);
+        this.#report(
+          `the vote file ${name} is damaged. Check the disk. Its votes are lost, and so may be the latest updates`,
+        );
       else if (ring !== undefined) found(ring, state);
     };
     // The listing of snapshots fails too, and reports that.
-    const names = await (async () => store.maps())().catch(noop);
+    const names = await (async () => store.maps())().catch((error: unknown) => {
+      if (error instanceof HearsayError && error.received === "taken") onKnown();
+    });
     const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
     // A read that hangs is not repeated, because each may occupy a thread of the process.
     this.#after(SLOW_READ_MS, () => {
       const what = `a vote file has not been read within ${SLOW_READ_MS} ms. Check the disk`;
-      this.#reportFailure(`${what}. Until it is read, no node can start a new map with a policy`);
+      this.#reportFailure(`${what}. ${BLOCKS}`);
     });
     const reads = await Promise.allSettled(files.map(read));
     this.#cancel();
@@ -86,12 +92,12 @@ export class VoterFiles {
     if (failed !== undefined) {
       const why = describeThrown(failed.reason).message;
       this.#reportFailure(
-        `a vote file cannot be read (${why}). The node retries every second. ${RISK}`,
+        `a vote file cannot be read (${why}). The node retries every second. ${BLOCKS}`,
         failed.reason,
       );
     }
-    if (names === undefined || failed !== undefined)
-      this.#after(RETRY_MS, () => void this.readAll(found));
+    if (names !== undefined && failed === undefined) onKnown();
+    else this.#after(RETRY_MS, () => void this.readAll(found, onKnown));
   }
 
   end(): void {

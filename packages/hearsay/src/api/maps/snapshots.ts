@@ -307,7 +307,7 @@ const ALL = "*";
 
 function failureWords(map: string, act: "read" | "write"): string {
   if (map === ALL)
-    return "the snapshots of maps cannot be read: the node leaves them unchanged and retries, and cannot offer them to other nodes until then";
+    return "the snapshots of maps cannot be read: the node leaves them unchanged and retries. Until then, other nodes lack them, and new maps with a policy may not start";
   return act === "read"
     ? `the snapshot of map ${map} cannot be read: the node leaves it unchanged and retries, and saves no new snapshot of the map until then`
     : `the snapshot of map ${map} cannot be written: the node tries again`;

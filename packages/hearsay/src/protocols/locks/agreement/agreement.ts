@@ -247,6 +247,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     }
     const attempt = isCanvass ? message.attempt : 0;
     const status = closedStatus(ring.name, attempt, this.cluster, this.#timing, now);
+    if (isCanvass && this.isReadingVotes && unreadStatus(message, status) === undefined) return;
     effects.post(peer, { ...status, isStarting: true });
   }
 
