@@ -9,7 +9,7 @@ import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE } from "../../../core/multicast/index.ts";
 import type { Branch } from "../../../core/multicast/index.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
-import { ageOf, isRelay, runAt, streamEndOf } from "./stream.ts";
+import { ageOf, isRelay, payloadsOf, runAt, streamEndOf } from "./stream.ts";
 import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext, RunMessage } from "./wire.ts";
@@ -134,7 +134,7 @@ export class EagerPush {
       ) {
         message = messageOf(stream, run, feed, context.now);
       }
-      queues.post(peer, message, run.payloads?.length ?? 0, context);
+      queues.post(peer, message, run.length, context);
       feed.next = run.position + run.count;
     }
     return message;
@@ -157,6 +157,6 @@ function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Ins
     askAfterMs: stream.askAfterMs,
     isTree: feed.isTree,
     reach: feed.reach,
-    payloads: run.payloads,
+    payloads: payloadsOf(run),
   };
 }

@@ -14,7 +14,7 @@ import type { DirectoryView } from "../../../core/kernel/index.ts";
 import type { StreamHandOvers } from "./hand-overs.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
 import { isRelay } from "./stream.ts";
-import type { KeptRun, TopicStream } from "./stream.ts";
+import type { KeptRun } from "./stream.ts";
 import { isFlatGroup } from "./streams.ts";
 import type { RunHolder, TopicStreams } from "./streams.ts";
 import type { PubSubContext } from "./wire.ts";
@@ -59,7 +59,8 @@ export class FlowControl implements RunHolder {
     return isStuck && !isRead;
   }
 
-  mustHold(stream: TopicStream, run: KeptRun, context: PubSubContext): boolean {
+  mustHold(run: KeptRun, context: PubSubContext): boolean {
+    const { stream } = run;
     const isRecent = context.now - run.publishedAt < HOLD_MS;
     if (isRecent && run.position > stream.confirmed && stream.feeds.some(isRelay)) {
       this.#handOvers.confirm(stream, context);

@@ -11,7 +11,7 @@ import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
 
 /** Messages that were published together. A run is never split or joined. */
-export interface KeptRun {
+export interface Run {
   readonly position: number;
   readonly count: number;
   readonly number: number;
@@ -19,6 +19,22 @@ export interface KeptRun {
   readonly publishedAt: Instant;
   readonly cameAt: Instant;
   readonly payloads: Uint8Array | undefined;
+}
+
+/** A run in the log. `RunPool` reuses the record, so keep no reference beyond the current input. */
+export interface KeptRun extends Omit<Run, "payloads"> {
+  readonly stream: TopicStream;
+  readonly page: RunPage | undefined;
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** A buffer with the payloads of several runs. */
+export interface RunPage {
+  readonly bytes: Uint8Array;
+  used: number;
+  /** How many runs in the log use the page. */
+  runs: number;
 }
 
 /** A peer to which this node sends the stream. */
@@ -94,6 +110,11 @@ export function runAt({ runs, firstRun }: TopicStream, position: number): KeptRu
     else high = middle - 1;
   }
   return runs[high] as KeptRun;
+}
+
+/** Returns a view that is valid until the run is evicted. */
+export function payloadsOf({ page, offset, length }: KeptRun): Uint8Array | undefined {
+  return page?.bytes.subarray(offset, offset + length);
 }
 
 /** The publisher's number of the message at `head`. */

@@ -7,8 +7,9 @@
 import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT, MulticastTree } from "../../../core/multicast/index.ts";
+import { RunPool } from "./run-pool.ts";
 import { newStream } from "./stream.ts";
-import type { KeptRun, TopicStream } from "./stream.ts";
+import type { KeptRun, Run, TopicStream } from "./stream.ts";
 import type { GapEnd, PubSubContext, StreamName } from "./wire.ts";
 
 /** What a run costs in memory beside its payloads. An estimate. */
@@ -34,14 +35,7 @@ export interface TopicRow {
 
 export interface RunHolder {
   /** Whether a run of this node must stay available although the log has no room for it. */
-  mustHold(stream: TopicStream, run: KeptRun, context: PubSubContext): boolean;
-}
-
-interface LogEntry {
-  readonly stream: TopicStream;
-  readonly position: number;
-  readonly count: number;
-  readonly bytes: number;
+  mustHold(run: KeptRun, context: PubSubContext): boolean;
 }
 
 export class TopicStreams {
@@ -50,12 +44,13 @@ export class TopicStreams {
   readonly #trees = new LazyMap<string, MulticastTree>();
   private readonly rows = new Map<string, TopicRow>();
   private readonly streams = new Map<number, TopicStream>();
-  /** Some entries are of runs that a gap has taken out already. */
-  private readonly log = new Fifo<LogEntry>();
+  private readonly pool = new RunPool();
+  /** Includes runs that a skipped gap has already removed from their streams. */
+  private readonly log = new Fifo<KeptRun>();
   private count = 0;
   private bytes = 0;
   /** Own runs that have left the log, the oldest first. */
-  private readonly held = new Fifo<LogEntry>();
+  private readonly held = new Fifo<KeptRun>();
   private heldCount = 0;
   private heldBytes = 0;
   /** Streams that have recently lost their last run, or never had one, the oldest first. */
@@ -139,14 +134,14 @@ export class TopicStreams {
     return stream;
   }
 
-  append(stream: TopicStream, run: KeptRun): void {
+  append(stream: TopicStream, run: Run): void {
     if (stream.floor === stream.head) this.idle.delete(stream);
-    stream.runs.push(run);
+    const kept = this.pool.keep(stream, run);
+    stream.runs.push(kept);
     stream.head += run.count;
-    const bytes = sizeOf(run);
-    this.log.push({ stream, position: run.position, count: run.count, bytes });
+    this.log.push(kept);
     this.count += run.count;
-    this.bytes += bytes;
+    this.bytes += sizeOf(kept);
   }
 
   /** Skips a gap. A log has no holes, so the runs before the gap are evicted too. */
@@ -164,22 +159,24 @@ export class TopicStreams {
   /** Enforces the limits. Call it after the latest runs have been sent. */
   trim(holder: RunHolder, context: PubSubContext): void {
     const { maxCount, maxBytes } = this.#limits;
-    for (let entry = this.log.first; entry !== undefined; entry = this.log.first) {
-      if (entry.position > entry.stream.floor) {
-        if (this.count - entry.count < maxCount && this.bytes <= maxBytes) break;
-        this.#evict(entry, holder, context);
+    for (let run = this.log.first; run !== undefined; run = this.log.first) {
+      if (run.position > run.stream.floor) {
+        if (this.count - run.count < maxCount && this.bytes <= maxBytes) break;
+        this.#evict(run, holder, context);
       }
       this.log.shift();
+      if (run.position <= run.stream.floor) this.pool.recycle(run);
     }
-    for (let entry = this.held.first; entry !== undefined; entry = this.held.first) {
-      const { stream, count, bytes } = entry;
+    for (let run = this.held.first; run !== undefined; run = this.held.first) {
+      const { stream, count } = run;
+      const bytes = sizeOf(run);
       // After publishers have begun to wait, the rest of the log can still follow.
       const fits = this.heldCount - count <= 3 * maxCount && this.heldBytes - bytes <= 3 * maxBytes;
-      if (fits && holder.mustHold(stream, stream.runs[stream.firstRun] as KeptRun, context)) break;
+      if (fits && holder.mustHold(run, context)) break;
       this.held.shift();
       this.heldCount -= count;
       this.heldBytes -= bytes;
-      this.#dropFirst(stream);
+      this.pool.recycle(this.#dropFirst(stream));
     }
   }
 
@@ -192,16 +189,15 @@ export class TopicStreams {
     this.tidy(topic);
   }
 
-  #evict(entry: LogEntry, holder: RunHolder, context: PubSubContext): void {
-    const { stream, position, count, bytes } = entry;
+  #evict(run: KeptRun, holder: RunHolder, context: PubSubContext): void {
+    const { stream, position, count } = run;
+    const bytes = sizeOf(run);
     this.count -= count;
     this.bytes -= bytes;
-    const run = stream.runs[stream.firstRun] as KeptRun;
     // A stream has no holes, so a run behind a held run is held too.
-    const isHeld =
-      stream.isOwn && (run.position < position || holder.mustHold(stream, run, context));
+    const isHeld = stream.isOwn && (position > stream.floor + 1 || holder.mustHold(run, context));
     if (!isHeld) return void this.#dropFirst(stream);
-    this.held.push(entry);
+    this.held.push(run);
     this.heldCount += count;
     this.heldBytes += bytes;
   }
@@ -212,6 +208,7 @@ export class TopicStreams {
     stream.floor += run.count;
     stream.floorNumber = run.number + run.count - 1;
     stream.floorAt = run.publishedAt;
+    this.pool.release(run);
     if (2 * stream.firstRun < stream.runs.length) return run;
     stream.runs = stream.runs.slice(stream.firstRun);
     stream.firstRun = 0;
@@ -228,6 +225,6 @@ export function isFlatGroup(subscribers: readonly PeerId[], directory: Directory
   );
 }
 
-function sizeOf({ payloads }: KeptRun): number {
-  return RUN_OVERHEAD_BYTES + (payloads?.length ?? 0);
+function sizeOf({ length }: KeptRun): number {
+  return RUN_OVERHEAD_BYTES + length;
 }

@@ -1,0 +1,67 @@
+import { expect, test } from "vitest";
+import { restoreState, saveState, Sfc32 } from "../../../core/kernel/index.ts";
+import { payloadsOf, runAt } from "./stream.ts";
+import { TopicStreams } from "./streams.ts";
+
+const LIMITS = { maxCount: 200, maxBytes: 1 << 20 };
+
+function logOf(count) {
+  const streams = new TopicStreams(undefined, LIMITS);
+  for (let id = 0; id < count; id++) {
+    streams.add({ id, topic: "t", origin: `n${id}`, epoch: 1 }, id === 0);
+  }
+  return streams;
+}
+
+function append(streams, id, payloads, mustHold = () => false) {
+  const stream = streams.get(id);
+  const position = stream.head + 1;
+  const run = { position, count: 1, number: position, hops: 0, publishedAt: 0, cameAt: 0 };
+  streams.append(stream, { ...run, payloads });
+  streams.trim({ mustHold }, undefined);
+}
+
+test.each([1, 2, 3])("the log keeps its payloads through holds, gaps and restores: %i", (seed) => {
+  const rng = new Sfc32(seed);
+  let streams = logOf(3);
+  const sent = new Map();
+  const given = [];
+  for (let step = 0; step < 3000; step++) {
+    const id = rng.below(3);
+    const size = [0, 10, 10, 300, 5000, 40_000][rng.below(6)];
+    const payloads = size === 0 ? undefined : Buffer.alloc(1 + rng.below(size), `${step},`);
+    sent.set(`${id} ${streams.get(id).head + 1}`, payloads?.toString());
+    given.push([payloads, payloads?.toString()]);
+    append(streams, id, payloads, () => step % 500 < 200);
+    if (id > 0 && rng.below(200) === 0) {
+      streams.skip(streams.get(id), { position: streams.get(id).head + 5, number: 0, ageMs: 0 }, 0);
+    }
+    if (step % 100 !== 0) continue;
+    const saved = saveState(streams);
+    restoreState((streams = logOf(0)), saved);
+    for (const stream of streams.all) {
+      for (let position = stream.floor + 1; position <= stream.head; position++) {
+        const kept = payloadsOf(runAt(stream, position));
+        expect(kept && Buffer.from(kept).toString()).toBe(
+          sent.get(`${stream.name.id} ${position}`),
+        );
+      }
+    }
+  }
+  // Subscribers may still have views of these arrays.
+  expect(given.filter(([payloads, text]) => payloads?.toString() !== text)).toEqual([]);
+});
+
+test("a full log reuses its records and buffers", () => {
+  const streams = logOf(1);
+  const [records, buffers] = [new Set(), new Set()];
+  for (let step = 1; step <= 20_000; step++) {
+    append(streams, 0, new Uint8Array(100 + ((step * 397) % 900)));
+    const run = runAt(streams.get(0), step);
+    records.add(run);
+    buffers.add(payloadsOf(run).buffer);
+  }
+  expect(records.size).toBeLessThanOrEqual(LIMITS.maxCount + 1);
+  // Without reuse, they would have the 11 MB of all payloads.
+  expect([...buffers].reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(1 << 20);
+});

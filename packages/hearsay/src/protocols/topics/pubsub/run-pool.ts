@@ -1,0 +1,89 @@
+/**
+ * The memory of the log. A new run reuses the record and the page of an evicted run.
+ *
+ * A run stays in the log long enough to survive two minor garbage collections. If each run were
+ * allocated, the collector would copy it twice and then need a full collection to free it. Those
+ * pauses set the tail latency of a busy topic.
+ * @see docs/decisions/0093-the-topic-log-reuses-its-memory.md
+ * @module
+ */
+import type { KeptRun, Run, RunPage, TopicStream } from "./stream.ts";
+
+/** Pages grow with the log up to this size, so that a short log takes little memory. */
+const PAGE_BYTES = 256 << 10;
+/** A run takes at most this fraction of a shared page, which bounds the unused end of the page. */
+const PAGE_PARTS = 8;
+/** One run can evict several smaller runs, whose records serve the next runs. */
+const SPARE_RUNS = 64;
+/** Pages differ in size, so two can become empty while one fills. */
+const SPARE_PAGES = 2;
+
+type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+export class RunPool {
+  private readonly spareRuns: Mutable<KeptRun>[] = [];
+  private readonly sparePages: RunPage[] = [];
+  /** The page that takes the next payloads. */
+  private page: RunPage | undefined = undefined;
+  private storedBytes = 0;
+
+  /** Copies a run into the pool. */
+  keep(stream: TopicStream, run: Run): KeptRun {
+    const { position, count, number, hops, publishedAt, cameAt, payloads } = run;
+    const kept = this.spareRuns.pop() ?? ({} as Mutable<KeptRun>);
+    kept.stream = stream;
+    kept.position = position;
+    kept.count = count;
+    kept.number = number;
+    kept.hops = hops;
+    kept.publishedAt = publishedAt;
+    kept.cameAt = cameAt;
+    kept.length = payloads?.length ?? 0;
+    kept.page = payloads && this.#store(payloads);
+    kept.offset = (kept.page?.used ?? 0) - kept.length;
+    return kept;
+  }
+
+  /** Frees the payloads of a run. */
+  release(run: KeptRun): void {
+    const { page } = run;
+    if (page === undefined) return;
+    (run as Mutable<KeptRun>).page = undefined;
+    this.storedBytes -= run.length;
+    if (--page.runs > 0 || isLarge(run.length)) return;
+    page.used = 0;
+    if (page !== this.page && this.sparePages.length < SPARE_PAGES) this.sparePages.push(page);
+  }
+
+  /** Takes back the record of a released run, to which nothing refers any more. */
+  recycle(run: KeptRun): void {
+    if (this.spareRuns.length < SPARE_RUNS) this.spareRuns.push(run);
+  }
+
+  #store(payloads: Uint8Array): RunPage {
+    const { length } = payloads;
+    this.storedBytes += length;
+    if (isLarge(length)) return { bytes: payloads, used: length, runs: 1 };
+    let { page } = this;
+    if (page === undefined || page.used + length > page.bytes.length) {
+      page = this.page = this.#emptyPage(length);
+    }
+    page.bytes.set(payloads, page.used);
+    page.used += length;
+    page.runs++;
+    return page;
+  }
+
+  #emptyPage(length: number): RunPage {
+    const spare = this.sparePages.pop();
+    const least = length * PAGE_PARTS;
+    if (spare !== undefined && spare.bytes.length >= least) return spare;
+    const size = Math.min(PAGE_BYTES, Math.max(least, Math.floor(this.storedBytes / PAGE_PARTS)));
+    return { bytes: new Uint8Array(size), used: 0, runs: 0 };
+  }
+}
+
+/** Large payloads are not copied. Subscribers may have views of them, so they are never overwritten. */
+function isLarge(length: number): boolean {
+  return length * PAGE_PARTS > PAGE_BYTES;
+}
