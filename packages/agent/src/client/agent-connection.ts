@@ -125,12 +125,15 @@ function notAnAgent(at: string): CommandError {
 }
 
 function noAgent(at: string, error: unknown): CommandError {
-  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${ADVICE}`, {
+  const advice = error instanceof AnswerTimeout && error.wasConnected ? PAUSE_ADVICE : ADVICE;
+  return new CommandError(`no agent answers at ${at} (${whyNot(error)}); ${advice}`, {
     cause: error,
   });
 }
 
 const ADVICE = "start one with `hearsay agent`, or pass the address of its HTTP API with --http";
+const PAUSE_ADVICE =
+  "the port is open, so check whether the agent is paused or overloaded; it may still carry out the request";
 const TOKEN_ADVICE = "requires a valid token; pass it with --http-token-file or HEARSAY_HTTP_TOKEN";
 
 function whyNot(error: unknown): string {

@@ -17,7 +17,7 @@ import type { HandlerEventJson } from "../http/client-handlers.ts";
 import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { REOPEN_MS } from "./event-source.ts";
-import { heldEvents } from "./held-stream.ts";
+import { followHeld } from "./held-stream.ts";
 
 type Request = Extract<HandlerEventJson, { type: "request" }>;
 
@@ -76,12 +76,12 @@ export async function runAnswering(
   const path = `/v1/handlers/${segment(answering.name)}`;
   for (let isFirst = true; !stop.aborted; isFirst = false) {
     try {
-      for await (const event of heldEvents(agent, path, isHandlerEvent, stop)) {
+      const why = await followHeld(agent, path, isHandlerEvent, stop, (event) => {
         if (event.type === "open") note(`answering requests for ${event.name}`);
         else if (event.type === "request") void answer(event);
         else running.get(event.id)?.abort();
-      }
-      if (!stop.aborted) note(`lost the connection to the agent at ${agent.at}; reconnecting`);
+      });
+      if (!stop.aborted) note(`${why}; reconnecting`);
     } catch (error) {
       if (isFirst) throw error;
     }

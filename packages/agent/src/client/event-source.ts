@@ -2,7 +2,10 @@
  * Reading `/v1/events`: server-sent events, as far as the agent sends them.
  * @module
  */
+import type { Readable } from "node:stream";
 import { readLines } from "@hearsay/terminal/lines";
+import type { AgentAnswer } from "./request.ts";
+import { afterPendingReads } from "./timer.ts";
 
 /**
  * Characters of one event. The longest event is the list of all members. The limit equals
@@ -13,25 +16,54 @@ const MAX_LINE_CHARS = 64 * 1024 * 1024;
 /** A stream that has ended is opened again after this time. Quick for people, and no load. */
 export const REOPEN_MS = 1000;
 
+/** An agent sends a comment every 15 s on an idle stream. This is two missed comments. */
+const SILENCE_MS = 30_000;
+
+/** The connection of a stream has broken. */
+export class BrokenStream extends Error {}
+
+class SilentStream extends BrokenStream {}
+
+/** Says why a stream has ended. @param agent such as "the agent at 127.0.0.1:7373" */
+export function streamLoss(agent: string, error?: unknown): string {
+  return error instanceof SilentStream
+    ? `${agent} has sent nothing for ${SILENCE_MS / 1000} s, and may be paused or unreachable`
+    : `lost the connection to ${agent}`;
+}
+
 export interface SourceEvent {
   /** To go on from after it. */
   readonly id: string | undefined;
   readonly data: string;
 }
 
-/** Each event, with the last id that there was. */
-export async function* readEvents({
-  status,
-  body,
-}: {
-  readonly status: number;
-  readonly body: AsyncIterable<Uint8Array>;
-}): AsyncGenerator<SourceEvent> {
+/**
+ * Yields each event with the latest id.
+ * @throws BrokenStream
+ */
+export async function* readEvents({ status, body }: AgentAnswer): AsyncGenerator<SourceEvent> {
   if (status !== 200) return;
   let id: string | undefined;
-  for await (const line of readLines(body, MAX_LINE_CHARS)) {
+  for await (const line of readLines(untilSilent(body), MAX_LINE_CHARS)) {
     const [, field, value = ""] = /^(\w+): (.*)$/su.exec(line ?? "") ?? [];
     if (field === "id") id = value;
     if (field === "data") yield { id, data: value };
+  }
+}
+
+/** The time that the reader takes for a piece does not count as silence. */
+async function* untilSilent(body: Readable): AsyncGenerator<Uint8Array> {
+  const giveUp = (): void => void body.destroy(new SilentStream());
+  let cancel = afterPendingReads(SILENCE_MS, giveUp);
+  try {
+    for await (const piece of body) {
+      cancel();
+      yield piece as Uint8Array;
+      cancel = afterPendingReads(SILENCE_MS, giveUp);
+    }
+  } catch (error) {
+    throw error instanceof SilentStream ? error : new BrokenStream(String(error), { cause: error });
+  } finally {
+    cancel();
   }
 }

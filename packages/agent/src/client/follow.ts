@@ -3,7 +3,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { readEvents, REOPEN_MS } from "./event-source.ts";
+import { readEvents, REOPEN_MS, streamLoss } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
@@ -41,6 +41,7 @@ export async function follow(
       if (isFirst && !stop.aborted) throw error;
     });
     if (answer !== undefined) {
+      let failure: unknown;
       try {
         for await (const { data } of readEvents(answer)) {
           const shown = readable(data);
@@ -48,11 +49,11 @@ export async function follow(
           if (!(await written(terminal.stdout, `${json ? data : shown.line}\n`))) return;
           if (shown.counts && --left <= 0) return;
         }
-      } catch {
-        // The agent has gone in the middle of a line.
+      } catch (error) {
+        failure = error;
       }
       if (stop.aborted) return;
-      terminal.stderr.write("hearsay: lost the connection to the agent; reconnecting\n");
+      terminal.stderr.write(`hearsay: ${streamLoss("the agent", failure)}; reconnecting\n`);
     }
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

@@ -19,13 +19,14 @@ import type { AgentClient } from "./agent-client.ts";
 import { GuardedRun } from "./guarded-run.ts";
 import type { GuardedProgram } from "./guarded-run.ts";
 import { REOPEN_MS } from "./event-source.ts";
-import { heldEvents } from "./held-stream.ts";
+import { followHeld } from "./held-stream.ts";
+import { afterPendingReads } from "./timer.ts";
 
 export interface Holding extends GuardedProgram {
   readonly kind: "job" | "lock";
   readonly name: string;
   /** Parameters of the route. */
-  readonly query: object;
+  readonly query: { readonly timeoutMs?: number | undefined };
 }
 
 /**
@@ -33,6 +34,8 @@ export interface Holding extends GuardedProgram {
  * promise of 4 s.
  */
 const TTL_MS = 10_000;
+/** The agent reports the timeout of a lock with its reason. The command waits this much longer for that. */
+const REPORT_MS = 2000;
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 const START_FAILURES = new Map([
   ["ENOENT", "the program or its interpreter was not found"],
@@ -58,6 +61,7 @@ export async function runHolding(
   try {
     return await holder.hold();
   } finally {
+    holder.cancelTimeout();
     for (const signal of SIGNALS) process.off(signal, onSignal);
   }
 }
@@ -78,6 +82,7 @@ class Holder {
   #isInterrupted = false;
   #hasConnected = false;
   #lastNote = "";
+  cancelTimeout = (): void => {};
 
   constructor(agent: AgentClient, holding: Holding, terminal: Terminal) {
     this.#agent = agent;
@@ -90,12 +95,12 @@ class Holder {
     const { kind, name, query } = this.#holding;
     const path = `/v1/${kind}s/${segment(name)}${queryText({ ...query, ttlMs: TTL_MS })}`;
     const { signal } = this.#done;
+    // With a timeout of 0, the agent takes as long as the ring needs to decide.
+    if (query.timeoutMs) this.#limitWait(query.timeoutMs);
     while (!signal.aborted) {
-      let why = `the agent at ${this.#agent.at} has exited or closed the connection`;
+      let why: string;
       try {
-        for await (const event of heldEvents(this.#agent, path, isLeaseEvent, signal)) {
-          await this.#take(event);
-        }
+        why = await followHeld(this.#agent, path, isLeaseEvent, signal, (one) => this.#take(one));
       } catch (error) {
         if (!this.#hasConnected) throw error;
         why = (error as Error).message;
@@ -116,10 +121,18 @@ class Holder {
     else this.#run.stop(signal);
   }
 
+  #limitWait(timeoutMs: number): void {
+    this.cancelTimeout = afterPendingReads(timeoutMs + REPORT_MS, () => {
+      const why = `the agent at ${this.#agent.at} does not answer, and may be paused or unreachable`;
+      this.#end(new CommandError(`${this.#what} was not granted within ${timeoutMs} ms: ${why}`));
+    });
+  }
+
   async #take(event: LeaseEventJson): Promise<void> {
     this.#hasConnected = true;
     if (event.type === "lost") return this.#lose(printable(event.message));
     if (event.type === "waiting") return this.#note("waiting for its turn");
+    this.cancelTimeout();
     if (event.type === "error") {
       this.#lose(printable(event.message));
       await this.#settled;

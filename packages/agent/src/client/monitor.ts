@@ -14,7 +14,7 @@ import { parsed } from "../answers/type-guards.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
-import { readEvents, REOPEN_MS } from "./event-source.ts";
+import { readEvents, REOPEN_MS, streamLoss } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /** The refusals of an agent of 0.2, and of one in a cluster of another application. */
@@ -37,6 +37,7 @@ export async function runMonitor(
     const over = new AbortController();
     const end = (): void => over.abort();
     stop.addEventListener("abort", end);
+    let failure: unknown;
     try {
       const answer = await client.events(over.signal, lastId);
       isFollowing = true;
@@ -54,11 +55,12 @@ export async function runMonitor(
     } catch (error) {
       if (over.signal.aborted) return;
       if (isFirst && !isFollowing) throw error;
+      failure = error;
     } finally {
       stop.removeEventListener("abort", end);
       end();
     }
-    if (isFollowing) note(`lost the connection to the agent at ${client.at}; reconnecting`);
+    if (isFollowing) note(`${streamLoss(`the agent at ${client.at}`, failure)}; reconnecting`);
     isFollowing = false;
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

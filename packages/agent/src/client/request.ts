@@ -5,6 +5,7 @@
 import { request as httpRequest } from "node:http";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
+import { afterPendingReads } from "./timer.ts";
 
 /**
  * Bytes of one answer. The longest is the list of all members. The limit leaves room for some
@@ -16,8 +17,12 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 export type RequestLimit = AbortSignal | number;
 
 export class AnswerTimeout extends Error {
-  constructor(ms: number) {
+  /** Whether something listens at the address, and may have received the request. */
+  readonly wasConnected: boolean;
+
+  constructor(ms: number, wasConnected: boolean) {
     super(`no answer within ${ms / 1000} s`);
+    this.wasConnected = wasConnected;
   }
 }
 
@@ -56,17 +61,18 @@ export async function request(
     // A keep-alive connection would keep the process running.
     const sent = send(url, { ...options, signal, agent: false });
     const ms = typeof limit === "number" ? limit : headersMs;
-    const timer =
-      ms === undefined ? undefined : setTimeout(() => sent.destroy(new AnswerTimeout(ms)), ms);
+    const giveUp = (): void =>
+      void sent.destroy(new AnswerTimeout(ms as number, sent.socket?.connecting === false));
+    const cancel = ms === undefined ? undefined : afterPendingReads(ms, giveUp);
     let isAnswered = false;
     sent.on("response", (answer) => {
       isAnswered = true;
-      if (signal !== undefined) clearTimeout(timer);
+      if (signal !== undefined) cancel?.();
       resolve(answerOf(answer));
     });
     sent.on("error", (error) => reject(signal?.aborted === true ? signal.reason : error));
     sent.on("close", () => {
-      clearTimeout(timer);
+      cancel?.();
       if (!isAnswered) reject(new Error("the connection was closed without an answer"));
     });
     sent.end(body);

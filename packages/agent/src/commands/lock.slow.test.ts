@@ -147,3 +147,12 @@ describe("hearsay lock", { timeout: PROCESS_TEST_MS }, () => {
     expect(Number(second.stdout)).toBeGreaterThan(Number(first.stdout));
   });
 });
+
+test("--timeout holds although the agent is paused", { timeout: PROCESS_TEST_MS }, async () => {
+  const { agent, ready } = await startAgent("a");
+  agent.child.kill("SIGSTOP");
+  onTestFinished(() => void agent.child.kill("SIGCONT"));
+  const command = lock(ready, "--timeout", "0.1", "--", "true");
+  expect(await command.ended).toMatchObject({ status: 1 });
+  expect(command.stderr).toMatch(/lock x was not granted within 100 ms: .* may be paused/u);
+});
