@@ -153,6 +153,10 @@ export class Groups implements Subsystem {
     return this.host.running?.agreement.cluster.hintOf(name)?.rule;
   }
 
+  hasCrashedLedger(name: string): boolean {
+    return this.host.running?.agreement.hasCrashedLedger(name) === true;
+  }
+
   /** Resolves with whether a view of any member has this name. */
   dismiss(name: string): Promise<boolean> {
     if (this.host.running === undefined) return Promise.resolve(false);

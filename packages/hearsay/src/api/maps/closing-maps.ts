@@ -32,6 +32,14 @@ export interface ClosingPorts {
   readonly trouble: (error: HearsayError) => void;
 }
 
+interface Loan {
+  readonly onLoaded: () => void;
+  /** Whether the store must remain open for now. */
+  readonly mustStay: () => boolean;
+  /** Gets the outcome of the opening if the program opens the map meanwhile. */
+  readonly settle: (error?: Error) => void;
+}
+
 /** How long `map.close` waits for silent replicas, in ms. As long as `leave` waits. */
 const CLOSE_TIMEOUT_MS = RESPONSE_MS;
 /** How long `map.close` waits for a replica that is copying the map, in ms. */
@@ -123,9 +131,8 @@ export class ClosingMaps {
 
   /**
    * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
-   * `settle` gets the outcome of the opening if the program opens the map meanwhile.
    */
-  lend(store: string, onLoaded: () => void, settle: (error?: Error) => void): void {
+  lend(store: string, { onLoaded, mustStay, settle }: Loan): void {
     const { host } = this.#ports;
     const read = readStoreName(store);
     if (this.#handing.has(store) || host.store(store) !== undefined) return;
@@ -134,14 +141,16 @@ export class ClosingMaps {
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
     this.#handing.set(store, closed);
     const isLent = (): boolean => this.#handing.get(store) === closed;
+    const endLoan = (): void => {
+      if (!isLent()) return;
+      if (mustStay() && !this.#isNodeEnding) this.#after(LEND_MS, endLoan);
+      else void this.#tracked(this.#close(store, closed, true));
+    };
     this.#hosted.open(read.name, read.kind, (error) => {
       if (!isLent()) return settle(error);
       if (error === undefined) {
         onLoaded();
-        this.#after(LEND_MS, () => {
-          if (isLent()) void this.#tracked(this.#close(store, closed, true));
-        });
-        return;
+        return this.#after(LEND_MS, endLoan);
       }
       this.#handing.delete(store);
       void this.drop(store, closed, true);

@@ -233,7 +233,13 @@ export class DurableMaps {
     const stored = found.then(([saved, foundedMs]) => {
       // A snapshot store that cannot be listed may have the map.
       const hasSnapshot = entry.hasPlain || (saved?.includes(map) ?? snapshots !== undefined);
-      tell({ type: "stored", map, hasSnapshot, foundedMs });
+      tell({
+        type: "stored",
+        map,
+        hasSnapshot,
+        hasDisk: snapshots?.isExclusive === true,
+        foundedMs,
+      });
     });
     Promise.all([stored, ports.joined()]).then(() => tell({ type: "joined", map }), noop);
     Promise.all([stored, ports.contacted()]).then(() => tell({ type: "contacted", map }), noop);

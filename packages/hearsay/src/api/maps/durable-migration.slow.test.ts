@@ -306,3 +306,36 @@ test.for(seeds(3, 30))("a number does not repeat when the old quorum is killed: 
     expect(await map.add("n", 1, { timeoutMs: 30_000 })).toBe(12);
   }, seed),
 );
+
+test("a new instance imports the snapshots of members that have not opened the map", () =>
+  simulate(async ({ node, replica, troubles }) => {
+    const old = await node("old", DISK);
+    await old.map("m").set("n", 10);
+    await old.close();
+    await node("old", DISK);
+    expect(await (await replica("new", DISK)).add("n")).toBe(11);
+    expect(troubles).toEqual([]);
+  }));
+
+test.for(seeds(2, 20))("a new instance waits for a quorum of unopened votes: seed %d", (seed) =>
+  simulate(async (scene) => {
+    await crashVoters(scene);
+    const nodes = await Promise.all(NAMES.map((name) => scene.node(name, DISK)));
+    const map = await scene.replica("new", DISK);
+    expect(await failureOf(map.add("n", 1, { timeoutMs: 30_000 }))).toMatchObject({
+      mayHaveRun: false,
+      message: expect.stringContaining("Open the map with durable: true there") as string,
+    });
+    for (const node of nodes.slice(0, 2)) node.map("m", { durable: true });
+    expect(await map.add("n", 1, { timeoutMs: 30_000 })).toBe(11);
+  }, seed),
+);
+
+test("instances with empty disks start a new durable map together without a delay", () =>
+  simulate(async ({ cluster, node, troubles }) => {
+    const nodes = await Promise.all(Array.from({ length: 30 }, (_, i) => node(`n${i}`, DISK)));
+    await cluster.sleep("10s");
+    const maps = nodes.map((one) => one.map<number>("m", { durable: true }));
+    const numbers = await Promise.all(maps.map((map) => map.add("n", 1, { timeoutMs: 1500 })));
+    expect([new Set(numbers).size, troubles]).toEqual([30, []]);
+  }));

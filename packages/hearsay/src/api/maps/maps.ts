@@ -292,12 +292,7 @@ export class Maps implements Subsystem {
         this.#heardOf(event.store);
         return true;
       case "storeSought":
-        if (this.#open.has(event.store)) return true;
-        this.#closing.lend(
-          event.store,
-          () => this.#updates?.lent(event.store),
-          (error) => this.#settle(event.store, error),
-        );
+        if (!this.#open.has(event.store)) this.#lend(event.store);
         return true;
       case "mapPartial":
         // Another durable replica closes its plain store once the database has all rows.
@@ -444,6 +439,17 @@ export class Maps implements Subsystem {
       if (isHeld) this.#reports.kindDiffers(name, kind, other);
     }
     return shared;
+  }
+
+  #lend(store: string): void {
+    this.#closing.lend(store, {
+      onLoaded: () => this.#updates?.lent(store),
+      // The updates of durable replicas wait for an open plain store.
+      mustStay: () =>
+        this.#durable?.machine?.isListed(store) === true &&
+        this.#oldRings?.hasUnclaimedVotes(store) === true,
+      settle: (error) => this.#settle(store, error),
+    });
   }
 
   /** A map is ready, or cannot be opened. */

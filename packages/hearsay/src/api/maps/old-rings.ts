@@ -55,6 +55,13 @@ export class OldRings {
     return true;
   }
 
+  /** Whether this node's vote file may have updates that its snapshot lacks, and no running ring has confirmed them. */
+  hasUnclaimedVotes(store: string): boolean {
+    const { groups } = this.#node.rings;
+    const ring = GROUP_PREFIX + store;
+    return groups.hasCrashedLedger(ring) && groups.announcedRule(ring) === undefined;
+  }
+
   /** Takes part in the ring. If this node is its leader, calls `confirmed` once the plain store has all committed updates. */
   resume(store: string, confirmed: (() => void) | undefined): void {
     const ring = this.#rings.get(store);

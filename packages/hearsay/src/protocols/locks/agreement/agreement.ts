@@ -150,6 +150,12 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return haltOf(ring, this.cluster, this.#self);
   }
 
+  /** Whether the disk has the ledger of a crashed process, for a ring that is not open. */
+  hasCrashedLedger(ring: string): boolean {
+    const stored = this.unopened.get(ring);
+    return stored !== undefined && stored.successors === undefined;
+  }
+
   handle(
     input: TenantInput<AgreementMessage, AgreementCommand>,
     now: Instant,

@@ -217,7 +217,8 @@ function onCommand(step: Step, command: DurableCommand): void {
       map.drains.set(command.id, later(now, command.timeoutMs));
       break;
     case "stored": {
-      const { hasSnapshot, foundedMs } = command;
+      const { hasSnapshot, hasDisk, foundedMs } = command;
+      map.mayBeOnDisks = hasDisk;
       map.needsImport = hasSnapshot || foundedMs !== undefined;
       const readyAt = later(now, VOTES_READY_MS);
       if (foundedMs !== undefined)

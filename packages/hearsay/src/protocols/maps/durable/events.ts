@@ -81,6 +81,8 @@ export type DurableCommand =
       readonly type: "stored";
       readonly map: string;
       readonly hasSnapshot: boolean;
+      /** Whether the node has a snapshot store of its own, as the other instances of its program then do. */
+      readonly hasDisk: boolean;
       readonly foundedMs: number | undefined;
     }
   /** Both follow `stored`. `contacted`: the node has tried each listed instance, and still waits for some. `joined`: it knows its cluster. */

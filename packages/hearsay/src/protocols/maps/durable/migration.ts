@@ -58,8 +58,11 @@ export function migrate(step: Step, map: DurableMap): void {
   const { parts } = step;
   const { name } = map;
   if (map.membership === "contacted" && map.isMarkedMigrated === true) map.membership = "joined";
-  if (map.membership === "joined" && parts.directory.isSettled("durable", name)) {
+  const needsMark = map.mayBeOnDisks && !map.needsImport && map.isMarkedMigrated === undefined;
+  if (map.membership === "joined" && !needsMark && parts.directory.isSettled("durable", name)) {
     map.membership = "listed";
+    // The search of the plain store makes the other members lend their snapshots.
+    map.needsImport ||= map.mayBeOnDisks && map.isMarkedMigrated !== true;
     map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
   }
   if (map.membership !== "listed") return recordProgress(step, map);

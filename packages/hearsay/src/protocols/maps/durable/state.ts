@@ -72,6 +72,8 @@ export interface DurableMap {
   votes: OldVotes | undefined;
   /** Whether a snapshot, or the plain store of another member, may have rows that the database lacks. */
   needsImport: boolean;
+  /** Whether members that have not opened the map may have snapshots of it. */
+  mayBeOnDisks: boolean;
   /** The replicas without the option, with those that have failed recently and may only be partitioned. */
   plain: Map<PeerId, string>;
   migration: Migration | undefined;
@@ -296,6 +298,7 @@ export function newMap(name: string, opening: number): DurableMap {
     markCalls: new Set(),
     votes: undefined,
     needsImport: false,
+    mayBeOnDisks: false,
     plain: new Map(),
     migration: undefined,
   };
