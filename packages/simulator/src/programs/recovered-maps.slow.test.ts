@@ -290,3 +290,37 @@ test("a node whose disk hangs says so, and the others name it", () => {
     expect(ofB).toContainEqual(expect.stringMatching(/^ERR_HALTED.*not read its votes/u));
   });
 });
+
+test.for([
+  { updates: 2, restarts: true },
+  { updates: 2, restarts: false },
+  { updates: 0, restarts: true },
+])("removed voters report the updates that the recovered ledger replaces: %o", (plan) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const kill = (...names: string[]) => Promise.all(names.map((name) => cluster.kill(name)));
+  return cluster.run(async () => {
+    const [a] = await startAll(cluster, "a", "b", "c");
+    await add(a!);
+    await cluster.sleep("7s");
+    await kill("b", "c");
+    await cluster.sleep("20s");
+    for (const name of ["b", "c"]) await a!.forceLeave(name);
+    expect(await add(a!, 100)).toBe(101);
+    await kill("a");
+
+    await cluster.sleep("60s");
+    const [b] = await startAll(cluster, "b", "c");
+    for (let i = 0; i < plan.updates; i++) await add(b!);
+    await cluster.sleep("7s");
+    if (plan.restarts) await kill("b", "c");
+    await cluster.form(plan.restarts ? ["a", "b", "c"] : ["a"], options);
+    const nodes = ["a", "b", "c"].map((name) => cluster.node(name));
+    const troubles = troublesOf(...nodes);
+    for (const node of nodes) open(node);
+    await cluster.sleep("40s");
+    const losses = troubles.filter((text) =>
+      /^ERR_MEMORY_LOST.*recovered without this/u.test(text),
+    );
+    expect(losses).toHaveLength(plan.updates > 0 ? 2 : 0);
+  });
+});

@@ -11,6 +11,7 @@
 import { earlier, later } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { consultArbiter } from "./arbiter-calls.ts";
+import { SKIPPED_TERMS } from "./later-ledger.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { awaitsLostLease, onLeaseHolderStatus } from "./read-lease.ts";
@@ -28,9 +29,6 @@ import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** Members that a node asks for the coordinator. One may be down. */
 const FIRST_CONTACTS = 2;
-
-/** A recovery skips at least this many terms, because an earlier one may have had a clock that is ahead. */
-const SKIPPED_TERMS = 1024;
 
 /**
  * The election timer has fired: the coordinator is silent, an attempt has timed out, or a wait is

@@ -139,7 +139,7 @@ export type RingEvent =
   /** The ring goes on, but has lost some agreed state. */
   | {
       readonly type: "ringMemoryLost";
-      readonly cause: "restarted" | "dismissed" | "unlisted" | "foundedApart";
+      readonly cause: "restarted" | "dismissed" | "unlisted" | "foundedApart" | "recoveredApart";
       readonly names: readonly string[];
     }
   /** Another member founds or coordinates a ring that is not open here. */

@@ -10,6 +10,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
 import { isKeptOnDisks } from "./kept-ledgers.ts";
+import { noteChange } from "./later-ledger.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { LedgerChange } from "./ledger.ts";
 import { refuseClaim, reviewClaims, reportedClaimOf } from "./own-claims.ts";
@@ -173,6 +174,7 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   const { ring } = step;
   const base = change.baseId === 0 ? undefined : ring.ledger;
   const before = ring.ledger?.members;
+  noteChange(step, change);
   ring.ledger = applyChange(base ?? emptyLedger(), change);
   ring.isCommitted = false;
   if (base === undefined) {

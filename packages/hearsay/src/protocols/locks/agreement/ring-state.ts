@@ -55,6 +55,8 @@ export interface RingState {
   floor: number;
   /** Ticks of other ledgers that no committed ledger of this ring is known to have. */
   ticks: readonly Grant[];
+  /** When this node last accepted a new record, in ms since 1970; 0 if never. */
+  recordedAtMs: number;
 
   readonly memory: TickMemory;
 
@@ -414,6 +416,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     ledger: undefined,
     floor: 0,
     ticks: [],
+    recordedAtMs: 0,
     memory: {
       since: never,
       heldUnder: "",

@@ -18,7 +18,7 @@ import type { VoterState } from "./wire.ts";
 
 /** Asks for a write, if something has changed and none is under way. */
 export function saveVoter({ ring, notify }: RingStep): void {
-  const { disk, name, term, seat, formerSeat, floor, ticks } = ring;
+  const { disk, name, term, seat, formerSeat, floor, ticks, recordedAtMs } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
   const ledger = ring.ledger && snapshotOf(ring.ledger);
   const rule = String(ring.rule);
@@ -33,6 +33,7 @@ export function saveVoter({ ring, notify }: RingStep): void {
     ledger,
     ticks,
     promisedTo: ring.promise?.holder,
+    recordedAtMs,
   } as const;
   const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
   VOTER_STATE.encodeInto(state, bytes, 0);
@@ -85,6 +86,7 @@ export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   ring.seat = state.seat;
   ring.formerSeat = state.formerSeat;
   ring.term = state.term;
+  ring.recordedAtMs = state.recordedAtMs;
   if (state.ledger === undefined) return;
   ring.ledger = applyChange(emptyLedger(), state.ledger);
   // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).

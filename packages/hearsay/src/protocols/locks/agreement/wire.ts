@@ -272,6 +272,7 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly ticks: readonly Grant[];
   /** A leader whose read lease may rest on this voter. */
   readonly promisedTo?: LeaseHolder | undefined;
+  readonly recordedAtMs: number;
 }
 
 /**
@@ -477,5 +478,6 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     ledger: optional(change),
     ticks: list(grant, MAX_GRANTS),
     promisedTo: optional(holder),
+    recordedAtMs: count,
   },
 );
