@@ -22,14 +22,8 @@ const SILENCE_MS = 30_000;
 /** The connection of a stream has broken. */
 export class BrokenStream extends Error {}
 
-class SilentStream extends BrokenStream {}
-
-/** Says why a stream has ended. @param agent such as "the agent at 127.0.0.1:7373" */
-export function streamLoss(agent: string, error?: unknown): string {
-  return error instanceof SilentStream
-    ? `${agent} has sent nothing for ${SILENCE_MS / 1000} s, and may be paused or unreachable`
-    : `lost the connection to ${agent}`;
-}
+/** Completes a sentence about an agent whose stream is silent. */
+export const SILENT: string = `has sent nothing for ${SILENCE_MS / 1000} s, and may be paused or unreachable`;
 
 export interface SourceEvent {
   /** To go on from after it. */
@@ -39,12 +33,16 @@ export interface SourceEvent {
 
 /**
  * Yields each event with the latest id.
+ * @param onSilence called once for each silence. The stream stays open, because a paused agent still has its events
  * @throws BrokenStream
  */
-export async function* readEvents({ status, body }: AgentAnswer): AsyncGenerator<SourceEvent> {
+export async function* readEvents(
+  { status, body }: AgentAnswer,
+  onSilence: () => void = () => {},
+): AsyncGenerator<SourceEvent> {
   if (status !== 200) return;
   let id: string | undefined;
-  for await (const line of readLines(untilSilent(body), MAX_LINE_CHARS)) {
+  for await (const line of readLines(watched(body, onSilence), MAX_LINE_CHARS)) {
     const [, field, value = ""] = /^(\w+): (.*)$/su.exec(line ?? "") ?? [];
     if (field === "id") id = value;
     if (field === "data") yield { id, data: value };
@@ -52,17 +50,16 @@ export async function* readEvents({ status, body }: AgentAnswer): AsyncGenerator
 }
 
 /** The time that the reader takes for a piece does not count as silence. */
-async function* untilSilent(body: Readable): AsyncGenerator<Uint8Array> {
-  const giveUp = (): void => void body.destroy(new SilentStream());
-  let cancel = afterPendingReads(SILENCE_MS, giveUp);
+async function* watched(body: Readable, onSilence: () => void): AsyncGenerator<Uint8Array> {
+  let cancel = afterPendingReads(SILENCE_MS, onSilence);
   try {
     for await (const piece of body) {
       cancel();
       yield piece as Uint8Array;
-      cancel = afterPendingReads(SILENCE_MS, giveUp);
+      cancel = afterPendingReads(SILENCE_MS, onSilence);
     }
   } catch (error) {
-    throw error instanceof SilentStream ? error : new BrokenStream(String(error), { cause: error });
+    throw new BrokenStream(String(error), { cause: error });
   } finally {
     cancel();
   }

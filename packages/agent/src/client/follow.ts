@@ -3,7 +3,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { readEvents, REOPEN_MS, streamLoss } from "./event-source.ts";
+import { readEvents, REOPEN_MS, SILENT } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
@@ -35,25 +35,26 @@ export async function follow(
   terminal: Terminal,
   stop: AbortSignal,
 ): Promise<void> {
+  const note = (text: string): void => void terminal.stderr.write(`hearsay: ${text}\n`);
+  const onSilence = (): void => note(`the agent ${SILENT}; waiting`);
   let left = count ?? Infinity;
   for (let isFirst = true; !stop.aborted; isFirst = false) {
     const answer = await open(stop).catch((error: unknown) => {
       if (isFirst && !stop.aborted) throw error;
     });
     if (answer !== undefined) {
-      let failure: unknown;
       try {
-        for await (const { data } of readEvents(answer)) {
+        for await (const { data } of readEvents(answer, onSilence)) {
           const shown = readable(data);
           if (shown === undefined) continue;
           if (!(await written(terminal.stdout, `${json ? data : shown.line}\n`))) return;
           if (shown.counts && --left <= 0) return;
         }
-      } catch (error) {
-        failure = error;
+      } catch {
+        // The agent has gone in the middle of a line.
       }
       if (stop.aborted) return;
-      terminal.stderr.write(`hearsay: ${streamLoss("the agent", failure)}; reconnecting\n`);
+      note("lost the connection to the agent; reconnecting. Events until then will be missing");
     }
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

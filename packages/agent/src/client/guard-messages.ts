@@ -14,6 +14,8 @@ export interface GuardReport {
   readonly status?: number;
   /** Why it could not be started. */
   readonly failure?: string;
+  /** A signal came before the start. */
+  readonly isCancelled?: boolean;
   /** Whether it was ended because its lease was not renewed in time. */
   readonly isLate: boolean;
 }

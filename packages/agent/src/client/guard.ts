@@ -112,7 +112,7 @@ function fail({ code, message }: { readonly code?: string | undefined; message: 
 function stop(signal: NodeJS.Signals): void {
   if (isOver) return;
   if (program === undefined) {
-    report = { ...report, status: 128 + constants.signals[signal] };
+    report = { ...report, status: 128 + constants.signals[signal], isCancelled: true };
     return finish();
   }
   program.signal(signal);

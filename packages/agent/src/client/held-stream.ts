@@ -5,10 +5,10 @@
 import { parsed } from "../answers/type-guards.ts";
 import type { TypeGuard } from "../answers/type-guards.ts";
 import type { AgentClient } from "./agent-client.ts";
-import { BrokenStream, readEvents, streamLoss } from "./event-source.ts";
+import { BrokenStream, readEvents, SILENT } from "./event-source.ts";
 
 /**
- * Passes each event to `take`, until the stream ends or `stop` aborts.
+ * Passes each event to `take`, until the stream ends, falls silent, or `stop` aborts.
  * @returns why the stream has ended
  * @throws CommandError if the stream cannot be opened
  */
@@ -19,19 +19,22 @@ export async function followHeld<Event>(
   stop: AbortSignal,
   take: (event: Event) => void | Promise<void>,
 ): Promise<string> {
-  const who = `the agent at ${agent.at}`;
+  let why = `lost the connection to the agent at ${agent.at}`;
   const answer = await agent.stream("POST", path, stop).catch((error: unknown) => {
     if (!stop.aborted) throw error;
   });
-  if (answer === undefined) return streamLoss(who);
+  if (answer === undefined) return why;
+  const giveUp = (): void => {
+    why = `the agent at ${agent.at} ${SILENT}`;
+    answer.body.destroy();
+  };
   try {
-    for await (const { data } of readEvents(answer)) {
+    for await (const { data } of readEvents(answer, giveUp)) {
       const event = parsed(data, guard);
       if (event !== undefined) await take(event);
     }
-    return streamLoss(who);
   } catch (error) {
     if (!(error instanceof BrokenStream)) throw error;
-    return streamLoss(who, error);
   }
+  return why;
 }

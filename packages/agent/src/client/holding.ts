@@ -95,8 +95,7 @@ class Holder {
     const { kind, name, query } = this.#holding;
     const path = `/v1/${kind}s/${segment(name)}${queryText({ ...query, ttlMs: TTL_MS })}`;
     const { signal } = this.#done;
-    // With a timeout of 0, the agent takes as long as the ring needs to decide.
-    if (query.timeoutMs) this.#limitWait(query.timeoutMs);
+    if (query.timeoutMs !== undefined) this.#limitWait(query.timeoutMs);
     while (!signal.aborted) {
       let why: string;
       try {
@@ -131,8 +130,9 @@ class Holder {
   async #take(event: LeaseEventJson): Promise<void> {
     this.#hasConnected = true;
     if (event.type === "lost") return this.#lose(printable(event.message));
+    // With a timeout of 0, an agent that answers may take as long as the ring needs to decide.
+    if (event.type !== "waiting" || this.#holding.query.timeoutMs === 0) this.cancelTimeout();
     if (event.type === "waiting") return this.#note("waiting for its turn");
-    this.cancelTimeout();
     if (event.type === "error") {
       this.#lose(printable(event.message));
       await this.#settled;
@@ -164,6 +164,7 @@ class Holder {
         new CommandError(`${this.#what}: the guard process of the program was killed`),
       );
     }
+    const fate = report.isCancelled === true ? "was not started" : "was stopped";
     if (report.failure !== undefined) {
       const file = JSON.stringify(this.#holding.command[0]);
       const why = START_FAILURES.get(report.failure);
@@ -172,9 +173,9 @@ class Holder {
       this.#end(report.failure === "ENOENT" ? 127 : 126);
     } else if (loss === undefined) this.#end(this.#statusAfter(report.status ?? 1));
     else if (this.#holding.kind === "lock") {
-      this.#end(new CommandError(`${this.#what} was lost, and its program was stopped: ${loss}`));
+      this.#end(new CommandError(`${this.#what} was lost, and its program ${fate}: ${loss}`));
     } else if (this.#isInterrupted) this.#end(0);
-    else this.#note(`the program was stopped: ${loss}`);
+    else this.#note(`the program ${fate}: ${loss}`);
     await run.release();
   }
 

@@ -14,7 +14,7 @@ import { parsed } from "../answers/type-guards.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
-import { readEvents, REOPEN_MS, streamLoss } from "./event-source.ts";
+import { readEvents, REOPEN_MS, SILENT } from "./event-source.ts";
 import type { AgentAnswer } from "./request.ts";
 
 /** The refusals of an agent of 0.2, and of one in a cluster of another application. */
@@ -31,13 +31,13 @@ export async function runMonitor(
   stop: AbortSignal,
 ): Promise<void> {
   const note = (text: string): void => void terminal.stderr.write(`hearsay: ${text}\n`);
+  const onSilence = (): void => note(`the agent at ${client.at} ${SILENT}; waiting`);
   let isFollowing = false;
   let lastId: string | undefined;
   for (let isFirst = true; !stop.aborted; isFirst = false) {
     const over = new AbortController();
     const end = (): void => over.abort();
     stop.addEventListener("abort", end);
-    let failure: unknown;
     try {
       const answer = await client.events(over.signal, lastId);
       isFollowing = true;
@@ -47,7 +47,7 @@ export async function runMonitor(
           note(`cannot receive Serf events: ${message}`);
       });
       if (serf !== undefined) void showSerf(serf, json, terminal).then((isRead) => isRead || end());
-      for await (const { id, data } of readEvents(answer)) {
+      for await (const { id, data } of readEvents(answer, onSilence)) {
         lastId = id;
         const line = json ? data : readable(data);
         if (line !== undefined && !(await written(terminal.stdout, `${line}\n`))) return;
@@ -55,12 +55,11 @@ export async function runMonitor(
     } catch (error) {
       if (over.signal.aborted) return;
       if (isFirst && !isFollowing) throw error;
-      failure = error;
     } finally {
       stop.removeEventListener("abort", end);
       end();
     }
-    if (isFollowing) note(`${streamLoss(`the agent at ${client.at}`, failure)}; reconnecting`);
+    if (isFollowing) note(`lost the connection to the agent at ${client.at}; reconnecting`);
     isFollowing = false;
     await sleep(REOPEN_MS, undefined, { signal: stop }).catch(() => {});
   }

@@ -13,6 +13,9 @@ import { afterPendingReads } from "./timer.ts";
  */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
+/** TCP's probes end a stream whose agent's machine is gone. The machine of a paused agent answers them. */
+const PROBE_AFTER_MS = 30_000;
+
 /** Ends a request and its answer: a signal, or a timeout in ms. A process's first `AbortSignal` takes more than 1 ms to load. */
 export type RequestLimit = AbortSignal | number;
 
@@ -67,7 +70,10 @@ export async function request(
     let isAnswered = false;
     sent.on("response", (answer) => {
       isAnswered = true;
-      if (signal !== undefined) cancel?.();
+      if (signal !== undefined) {
+        cancel?.();
+        answer.socket.setKeepAlive(true, PROBE_AFTER_MS);
+      }
       resolve(answerOf(answer));
     });
     sent.on("error", (error) => reject(signal?.aborted === true ? signal.reason : error));

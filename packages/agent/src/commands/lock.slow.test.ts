@@ -148,11 +148,15 @@ describe("hearsay lock", { timeout: PROCESS_TEST_MS }, () => {
   });
 });
 
-test("--timeout holds although the agent is paused", { timeout: PROCESS_TEST_MS }, async () => {
-  const { agent, ready } = await startAgent("a");
-  agent.child.kill("SIGSTOP");
-  onTestFinished(() => void agent.child.kill("SIGCONT"));
-  const command = lock(ready, "--timeout", "0.1", "--", "true");
-  expect(await command.ended).toMatchObject({ status: 1 });
-  expect(command.stderr).toMatch(/lock x was not granted within 100 ms: .* may be paused/u);
-});
+test.for(["0", "0.1"])(
+  "--timeout %s holds although the agent is paused",
+  { timeout: PROCESS_TEST_MS },
+  async (seconds) => {
+    const { agent, ready } = await startAgent("a");
+    agent.child.kill("SIGSTOP");
+    onTestFinished(() => void agent.child.kill("SIGCONT"));
+    const command = lock(ready, "--timeout", seconds, "--", "true");
+    expect(await command.ended).toMatchObject({ status: 1 });
+    expect(command.stderr).toMatch(/lock x was not granted within \d+ ms: .* may be paused/u);
+  },
+);
