@@ -58,3 +58,24 @@ test.each(SHAPES)(
   },
   600_000,
 );
+
+test("a message that is larger than the log displaces no held message", () => {
+  const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 5] } });
+  return cluster.run(async () => {
+    const topics = { repair: { maxBytes: 100_000 } };
+    const [publisher, subscriber] = await cluster.form(["a", "b"], { topics });
+    const sizes = Array.from({ length: 200 }, (_, i) => (i % 23 === 0 ? 1_000_000 : 30_000));
+    let [got, missed] = [0, 0];
+    for (let i = 0; i < 20; i++) {
+      subscriber
+        .topic(`t${i}`)
+        .subscribe(() => got++, { onMissed: (gap) => (missed += gap.count) });
+      await subscriber.topic(`t${i}`).ready();
+    }
+    for (const [i, size] of sizes.entries()) {
+      await publisher.topic(`t${i % 20}`).publish("x".repeat(size));
+    }
+    await cluster.until(() => got + missed === sizes.length);
+    expect(missed).toBe(0);
+  });
+});

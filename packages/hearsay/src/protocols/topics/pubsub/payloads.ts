@@ -11,6 +11,9 @@
  */
 export const MAX_RUN_MESSAGES = 1024;
 
+/** `MAX_PAYLOAD_BYTES` of broadcast, with three bytes for the length. */
+export const LONGEST_RUN_BYTES: number = (1 << 20) + 3;
+
 /** The top bit of a length's first byte. It says that two more bytes follow. */
 const LONG = 0x80;
 

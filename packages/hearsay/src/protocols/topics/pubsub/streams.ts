@@ -7,6 +7,7 @@
 import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT, MulticastTree } from "../../../core/multicast/index.ts";
+import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
 import { RunPool } from "./run-pool.ts";
 import { newStream } from "./stream.ts";
 import type { KeptRun, Run, TopicStream } from "./stream.ts";
@@ -170,8 +171,10 @@ export class TopicStreams {
     for (let run = this.held.first; run !== undefined; run = this.held.first) {
       const { stream, count } = run;
       const bytes = sizeOf(run);
-      // After publishers have begun to wait, the rest of the log can still follow.
-      const fits = this.heldCount - count <= 3 * maxCount && this.heldBytes - bytes <= 3 * maxBytes;
+      // After publishers have begun to wait, the rest of the log and the runs in progress can still follow.
+      const fits =
+        this.heldCount - count <= 3 * Math.max(maxCount, MAX_RUN_MESSAGES) &&
+        this.heldBytes - bytes <= 3 * Math.max(maxBytes, LONGEST_RUN_BYTES);
       if (fits && holder.mustHold(run, context)) break;
       this.held.shift();
       this.heldCount -= count;

@@ -31,7 +31,7 @@ import {
 import type { DirectoryEffects, Instant, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
-import { MAX_RUN_MESSAGES } from "./payloads.ts";
+import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
 
 /** What one process publishes on one topic. Positions count its messages from 1. */
 export interface StreamName extends TopicOrigin {
@@ -123,9 +123,8 @@ export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamW
 export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamEchoMessage;
 
 const CHANNEL = registeredChannel("plumtree");
-/** `MAX_TOPIC_BYTES` of broadcast, and its `MAX_PAYLOAD_BYTES` with three bytes for the length. */
+/** `MAX_TOPIC_BYTES` of broadcast. */
 const TOPIC_BYTES = 128;
-const RUN_BYTES = (1 << 20) + 3;
 
 const count = int(0, WHOLE_RING);
 const edge = { isTree: bool(), reach: count };
@@ -146,7 +145,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     hops: uint16(),
     askAfterMs: uint32(),
     ...edge,
-    payloads: bytes(RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
+    payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
   }),
   channelMessage<HaveMessage>(CHANNEL, 65, "have", {
     stream,

@@ -17,7 +17,10 @@ export interface RepairOptions {
   readonly overlay?: string;
   /** Milliseconds between the comparisons that a node starts. @default 2000 */
   readonly intervalMs?: number;
-  /** The maximum number of messages in the log. @default 4096 */
+  /**
+   * The maximum number of messages in the log. In a node's `topics.repair`, the default is 16,384.
+   * @default 4096
+   */
   readonly maxCount?: number;
   /** Bytes of messages that the log may hold. @default 16 MiB */
   readonly maxBytes?: number;
