@@ -27,7 +27,9 @@ test("a registry that cannot remove the node is a trouble, and the node still cl
   const troubles = troublesOf(a);
   await cluster.run(() => a.close());
   expect(troubles).toEqual([
-    expect.stringContaining("ERR_DISCOVERY: discovery by a table has failed: it is gone"),
+    expect.stringContaining(
+      "ERR_DISCOVERY: discovery by a table has not removed this node's entry: it is gone",
+    ),
   ]);
 });
 

@@ -22,7 +22,7 @@ import type { Ports } from "../host/clock.ts";
 import { noSeedAnswered } from "../lifecycle/seeds.ts";
 import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
 import { noop } from "../noop.ts";
-import { askProvider, providerFailed, providerHangs, providerListsNothing } from "./listing.ts";
+import { askProvider, providerHangs, providerListsNothing, withdrawalFailed } from "./listing.ts";
 import type { Listing } from "./listing.ts";
 
 export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
@@ -47,8 +47,8 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
 }
 
 /**
- * How long a node that ends waits for its provider. An entry that stays expires by itself. A
- * shutdown must not wait long for it.
+ * How long a node that shuts down waits for a running lookup, and then for its withdrawal. An entry
+ * that stays expires by itself.
  */
 const WITHDRAW_MS = 500;
 /** Addresses that a trouble names. A message of one line. */
@@ -67,7 +67,10 @@ export class BootstrapRunner implements SeedSource {
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
   #cancel: () => void = noop;
+  /** No further lookups or joins start. */
   #isStopped = false;
+  /** No further timers start. */
+  #isReleased = false;
 
   constructor(options: BootstrapRunnerOptions) {
     const { self, provider, aloneAfterMs, members } = options;
@@ -98,30 +101,39 @@ export class BootstrapRunner implements SeedSource {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#isStopped = this.#isReleased = true;
     this.#cancel();
     this.#lookup?.abort();
   }
 
   async withdraw(): Promise<void> {
     if (this.#isStopped) return;
-    const { provider, self, clock, trouble } = this.#options;
-    this.stop();
-    if (provider.withdraw === undefined) return;
+    const { provider, self, trouble } = this.#options;
+    if (provider.withdraw === undefined) return this.stop();
+    this.#isStopped = true;
+    this.#cancel();
+    // An aborted lookup could still register this node after the withdrawal.
+    await this.#briefly(this.#lookupDone);
+    this.#lookup?.abort();
     const call = new AbortController();
-    // A running lookup may still register this node.
     const done = this.#lookupDone
       .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
-      .catch((cause: unknown) => trouble("withdraw", providerFailed(provider, cause)));
+      .catch((cause: unknown) => trouble("withdraw", withdrawalFailed(provider, cause)));
+    await this.#briefly(done);
+    call.abort(new Error(`no answer within ${WITHDRAW_MS} ms`));
+  }
+
+  /** `stop` ends the wait, so that its timer does not outlive the node. */
+  async #briefly(done: Promise<unknown>): Promise<void> {
+    const { clock } = this.#options;
+    if (this.#isReleased) return;
     await waitFor<void>(
       ({ resolve }) => {
-        // `stop` ends the wait, so that its timer does not outlive the node.
         this.#cancel = resolve;
         void done.then(() => resolve());
       },
       { deadline: { clock, at: later(clock.now(), WITHDRAW_MS), onTimeout: noop } },
     );
-    call.abort();
   }
 
   #handle(input: BootstrapInput): void {
@@ -171,9 +183,9 @@ export class BootstrapRunner implements SeedSource {
         resolver,
         defaultPort,
       );
-      if (!signal.aborted) this.#onListing(listing);
+      if (!signal.aborted && !this.#isStopped) this.#onListing(listing);
     } catch (error) {
-      if (signal.aborted) return;
+      if (signal.aborted || this.#isStopped) return;
       // The next listing removes it.
       this.#failures.set("", { address: provider.name, reason: (error as Error).message });
       trouble("fails", error as HearsayError);

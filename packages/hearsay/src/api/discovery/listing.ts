@@ -67,8 +67,13 @@ async function entriesOf(provider: Discovery, ask: () => unknown): Promise<unkno
   throw malformedError(provider, `more than ${MAX_LISTED} entries`);
 }
 
-export function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
+function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
   const message = `discovery by ${name} has failed: ${cutText(describeThrown(cause).message, 1000)}. The node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { cause });
+}
+
+export function withdrawalFailed({ name }: Discovery, cause: unknown): HearsayError {
+  const message = `discovery by ${name} has not removed this node's entry: ${cutText(describeThrown(cause).message, 1000)}. Other nodes may wait for this address until the entry expires`;
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }
 

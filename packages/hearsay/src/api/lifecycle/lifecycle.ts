@@ -28,7 +28,7 @@ import { configsOf } from "./configs.ts";
 import type { Engine, ResolvedNodeOptions } from "./engine.ts";
 import type { RunningNode } from "./running-node.ts";
 import { knowsOthers } from "./seeds.ts";
-import type { JoinResult, SeedSource } from "./seeds.ts";
+import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
 import type { ShutdownNode } from "./shutdown.ts";
@@ -242,20 +242,14 @@ export class Lifecycle implements ShutdownNode {
     if (doubt !== undefined) this.trouble(doubt);
     const { closeTimeoutMs } = this.#options;
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
-    if (seeds.withdraw !== undefined)
-      this.shutdown.onClose("discovery", () => this.#withdraw(seeds));
+    // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
+    const withdraw = (): unknown => this.subsystems.readiness.by && seeds.withdraw?.();
+    if (seeds.withdraw !== undefined) this.shutdown.onClose("discovery", withdraw);
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
     seeds.start();
     this.subsystems.start();
     this.#hasRun = true;
-  }
-
-  /** The withdrawal ends the search for the cluster, which open maps need for their hand-over. */
-  async #withdraw(seeds: SeedSource): Promise<void> {
-    const joined = this.subsystems.maps?.areOpen === true ? this.firstJoin() : undefined;
-    if (joined !== undefined) await joined;
-    await seeds.withdraw?.();
   }
 
   #closeOnSignals(): void {

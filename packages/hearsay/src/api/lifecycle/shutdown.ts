@@ -198,9 +198,11 @@ export class Shutdown {
     ]);
     await this.#flushWrites(run, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs));
     this.#node.halt();
+    const withdrawn = this.#node.running?.seeds.withdraw?.();
     const saved = this.#node.subsystems.maps?.save();
-    if (saved === undefined || (await this.#deadline.wait(saved, this.#limit("snapshots")))) return;
-    run.cut(["the snapshots of maps"]);
+    if (saved !== undefined && !(await this.#deadline.wait(saved, this.#limit("snapshots"))))
+      run.cut(["the snapshots of maps"]);
+    if (withdrawn !== undefined) await this.#deadline.wait(withdrawn, this.#limit("snapshots"));
   }
 
   /** Runs steps, and then closes the sockets, whatever has happened. */

@@ -151,11 +151,6 @@ export class Maps implements Subsystem {
       });
   }
 
-  /** Whether the program has a map open. */
-  get areOpen(): boolean {
-    return this.#open.size > 0;
-  }
-
   get clockOffMs(): number {
     return this.#reports.clockOffMs;
   }

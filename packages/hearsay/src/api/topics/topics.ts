@@ -239,14 +239,13 @@ export class Topics implements Subsystem, TopicOwner {
     return validating.then(() => (this.#closing.delete(topic), this.#handOn(name)));
   }
 
-  /** A node that has published before it found any member must first learn whether there are subscribers. */
+  /** Until the node is ready, its members may be other starting nodes, and it knows none of the subscribers. */
   #handOn(name: string | undefined): Promise<void> {
     const handOn = (): Promise<void> => this.publications.handOn(name);
     const readiness = this.#readiness;
-    const isSearching =
-      readiness?.by === undefined && this.host.running?.directory.hasOthers === false;
-    if (readiness === undefined || !isSearching || !this.publications.hasPublished) return handOn();
-    return readiness.ready({}).then(handOn, noop);
+    const isSearching = readiness !== undefined && readiness.by === undefined;
+    if (!isSearching || !this.publications.hasPublished) return handOn();
+    return Promise.all([handOn(), readiness.ready({}).then(handOn, noop)]).then(noop);
   }
 
   /** A message that goes to all nodes. */
