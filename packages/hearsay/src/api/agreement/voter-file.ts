@@ -78,7 +78,7 @@ export class VoterFiles {
     };
     // The listing of snapshots fails too, and reports that.
     const names = await (async () => store.maps())().catch((error: unknown) => {
-      if (error instanceof HearsayError && error.received === "taken") onKnown();
+      if (isTaken(error)) onKnown();
     });
     const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
     // A read that hangs is not repeated, because each may occupy a thread of the process.
@@ -145,6 +145,7 @@ export class VoterFile {
   #queue: Promise<unknown> = Promise.resolve();
   #writes = 0;
   #isFailing = false;
+  #isTaken = false;
   #isOver = false;
   #cancel: () => void = noop;
 
@@ -165,16 +166,17 @@ export class VoterFile {
       try {
         this.#known ??= { state: await this.#load() };
       } catch (error) {
+        this.#isTaken = isTaken(error);
         this.#failed("read", error);
       }
       return this.#known?.state;
     });
   }
 
-  /** Like `read`, but retries while the file is unreadable, until `end`. */
+  /** Like `read`, but retries while the file is unreadable and not another process's, until `end`. */
   async readPatiently(): Promise<Uint8Array | undefined> {
     const state = await this.read();
-    if (this.#known !== undefined || this.#isOver) return state;
+    if (this.#known !== undefined || this.#isTaken || this.#isOver) return state;
     await new Promise<void>((resolve) => {
       this.#cancel = this.#clock.wake(later(this.#clock.now(), RETRY_MS), resolve);
     });
@@ -268,6 +270,11 @@ export class VoterFile {
     const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
     if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
+}
+
+/** Whether another process has locked the directory, and so answers for its votes. */
+function isTaken(error: unknown): boolean {
+  return error instanceof HearsayError && error.received === "taken";
 }
 
 /** A crash during a write can leave only the previous file, which then has all that was promised. */

@@ -21,7 +21,7 @@ import type { WaitDeadline } from "../../core/kernel/index.ts";
 import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { FIRST_JOIN_MS } from "../rings/readiness.ts";
-import { noSuccessorError, untransferredPart } from "./map-reports.ts";
+import { noSuccessorError, unclaimedVotesError, untransferredPart } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
 import type { Snapshots } from "./snapshots.ts";
 import { WorkSlices } from "./work-slices.ts";
@@ -61,6 +61,7 @@ export class ClosingMaps {
   readonly #slices: WorkSlices;
   /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
   readonly #handing = new LazyMap<string, Error>();
+  readonly #loans = new LazyMap<string, Loan>();
   readonly #inFlight = new LazySet<Promise<void>>();
   readonly #timers = new LazySet<() => void>();
   /** The outcome of `beginAll`, until `all` has reported it. */
@@ -94,6 +95,10 @@ export class ClosingMaps {
     const begun = this.#begun;
     this.#begun = undefined;
     this.#isNodeEnding = true;
+    for (const [store, { mustStay }] of this.#loans) {
+      if (mustStay()) this.#ports.trouble(unclaimedVotesError(store));
+    }
+    this.#loans.clear();
     const one = async (store: string): Promise<string[]> =>
       (await this.#handOver(store, limitMs, limitMs)) || !open.has(store) ? [] : [store];
     return [...new Set((await Promise.all([begun ?? [], ...stores.map(one)])).flat())];
@@ -132,7 +137,8 @@ export class ClosingMaps {
   /**
    * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
    */
-  lend(store: string, { onLoaded, mustStay, settle }: Loan): void {
+  lend(store: string, loan: Loan): void {
+    const { onLoaded, mustStay, settle } = loan;
     const { host } = this.#ports;
     const read = readStoreName(store);
     if (this.#handing.has(store) || host.store(store) !== undefined) return;
@@ -140,6 +146,7 @@ export class ClosingMaps {
     if (read === undefined || this.#isNodeEnding) return withdraw();
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
     this.#handing.set(store, closed);
+    this.#loans.set(store, loan);
     const isLent = (): boolean => this.#handing.get(store) === closed;
     const endLoan = (): void => {
       if (!isLent()) return;
@@ -162,11 +169,13 @@ export class ClosingMaps {
   drop(store: string, closed: Error, isKept: boolean): Promise<void> {
     this.#writes.spread();
     this.#writes.abandon(store, closed);
+    this.#loans.delete(store);
     return new Promise((resolve) => this.#hosted.close(store, isKept, resolve));
   }
 
   /** A map is opened again. Returns whether its store is still there. */
   cancel(store: string): boolean {
+    this.#loans.delete(store);
     return this.#handing.delete(store);
   }
 

@@ -39,6 +39,7 @@ export interface DurablePorts {
   oldRings(): OldRings | undefined;
   /** Resolves when the node has joined its cluster, or is alone. */
   joined(): Promise<void>;
+  isNodeEnding(): boolean;
   ready(map: string, error?: Error): void;
   changed(event: Extract<DurableEvent, { type: "durableChanged" }>): void;
   /** Another node has opened a durable map that is not open here. */
@@ -269,8 +270,8 @@ export class DurableMaps {
 
   /** The plain store of a durable map has ended its search, or cannot be opened. */
   plainSettled(map: string, error?: Error): void {
-    if (error === undefined) this.#command({ type: "plainReady", map });
-    else this.#ports.ready(map, error);
+    if (error !== undefined) return this.#ports.ready(map, error);
+    this.#command({ type: "plainReady", map, isNodeEnding: this.#ports.isNodeEnding() });
   }
 
   #operate(

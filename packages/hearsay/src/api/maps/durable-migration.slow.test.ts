@@ -1,6 +1,7 @@
 /** An existing map becomes durable by a rolling deployment. */
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
+import { HearsayError } from "../../core/kernel/index.ts";
 import type { ReplicatedMap } from "./map.ts";
 import { contentsOf, failureOf, simulate } from "./test/durable-cluster.ts";
 import type { DurableCluster } from "./test/durable-cluster.ts";
@@ -338,4 +339,46 @@ test("instances with empty disks start a new durable map together without a dela
     const maps = nodes.map((one) => one.map<number>("m", { durable: true }));
     const numbers = await Promise.all(maps.map((map) => map.add("n", 1, { timeoutMs: 1500 })));
     expect([new Set(numbers).size, troubles]).toEqual([30, []]);
+  }));
+
+test("a lender that leaves with its votes says so, and the next start waits for them again", () =>
+  simulate(async (scene) => {
+    await crashVoters(scene);
+    const start = async () => {
+      const nodes = await Promise.all(NAMES.map((name) => scene.node(name, DISK)));
+      const map = await scene.replica("new", DISK);
+      expect(await failureOf(map.add("n"))).toMatchObject({ mayHaveRun: false });
+      return nodes;
+    };
+    for (const node of await start()) await node.close();
+    expect(scene.troubles).toContainEqual(
+      expect.objectContaining({ node: "a", code: "ERR_MEMORY_LOST" }),
+    );
+    await scene.cluster.sleep("5s");
+    await scene.cluster.node("new").close();
+    await start();
+  }));
+
+test("a search that ends during the shutdown is repeated at the next start", () =>
+  simulate(async ({ cluster, node, replica }) => {
+    const old = await node("old", DISK);
+    await old.map("m").set("n", 10);
+    await old.close();
+    const nodes = [await node("old", DISK), await node("new", DISK)];
+    cluster.disk("new").delayMs = 2500;
+    nodes[1]!.map("m", { durable: true });
+    await cluster.sleep("10s");
+    await Promise.all(nodes.map((one) => one.close()));
+    cluster.disk("new").delayMs = 0;
+    await node("old", DISK);
+    expect(await (await replica("new", DISK)).add("n")).toBe(11);
+  }));
+
+test("a node whose directory another process has locked still serves updates", () =>
+  simulate(async ({ replica }) => {
+    const refuse = () =>
+      Promise.reject(new HearsayError("ERR_SNAPSHOT", "locked", { received: "taken" }));
+    const snapshots = { isExclusive: true, maps: refuse, read: refuse, write: refuse };
+    expect(await (await replica("a", DISK)).add("n")).toBe(1);
+    expect(await (await replica("b", { maps: { snapshots } })).add("n")).toBe(2);
   }));

@@ -111,6 +111,11 @@ export function noSuccessorError(part: string): HearsayError {
   return new HearsayError("ERR_TIMEOUT", message);
 }
 
+export function unclaimedVotesError(store: string): HearsayError {
+  const message = `this node shuts down while its vote file has updates of map ${JSON.stringify(shownName(store))} that the database may lack. The durable replicas continue without them, so numbers can repeat. Start the old voters with their disks, and open the map there`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: "restarted" });
+}
+
 /** Names what a failed hand-over has left behind. */
 export function untransferredPart(store: string, hasRecentWrite: boolean): string {
   const name = JSON.stringify(shownName(store));

@@ -145,6 +145,7 @@ export class Maps implements Subsystem {
         contacted: () => readiness.contacted(),
         joined: () => this.#joined(),
         oldRings: () => this.#oldRings,
+        isNodeEnding: () => this.#closing.isNodeEnding,
         ready: (map, error) => this.#settleDurable(map, error),
         changed: (event) => this.#open.get(event.map)?.shared.deliver(event),
         heardOf: (map) => this.#heardOfDurable(map),

@@ -218,7 +218,7 @@ function onCommand(step: Step, command: DurableCommand): void {
       break;
     case "stored": {
       const { hasSnapshot, hasDisk, foundedMs } = command;
-      map.mayBeOnDisks = hasDisk;
+      map.disks = hasDisk ? "unknown" : "none";
       map.needsImport = hasSnapshot || foundedMs !== undefined;
       const readyAt = later(now, VOTES_READY_MS);
       if (foundedMs !== undefined)
@@ -237,7 +237,10 @@ function onCommand(step: Step, command: DurableCommand): void {
       if (map.votes !== undefined) map.votes.isConfirmed = true;
       break;
     case "plainReady":
-      if (map.migration?.phase === "searching") map.migration.phase = "found";
+      if (map.migration?.phase !== "searching") break;
+      map.migration.phase = "found";
+      // The other instances may have stopped just before this one.
+      map.migration.isInconclusive ||= command.isNodeEnding;
       break;
     case "plainChanged":
       if (map.migration?.phase !== "comparing") return;

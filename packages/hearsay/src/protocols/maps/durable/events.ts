@@ -92,7 +92,7 @@ export type DurableCommand =
   /** The answer to `votesWanted`, only from the leader of the old ring. */
   | { readonly type: "votesConfirmed"; readonly map: string }
   /** The plain store that `plainWanted` has asked for has ended its search. */
-  | { readonly type: "plainReady"; readonly map: string }
+  | { readonly type: "plainReady"; readonly map: string; readonly isNodeEnding: boolean }
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
 
 /** What an operation resolves with. A `swap` that has lost has the current `version`. */

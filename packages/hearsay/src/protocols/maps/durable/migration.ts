@@ -40,7 +40,9 @@ export function isMigrating({ directory }: Step["parts"], map: DurableMap): bool
 
 /** Why updates wait, and what to do. */
 export function describeWait({ parts: { directory, peers } }: Step, map: DurableMap): string {
-  if (map.membership !== "listed") return "this node has not joined its cluster yet";
+  if (map.membership !== "listed") {
+    return "this node has not joined its cluster yet, or cannot read its snapshot store, which may have earlier updates of the map";
+  }
   if (map.plain.size > 0) {
     const names = [...map.plain.values()].join(", ");
     return `updates wait until no replica without the option durable remains (${names}). Open the map with durable: true there, or stop them`;
@@ -58,11 +60,12 @@ export function migrate(step: Step, map: DurableMap): void {
   const { parts } = step;
   const { name } = map;
   if (map.membership === "contacted" && map.isMarkedMigrated === true) map.membership = "joined";
-  const needsMark = map.mayBeOnDisks && !map.needsImport && map.isMarkedMigrated === undefined;
+  const needsMark = map.disks === "unknown" && !map.needsImport;
+  if (needsMark && isMarkIdle(step, map, "~searched")) readMark(step, map, "~searched");
   if (map.membership === "joined" && !needsMark && parts.directory.isSettled("durable", name)) {
     map.membership = "listed";
     // The search of the plain store makes the other members lend their snapshots.
-    map.needsImport ||= map.mayBeOnDisks && map.isMarkedMigrated !== true;
+    map.needsImport ||= map.disks === "unsearched";
     map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
   }
   if (map.membership !== "listed") return recordProgress(step, map);
@@ -76,6 +79,7 @@ export function migrate(step: Step, map: DurableMap): void {
   }
   if (map.migration?.phase === "seeding") seed(step, map, map.migration);
   if (map.migration === undefined && (map.plain.size > 0 || map.needsImport)) begin(step, map);
+  if (map.migration !== undefined) map.migration.isInconclusive ||= map.plain.size > 0;
   if (map.migration !== undefined && map.load === undefined) advance(step, map, map.migration);
   recordProgress(step, map);
   if (map.blocked.size > 0 && !isMigrating(parts, map)) {
@@ -119,6 +123,7 @@ export function onMark(
   const stamp = rows && (rows[0]?.value === undefined ? 0 : rows[0].stamp);
   if (mark === "~migrated") map.isMarkedMigrated = stamp === undefined ? undefined : stamp > 0;
   else if (stamp === undefined) return;
+  else if (mark === "~searched") map.disks = stamp > 0 ? "searched" : "unsearched";
   else if (mark === "~votes") onVotesMark(step, map, stamp / MICROSECONDS);
   else beginComparing(step, map, stamp);
 }
@@ -152,6 +157,7 @@ function begin(step: Step, map: DurableMap): void {
     seeds: map.isReady ? [...map.table.keys()] : [],
     importedStamp: 0,
     hasVoted: map.votes !== undefined,
+    isInconclusive: false,
     changed: new Set(),
     delayed: new Set(),
     first: new Set(),
@@ -194,6 +200,8 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
     writeMark(step, map, "~imported", true);
   }
   if (!isOver) return;
+  // A lender may have left before all that its disk has was imported, so the next instance searches again.
+  if (map.disks !== "none") writeMark(step, map, "~searched", !migration.isInconclusive);
   map.migration = undefined;
   notify(step, { type: "plainWanted", map: name, isOpen: false });
 }

@@ -72,8 +72,8 @@ export interface DurableMap {
   votes: OldVotes | undefined;
   /** Whether a snapshot, or the plain store of another member, may have rows that the database lacks. */
   needsImport: boolean;
-  /** Whether members that have not opened the map may have snapshots of it. */
-  mayBeOnDisks: boolean;
+  /** What the mark `~searched` says of the members' snapshots. `none` if this node, and so its program, keeps no snapshots. */
+  disks: "none" | "unknown" | "unsearched" | "searched";
   /** The replicas without the option, with those that have failed recently and may only be partitioned. */
   plain: Map<PeerId, string>;
   migration: Migration | undefined;
@@ -83,8 +83,9 @@ export interface DurableMap {
  * - `~imported`: its stamp says when the map was last imported.
  * - `~votes`: its stamp says when the updates of the map's old ring were imported.
  * - `~migrated`: it exists while no plain replica is known, and no import is in progress.
+ * - `~searched`: it exists if the latest search of the plain store has found no plain replica, and no member has lent a snapshot.
  */
-export type Mark = "~imported" | "~votes" | "~migrated";
+export type Mark = "~imported" | "~votes" | "~migrated" | "~searched";
 
 /** Lasts while the map's old ring may have updates that the database lacks. */
 export interface OldVotes {
@@ -103,6 +104,8 @@ export interface Migration {
   phase: "seeding" | "searching" | "found" | "comparing";
   /** Whether this node has had `votes` during this migration. */
   hasVoted: boolean;
+  /** Whether disks may have more than was imported: a plain replica or a lender was seen, or the search has ended during the shutdown. */
+  isInconclusive: boolean;
   /** While seeding: the keys of the table that the plain store does not have yet. */
   readonly seeds: string[];
   /** The stamp of the end of the latest import by any node; 0 if there was none. */
@@ -298,7 +301,7 @@ export function newMap(name: string, opening: number): DurableMap {
     markCalls: new Set(),
     votes: undefined,
     needsImport: false,
-    mayBeOnDisks: false,
+    disks: "none",
     plain: new Map(),
     migration: undefined,
   };
