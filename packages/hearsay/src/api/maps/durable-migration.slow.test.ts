@@ -382,3 +382,26 @@ test("a node whose directory another process has locked still serves updates", (
     expect(await (await replica("a", DISK)).add("n")).toBe(1);
     expect(await (await replica("b", { maps: { snapshots } })).add("n")).toBe(2);
   }));
+
+test("a restart searches again while a replica's votes are not imported", () =>
+  simulate(async (scene) => {
+    const { cluster, replica } = scene;
+    await crashVoters(scene);
+    await Promise.all([voter(scene, "a", true), replica("new", DISK)]);
+    await cluster.sleep("5s");
+    await Promise.all([cluster.kill("a"), cluster.kill("new")]);
+    await cluster.sleep("20s");
+    await scene.node("a", DISK);
+    const map = await replica("new", DISK);
+    expect(await failureOf(map.add("n"))).toMatchObject({ mayHaveRun: false });
+  }));
+
+test("once a search has found nothing, a paused member delays no update of a new instance", () =>
+  simulate(async ({ cluster, replica }) => {
+    await (await replica("a", DISK)).add("n");
+    await replica("b", DISK);
+    cluster.pause("b");
+    const began = cluster.now();
+    expect(await (await replica("c", DISK)).add("n")).toBe(2);
+    expect(cluster.now() - began).toBeLessThan(3000);
+  }));

@@ -200,8 +200,9 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
     writeMark(step, map, "~imported", true);
   }
   if (!isOver) return;
-  // A lender may have left before all that its disk has was imported, so the next instance searches again.
-  if (map.disks !== "none") writeMark(step, map, "~searched", !migration.isInconclusive);
+  // Other members may stop before their disks are imported. The next instance must then search again.
+  const isLast = step.parts.directory.membersWith("store", name).length === 0;
+  if (map.disks !== "none") writeMark(step, map, "~searched", isLast && !migration.isInconclusive);
   map.migration = undefined;
   notify(step, { type: "plainWanted", map: name, isOpen: false });
 }
