@@ -150,7 +150,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return haltOf(ring, this.cluster, this.#self);
   }
 
-  /** Whether the disk has the ledger of a crashed process, for a ring that is not open. */
+  /** Whether the disk has the ledger of a crashed process, for a ring that is not open. @internal */
   hasCrashedLedger(ring: string): boolean {
     const stored = this.unopened.get(ring);
     return stored !== undefined && stored.successors === undefined;
