@@ -295,7 +295,7 @@ test.for([
   { updates: 2, restarts: true },
   { updates: 2, restarts: false },
   { updates: 0, restarts: true },
-])("removed voters report the updates that the recovered ledger replaces: %o", (plan) => {
+])("removed voters report that they have acted after the recovery: %o", (plan) => {
   const cluster = new VirtualCluster({ seed: 1 });
   const kill = (...names: string[]) => Promise.all(names.map((name) => cluster.kill(name)));
   return cluster.run(async () => {

@@ -333,7 +333,7 @@ function memoryLost({
     dismissed: `continues without ${some}, which forceLeave has removed`,
     unlisted: `continues without ${some}, which discovery no longer lists. If they are only partitioned, both sides act, and a logout on one side is missed on the other`,
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
-    recoveredApart: `has recovered without this node, whose side has continued from its old state since then. The recovered state of ${some} replaces the updates of this side`,
+    recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,
   }[cause];
   const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });

@@ -175,6 +175,11 @@ export class DurableMaps {
     this.#command({ type: "plainChanged", map, keys });
   }
 
+  /** A store that was unreadable during the migration can still have a snapshot. */
+  snapshotSought(map: string): void {
+    this.#command({ type: "snapshotSought", map });
+  }
+
   /** Takes the events of durable maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
     const event = given as DurableEvent;

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../../core/kernel/index.ts";
+import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { ReplicatedMap } from "./map.ts";
 import { contentsOf, failureOf, simulate } from "./test/durable-cluster.ts";
 import type { DurableCluster } from "./test/durable-cluster.ts";
@@ -404,4 +405,47 @@ test("once a search has found nothing, a paused member delays no update of a new
     const began = cluster.now();
     expect(await (await replica("c", DISK)).add("n")).toBe(2);
     expect(cluster.now() - began).toBeLessThan(3000);
+  }));
+
+test("a second migration imports the snapshots that were written after the rollback", () =>
+  simulate(async ({ cluster, node, replica }) => {
+    await (await replica("first", DISK)).add("n");
+    const old = await node("old", DISK);
+    await old.map("m").ready();
+    await cluster.sleep("2s");
+    await cluster.node("first").close();
+    expect(await old.map<number>("m").add("n")).toBe(2);
+    await old.close();
+    await node("old", DISK);
+    expect(await (await replica("second", DISK)).add("n")).toBe(3);
+  }));
+
+test("a durable replica imports a snapshot that it can list only later", () =>
+  simulate(async ({ cluster, node, replica }) => {
+    const files = new Map<string, Uint8Array>();
+    const storeOf = (isLocked: () => boolean): SnapshotStore => {
+      const access = async <T>(use: () => T): Promise<T> => {
+        if (isLocked()) throw new HearsayError("ERR_SNAPSHOT", "locked", { received: "taken" });
+        return use();
+      };
+      return {
+        isExclusive: true,
+        maps: () => access(() => [...files.keys()]),
+        read: (map) => access(() => files.get(map)),
+        write: async (map, parts) => {
+          const bytes = Buffer.concat([...parts]);
+          await access(() => files.set(map, bytes));
+        },
+        delete: (map) => access(() => void files.delete(map)),
+      };
+    };
+    let isLocked = true;
+    const old = await node("old", { maps: { snapshots: storeOf(() => false) } });
+    await old.map<number>("m").add("n");
+    const map = await replica("new", { maps: { snapshots: storeOf(() => isLocked) } });
+    await old.close();
+    expect(await map.add("n")).toBe(2);
+    isLocked = false;
+    await cluster.sleep("7s");
+    expect(await (await node("next", DISK)).map<number>("m", { durable: true }).add("n")).toBe(3);
   }));

@@ -294,6 +294,7 @@ export class Maps implements Subsystem {
         return true;
       case "storeSought":
         if (!this.#open.has(event.store)) this.#lend(event.store);
+        else if (this.#durable?.has(event.store)) this.#durable.snapshotSought(event.store);
         return true;
       case "mapPartial":
         // Another durable replica closes its plain store once the database has all rows.

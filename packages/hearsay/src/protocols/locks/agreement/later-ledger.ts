@@ -1,7 +1,7 @@
 /**
  * Voters that a recovery has given up can return with their disks, and still be a quorum of their old view. They must not
  * elect a leader while another member has the recovered ledger: that leader would take a later term, and replace it.
- * If they meet no such member, they act, and report the loss when the recovered ledger reaches them.
+ * If they meet no such member, they act, and report that when the recovered ledger reaches them.
  *
  * Without a recovery, such a member has only the first publication of its term, so the same quorum can elect that member.
  * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md

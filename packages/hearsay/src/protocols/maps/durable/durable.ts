@@ -236,6 +236,9 @@ function onCommand(step: Step, command: DurableCommand): void {
     case "votesConfirmed":
       if (map.votes !== undefined) map.votes.isConfirmed = true;
       break;
+    case "snapshotSought":
+      map.needsImport ||= map.migration === undefined;
+      break;
     case "plainReady":
       if (map.migration?.phase !== "searching") break;
       map.migration.phase = "found";

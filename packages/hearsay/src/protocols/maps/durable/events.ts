@@ -91,6 +91,8 @@ export type DurableCommand =
   | { readonly type: "ringFound"; readonly map: string }
   /** The answer to `votesWanted`, only from the leader of the old ring. */
   | { readonly type: "votesConfirmed"; readonly map: string }
+  /** Another node's search waits for this node's snapshot of the map. */
+  | { readonly type: "snapshotSought"; readonly map: string }
   /** The plain store that `plainWanted` has asked for has ended its search. */
   | { readonly type: "plainReady"; readonly map: string; readonly isNodeEnding: boolean }
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };

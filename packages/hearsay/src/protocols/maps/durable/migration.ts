@@ -60,12 +60,16 @@ export function migrate(step: Step, map: DurableMap): void {
   const { parts } = step;
   const { name } = map;
   if (map.membership === "contacted" && map.isMarkedMigrated === true) map.membership = "joined";
-  const needsMark = map.disks === "unknown" && !map.needsImport;
-  if (needsMark && isMarkIdle(step, map, "~searched")) readMark(step, map, "~searched");
-  if (map.membership === "joined" && !needsMark && parts.directory.isSettled("durable", name)) {
+  const dependsOnMarks = map.disks !== "none" && !map.needsImport;
+  if (dependsOnMarks && map.disks === "unknown" && isMarkIdle(step, map, "~searched"))
+    readMark(step, map, "~searched");
+  const lacksMark =
+    dependsOnMarks && (map.disks === "unknown" || map.isMarkedMigrated === undefined);
+  if (map.membership === "joined" && !lacksMark && parts.directory.isSettled("durable", name)) {
     map.membership = "listed";
-    // The search of the plain store makes the other members lend their snapshots.
-    map.needsImport ||= map.disks === "unsearched";
+    // The search of the plain store makes the other members lend their snapshots. A rollback writes new ones.
+    map.needsImport ||=
+      dependsOnMarks && !(map.disks === "searched" && map.isMarkedMigrated === true);
     map.needsImport ||= parts.directory.membersWith("store", name).length > 0;
   }
   if (map.membership !== "listed") return recordProgress(step, map);
