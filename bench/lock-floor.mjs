@@ -55,6 +55,7 @@ async function lead(take) {
   const server = createServer({ noDelay: true }, (socket) => {
     followers.push(socket);
     eachLine(socket, receive);
+    socket.write("[0,[]]\n");
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return { address: server.address().port, send: batched(receive) };
@@ -62,13 +63,14 @@ async function lead(take) {
 
 async function follow(port, take) {
   const socket = connect({ port, host: "127.0.0.1", noDelay: true });
-  await once(socket, "connect");
   const write = (messages) => socket.write(`${JSON.stringify(messages)}\n`);
   eachLine(socket, ([version, grants]) => {
     // The commit must not wait for the function of the lock.
     write([["accepted", version]]);
     take(grants);
   });
+  // A grant that the leader sends before it has accepted a follower would never commit.
+  await once(socket, "data");
   return { send: batched(write) };
 }
 
