@@ -132,11 +132,12 @@ test.each([
 );
 
 test.for([
-  ["topic.close() delivers", true, ["hello"], ["ERR_DISCOVERY"]],
-  ["node.close() reports", false, [], ["ERR_DISCOVERY", "ERR_TIMEOUT"]],
+  ["topic.close() delivers", true, 1, ["hello"], ["ERR_DISCOVERY"]],
+  ["node.close() delivers", false, 1, ["hello"], ["ERR_DISCOVERY"]],
+  ["node.close() reports", false, Infinity, [], ["ERR_DISCOVERY", "ERR_TIMEOUT"]],
 ] as const)(
-  "after a failed lookup, %s a script's message",
-  async ([, closesTopic, values, codes]) => {
+  "after failed lookups, %s a script's message",
+  async ([, closesTopic, failures, values, codes]) => {
     const cluster = new VirtualCluster({ seed: 3 });
     await cluster.run(async () => {
       const subscriber = await cluster.launch({ name: "subscriber" });
@@ -145,7 +146,7 @@ test.for([
       await cluster.sleep("20s");
       let lookups = 0;
       const discovery = async (): Promise<string[]> => {
-        if (lookups++ === 0) throw new Error("EAI_AGAIN");
+        if (lookups++ < failures) throw new Error("EAI_AGAIN");
         return [subscriber.address];
       };
       const script = cluster.createNode({ name: "script", discovery });
