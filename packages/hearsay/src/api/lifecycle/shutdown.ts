@@ -187,7 +187,7 @@ export class Shutdown {
     return isKnown;
   }
 
-  /** Step 6, and the snapshots of step 7. */
+  /** Step 6, and the snapshots of step 7. A node that was not ready in step 1 withdraws from discovery here. */
   async #lastSteps(run: ShutdownRun): Promise<void> {
     const limit = this.#limit("answers", CONFIRM_MS);
     await Promise.all([
