@@ -105,8 +105,8 @@ export interface SharedPorts {
   readonly buffer: EventBuffer;
 }
 
-/** Deletions of `clear` that are under way at a time. Far below `MAX_AWAITED`. */
-const CLEARED_AT_ONCE = 1000;
+/** Deletions of `clear` that are in flight at a time. They take a few ms, and are far fewer than `MAX_AWAITED`. */
+const CLEARED_AT_ONCE = 500;
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 
@@ -118,6 +118,8 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   readonly #types: readonly C["type"][];
   /** Encoded size of the change that is being delivered. */
   #bytes = 0;
+  /** For each running call of `clear`, the keys that were written since it began. */
+  readonly #clearings = new Set<Set<string>>();
   #writes = 0;
   #changes = 0;
   #watchers = 0;
@@ -203,6 +205,9 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** @internal */
   deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
     this.#changes += changes.length;
+    for (const written of this.#clearings) {
+      for (const { key, values } of changes) if (values.length > 0) written.add(key);
+    }
     if (this.#watchers === 0) return;
     for (const change of changes) this.tell(change, isLocal);
   }
@@ -275,23 +280,27 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#keysWith(KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED)).prefix);
   }
 
-  /** Deletes the chosen keys that are here now, but for those that are written before their turn. */
+  /** Deletes the chosen keys that are here now, except keys that are written meanwhile. */
   protected async deleteChosen(asked: ClearOptions): Promise<void> {
     const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
     // A prefix that a program has forgotten to fill must not delete everything.
     if ("prefix" in asked && asked.prefix === undefined)
       throw optionError("prefix", "text", undefined);
     this.checkOpen();
-    const stampOf = (key: string): number =>
-      this.#table?.stamp(key) ?? this.store?.map.rowsAt(key)[0]?.order ?? 0;
-    const keys = [...this.#keysWith(prefix)];
-    const stamps = keys.map(stampOf);
-    for (let first = 0; first < keys.length; first += CLEARED_AT_ONCE) {
-      const deletions = keys.slice(first, first + CLEARED_AT_ONCE).map(async (key, i) => {
-        if (stampOf(key) > (stamps[first + i] as number)) return;
-        await this.write({ type: "delete", key }, options);
-      });
+    const written = new Set<string>();
+    const remove = async (key: string): Promise<unknown> =>
+      this.write({ type: "delete", key }, options);
+    let deletions: Promise<unknown>[] = [];
+    this.#clearings.add(written);
+    try {
+      for (const key of this.#keysWith(prefix)) {
+        if (written.has(key) || deletions.push(remove(key)) < CLEARED_AT_ONCE) continue;
+        await Promise.all(deletions);
+        deletions = [];
+      }
       await Promise.all(deletions);
+    } finally {
+      this.#clearings.delete(written);
     }
   }
 

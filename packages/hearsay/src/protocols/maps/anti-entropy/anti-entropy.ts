@@ -26,6 +26,7 @@ import {
   earlier,
   HearsayError,
   later,
+  LazySet,
   NEVER,
   NO_PEER,
   restoreState,
@@ -125,6 +126,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /** Whether the application waits for `storesListed`. */
   private isListing = false;
   private roundAt: Instant = NEVER;
+  /** Stores that have work left from their round, the next one first. They share one step in each millisecond. */
+  private readonly tending = new LazySet<string>();
+  private tendAt: Instant = NEVER;
   /** The wall clock when the host's clock was 0. */
   private wallOrigin: number | undefined = undefined;
 
@@ -166,7 +170,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
 
   get deadline(): Instant {
     const usual = earlier(earlier(this.roundAt, this.searches.deadline), this.changes.deadline);
-    return earlier(usual, earlier(this.handOvers.deadline, this.handOverAnswers.deadline));
+    const handOvers = earlier(this.handOvers.deadline, this.handOverAnswers.deadline);
+    return earlier(earlier(usual, handOvers), this.tendAt);
   }
 
   /** Names of the stores of this node. */
@@ -235,6 +240,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
       case "timeout":
         if (now >= this.roundAt) this.#round(context);
+        if (now >= this.tendAt) this.#tendNext(context);
         this.searches.timeout(context);
         this.handOvers.timeout(context);
         this.handOverAnswers.timeout(context);
@@ -478,12 +484,25 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.changes.renew();
     this.throttled.renew(context.effects, (message) => this.#onStreamed(message, context));
     const chosen = this.hosted.takeTurns(storesPerRound);
-    for (const name of chosen) this.store(name)?.tend?.(this.#turn(name, context));
+    for (const name of chosen) this.#tend(name, context);
     this.summaries.round(context);
     if (this.#unlisted.size === 0) return;
     for (const peer of this.#unlisted.sample(1, NO_PEER, context.rng)) {
       this.#compare(chosen, peer, context);
     }
+  }
+
+  #tend(name: string, context: InputContext): void {
+    const store = this.store(name);
+    store?.tend?.(this.#turn(name, context));
+    this.tending.delete(name);
+    if (store?.isTending === true) this.tending.add(name);
+    this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
+  }
+
+  #tendNext(context: InputContext): void {
+    const [name = ""] = this.tending;
+    this.#tend(name, context);
   }
 
   #compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted = false): void {

@@ -81,6 +81,8 @@ export interface Store {
   close?(): void;
   /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
   tend?(turn: StoreTurn): void;
+  /** Whether `tend` has left work. It is then called again after a millisecond. @internal */
+  readonly isTending?: boolean;
   /**
    * Reports activity on a stream that carries a comparison. `isOpen` says that such a stream is
    * still open, and `hasCome` that a part of a message has arrived on it.

@@ -12,6 +12,7 @@ import { DotSet } from "./dots.ts";
 import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
+import type { KeyQueue } from "./row-table.ts";
 import { ValueGuard } from "./values.ts";
 import type { ValueOptions } from "./values.ts";
 
@@ -76,11 +77,14 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
     return this.write(key, order, value, timesOf(arrived, expires));
   }
 
-  /** Forgets deletions from before this time; returns how many. */
-  forget(beforeMs: number, nowMs: number): number {
-    const forgotten = this.forgetWhere(this.deletedKeys(), (row) => {
-      return this.isForgotten(row, beforeMs, nowMs);
-    });
+  /** @internal */
+  get tombstoneKeys(): KeyQueue {
+    return this.deletedKeys();
+  }
+
+  /** Forgets deletions from before this time, at most those of `keys`; returns how many. */
+  forget(beforeMs: number, nowMs: number, keys: Iterable<string> = this.deletedKeys()): number {
+    const forgotten = this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs, nowMs));
     // `merge` refuses a delta whose floor lies in the future.
     this.floor = Math.min(this.floor, this.clock.last);
     return forgotten;
@@ -88,7 +92,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
 
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number {
-    return middleAge(Array.from(this.deletedKeys()), (key) => {
+    return middleAge(this.deletedKeys(), (key) => {
       const row = this.row(key);
       return row && this.clock.ageOf(row, nowMs);
     });

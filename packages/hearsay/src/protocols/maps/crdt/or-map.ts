@@ -198,15 +198,23 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.siblings(row.key).filter((other) => takesAway(row, other));
   }
 
-  /** Forgets deletions, and what writers had seen, from before this time; returns how many deletions. */
-  forget(beforeMs: number, nowMs: number): number {
+  /** @internal */
+  get tombstoneKeys(): Set<string> {
+    return this.#table.prunable;
+  }
+
+  /**
+   * Forgets deletions, and what writers had seen, from before this time. It examines `keys`, or all
+   * keys, and returns the number of forgotten deletions.
+   */
+  forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number {
     if (this.#table.prunable.size === 0 || beforeMs <= this.#table.oldestMs) return 0;
-    return this.#table.forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs);
+    return this.#table.forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs, keys);
   }
 
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number {
-    return middleAge(Array.from(this.#table.prunable), (key) => {
+    return middleAge(this.#table.prunable, (key) => {
       const row = this.siblings(key).find((one) => this.isDeletion(one));
       return row && this.clock.ageOf(row, nowMs);
     });

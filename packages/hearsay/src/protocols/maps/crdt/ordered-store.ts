@@ -17,16 +17,17 @@ import { DeltaStore } from "./delta-store.ts";
 import type { CrdtOptions, RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
-import type { RowTable } from "./row-table.ts";
+import type { KeyQueue, RowTable } from "./row-table.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows: RowTable<V>;
   /** Keys whose row has no value. */
-  readonly #deleted = new Set<string>();
+  readonly #deleted: KeyQueue;
 
   constructor(options: CrdtOptions) {
     super(options);
     this.#rows = this.createTable();
+    this.#deleted = this.#rows.deleted ?? new Set();
   }
 
   /** @internal */
@@ -105,8 +106,8 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     for (const key of keys) {
       const row = this.#rows.get(key);
       if (row === undefined || !isDue(row)) continue;
-      this.#rows.delete(key);
       this.#deleted.delete(key);
+      this.#rows.delete(key);
       this.replaced(row, undefined);
       this.observer?.removed(row);
       this.observer?.forgot?.(row);
@@ -116,7 +117,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return forgotten;
   }
 
-  protected deletedKeys(): Iterable<string> {
+  protected deletedKeys(): KeyQueue {
     return this.#deleted;
   }
 
@@ -175,7 +176,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     this.#rows.set(key, row);
     this.replaced(known, row);
     if (row.value === undefined) this.#deleted.add(key);
-    else if (this.#deleted.size > 0) this.#deleted.delete(key);
+    else if (known !== undefined && known.value === undefined) this.#deleted.delete(key);
     if (known === undefined) this.observer?.added(row);
     else this.#notifyReplaced(known, row);
     return true;

@@ -6,6 +6,7 @@ import type { Row } from "./delta-crdt.ts";
 import { KeyTable, seededHash } from "./key-table.ts";
 import { NumberColumn } from "./number-column.ts";
 import type { RowTable } from "./row-table.ts";
+import { SlotQueue } from "./slot-queue.ts";
 
 interface Writer {
   readonly replica: string;
@@ -16,6 +17,7 @@ interface Writer {
 /** @internal */
 export class PackedRows implements RowTable<Uint8Array> {
   readonly table: KeyTable;
+  readonly deleted: SlotQueue;
   /** The slot of the row that was set or deleted last. */
   changedSlot = 0;
   /** The number and the order of each slot, side by side in one cache line. */
@@ -33,6 +35,7 @@ export class PackedRows implements RowTable<Uint8Array> {
   /** The name of the local replica is random, and so it seeds the hash. */
   constructor(replica: string) {
     this.table = new KeyTable(seededHash(replica));
+    this.deleted = new SlotQueue(this.table);
   }
 
   get size(): number {

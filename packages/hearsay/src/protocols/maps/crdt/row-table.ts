@@ -7,6 +7,8 @@ import type { Row } from "./delta-crdt.ts";
 /** A `Map` is such a table. */
 export interface RowTable<V> {
   readonly size: number;
+  /** Where the store keeps its deleted keys. @default a `Set` */
+  readonly deleted?: KeyQueue;
   /** Two calls may return different objects for the same row. */
   get(key: string): Row<V> | undefined;
   prefetch?(rows: readonly Row<V>[]): void;
@@ -14,4 +16,13 @@ export interface RowTable<V> {
   delete(key: string): void;
   /** Iterates like a `Map`, also while the table changes. */
   values(): Iterable<Row<V>>;
+}
+
+/** Keys in the order in which they were added. A `Set` is such a queue. */
+export interface KeyQueue extends Iterable<string> {
+  readonly size: number;
+  add(key: string): void;
+  delete(key: string): boolean;
+  /** Samples the keys without reading them all. */
+  every?(distance: number): Iterable<string>;
 }

@@ -17,7 +17,7 @@ export class SiblingTable<V> {
   deleted = 0;
   /** Keys with more than one value. */
   readonly contested: Set<string> = new Set();
-  /** Keys at which something can be forgotten some day, and the earliest time among them. */
+  /** Keys at which something can be forgotten some day, and a time before which none is due. */
   readonly prunable: Set<string> = new Set();
   oldestMs: number = Infinity;
   readonly #observer: RowObserver | undefined;
@@ -43,10 +43,10 @@ export class SiblingTable<V> {
   }
 
   /** Forgets the deletions that are due, and long lists of replaced writes. Returns how many deletions. */
-  forgetWhere(isDue: (row: SiblingRow<V>) => boolean): number {
+  forgetWhere(isDue: (row: SiblingRow<V>) => boolean, keys?: Iterable<string>): number {
     let pruned = 0;
-    this.oldestMs = Infinity;
-    for (const key of Array.from(this.prunable)) {
+    if (keys === undefined) this.oldestMs = Infinity;
+    for (const key of keys ?? Array.from(this.prunable)) {
       const left = this.siblings(key).flatMap((row): SiblingRow<V>[] => {
         if (!isDue(row)) return [row];
         const { after, value } = row.value as Sibling<V>;

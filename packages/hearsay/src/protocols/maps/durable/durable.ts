@@ -385,15 +385,14 @@ function onTimeout(step: Step): void {
 }
 
 function tick(step: Step): void {
-  const { state, parts, now } = step;
+  const { state, now } = step;
   state.tickAt = later(now, POLL_MS);
   pollIfDue(step);
   verifyUnpolled(step);
   for (const [peer, at] of state.failed)
     if (now - at >= FAILED_REPLICA_MS) state.failed.delete(peer);
-  for (const { table, migration, votes } of state.maps.values()) {
+  for (const { migration, votes } of state.maps.values()) {
     if (votes !== undefined) votes.isDue = true;
-    table.forget(databaseMs(step) - parts.keepMs);
     for (const key of migration?.delayed ?? []) migration?.changed.add(key);
     migration?.delayed.clear();
   }
@@ -404,6 +403,7 @@ function work(step: Step, map: DurableMap): void {
   const nowMs = databaseMs(step);
   reportRemoved(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS));
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
+  if (map.table.forget(nowMs - step.parts.keepMs, MAX_STATEMENT_ROWS)) workAt(step, now + 1);
   continueLoad(step, map);
   migrate(step, map);
   const left = map.queues.size + map.blocked.size + (map.migration?.changed.size ?? 0);

@@ -124,13 +124,16 @@ export class DurableTable {
     return keys;
   }
 
-  /** Forgets the deletions from before this time. */
-  forget(beforeMs: number): void {
+  /** Forgets up to `limit` deletions from before this time. Returns whether more are due. */
+  forget(beforeMs: number, limit: number): boolean {
+    let count = 0;
     for (const [key, atMs] of this.deletions) {
-      if (atMs >= beforeMs) return;
+      if (atMs >= beforeMs) break;
+      if (count++ === limit) return true;
       this.release(key, this.rows.find(key));
       this.rows.delete(key);
     }
+    return false;
   }
 
   /** Removes the rows of earlier generations, which a reload has not found. Returns the keys that had a value. */

@@ -31,7 +31,7 @@ import {
 import type { Instant, Saved } from "../../../core/kernel/index.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import { KeyExpiries, SlotExpiries } from "./expiries.ts";
+import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
 import type { Expiries } from "./expiries.ts";
 import { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
@@ -43,6 +43,7 @@ import { RowIndex } from "./row-index.ts";
 import { LEAST_ROW_BYTES } from "./row-weights.ts";
 import { Search } from "./search.ts";
 import { SnapshotLoading } from "./snapshot-loading.ts";
+import { TombstoneSweep } from "./tombstone-sweep.ts";
 import { Transfer } from "./transfer.ts";
 import { MapCodec, wallOf } from "./wire.ts";
 
@@ -102,6 +103,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   heardAt = 0 as Instant;
   readonly forgetting: Forgetting;
   readonly #expiries: Expiries;
+  /** While values expire in steps: reads skip the values that had expired at this time. */
+  private expiringMs: number | undefined = undefined;
+  private readonly sweep: TombstoneSweep;
   readonly #packed: PackedRows | undefined;
   private readonly clock: HybridClock;
   private readonly time: ClusterTime;
@@ -162,6 +166,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#packed = this.map.table instanceof PackedRows ? this.map.table : undefined;
     this.index = new RowIndex(this.#packed);
     this.#expiries = this.#packed ? new SlotExpiries(this.#packed) : new KeyExpiries();
+    this.sweep = new TombstoneSweep(this.map);
     this.codec = wiring(new MapCodec(kind.value, this.map.limits));
     this.time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
@@ -253,6 +258,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
    * larger buffer.
    */
   values(key: string): readonly Uint8Array[] {
+    if (this.#isExpiring(key)) return [];
     if (this.#packed === undefined) return this.kind.values(this.map, key);
     const value = this.#packed.table.read(key);
     return value === undefined ? [] : [value];
@@ -260,6 +266,21 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Keys that have a value and start with `prefix`. */
   keys(prefix = ""): Iterable<string> {
+    const keys = this.#keys(prefix);
+    return this.expiringMs === undefined ? keys : this.#withoutExpiring(keys);
+  }
+
+  *#withoutExpiring(keys: Iterable<string>): Iterable<string> {
+    for (const key of keys) if (!this.#isExpiring(key)) yield key;
+  }
+
+  #isExpiring(key: string): boolean {
+    const { expiringMs } = this;
+    if (expiringMs === undefined) return false;
+    return this.map.rowsAt(key).every((row) => hasExpired(row, expiringMs));
+  }
+
+  #keys(prefix: string): Iterable<string> {
     if (this.#packed !== undefined) return this.#packed.table.keys(prefix);
     if (prefix === "") return this.kind.keys(this.map);
     return (
@@ -448,11 +469,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       if (now - at <= KNOWN_REPLICA_MS) break;
       this.replicas.delete(node);
     }
-    const expired = this.#expiries.expire(this.map, this.#clusterMs(turn));
+    const nowMs = this.#clusterMs(turn);
+    const expired = this.#expiries.expire(this.map, nowMs);
+    this.expiringMs = this.#expiries.next <= nowMs ? nowMs : undefined;
     if (expired.length > 0) this.#notifyChanges(expired, false, turn);
     this.folding?.tend(turn);
-    const { hasTooManyDeletions } = this.room;
-    this.forget(turn, hasTooManyDeletions ? this.map.middleDeletionMs(this.#clusterMs(turn)) : 0);
+    if (this.sweep.isOn) this.sweep.step(this.forgetting.beforeMs, nowMs);
+    else this.forget(turn, this.room.hasTooManyDeletions ? this.map.middleDeletionMs(nowMs) : 0);
+  }
+
+  /** @internal */
+  get isTending(): boolean {
+    return this.expiringMs !== undefined || this.sweep.isOn;
   }
 
   close(): void {
@@ -465,11 +493,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
    */
   forget(turn: StoreTurn, earlyMs = 0): void {
     const nowMs = this.#clusterMs(turn);
-    const isTooMany = this.map.tombstones > this.map.limits.maxEntries;
+    const isTooMany = !this.sweep.isOn && this.map.tombstones > this.map.limits.maxEntries;
     const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs(nowMs)) : earlyMs;
     if (early > 0) this.forgetting.forgetEarly(early, nowMs);
     if (!this.forgetting.advance(nowMs)) return;
-    this.map.forget(this.forgetting.beforeMs, nowMs);
+    this.sweep.begin();
+    this.sweep.step(this.forgetting.beforeMs, nowMs);
     if (this.isInStep) this.map.tidySeen();
   }
 
@@ -536,7 +565,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** Rows whose time to live is over become deletions. */
   #withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
-    const isExpired = ({ expires = Infinity }: Row<unknown>): boolean => expires <= nowMs;
+    const isExpired = (row: Row<unknown>): boolean => hasExpired(row, nowMs);
     if (!rows.some(isExpired)) return rows;
     return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
   }

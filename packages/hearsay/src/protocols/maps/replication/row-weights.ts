@@ -29,8 +29,8 @@ const NAMED_BYTES = 192;
 
 /** The stamp and the number of a packed row, and its place in the tree of fingerprints. */
 const PACKED_ROW_BYTES = 56;
-/** The key of a packed deletion once more, in the set of deleted keys, without its characters. */
-const DELETED_KEY_BYTES = 80;
+/** The place of a packed deletion in the queue of deleted keys. */
+const DELETED_KEY_BYTES = 16;
 
 /** No row of any kind weighs less. */
 export const LEAST_ROW_BYTES: number = PACKED_ROW_BYTES + /* @__PURE__ */ packedWeight("", 0);
@@ -47,7 +47,7 @@ export const ROW_WEIGHTS: Readonly<Record<KindLabel, RowWeights>> = {
     bytesOf: (key, length) =>
       PACKED_ROW_BYTES +
       packedWeight(key, length ?? 0) +
-      (length === undefined ? DELETED_KEY_BYTES + key.length : 0),
+      (length === undefined ? DELETED_KEY_BYTES : 0),
     expiryBytes: PACKED_EXPIRY_BYTES,
     lengthOf: ({ value }) => (value as Uint8Array | undefined)?.length,
     namedBy: () => 0,

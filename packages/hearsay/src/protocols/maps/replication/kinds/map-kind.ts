@@ -22,6 +22,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { CounterFolding, FoldedStore } from "../counter/folding.ts";
+import type { KeyQueue } from "../../crdt/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
 /** What a store needs of a replicated type. */
@@ -68,8 +69,10 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly isFull: boolean;
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number;
-  /** Forgets deletions from before this time; returns how many. */
-  forget(beforeMs: number, nowMs: number): number;
+  /** @internal The keys that `forget` examines. Callers may reorder them. @default there are few */
+  readonly tombstoneKeys?: KeyQueue;
+  /** Forgets deletions from before this time, at most those of `keys`; returns how many. */
+  forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number;
   /** Whether a row is a deletion from before this time. */
   isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean;
   /** Turns an expired row into a deletion. Returns whether the row had a value. */

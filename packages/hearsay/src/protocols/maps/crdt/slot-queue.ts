@@ -1,0 +1,58 @@
+/**
+ * Some keys of a `KeyTable`, in the order in which they were added: a linked list of their slots. A `Set` of a million strings blocks the
+ * event loop whenever it grows or shrinks, and whenever the garbage collector traces it.
+ * @module
+ */
+import type { KeyTable } from "./key-table.ts";
+import { NumberColumn } from "./number-column.ts";
+import type { KeyQueue } from "./row-table.ts";
+
+/** A key must be in the table when it is added, and when it is deleted. @internal */
+export class SlotQueue implements KeyQueue {
+  size = 0;
+  readonly #table: KeyTable;
+  /** Slot 0 is the head of the circular list. */
+  readonly #previous = new NumberColumn();
+  readonly #next = new NumberColumn();
+
+  constructor(table: KeyTable) {
+    this.#table = table;
+    this.#link(0, 0);
+  }
+
+  add(key: string): void {
+    const slot = this.#table.find(key);
+    if (this.#next.get(slot) !== undefined) return;
+    this.#link(this.#previous.get(0) as number, slot);
+    this.#link(slot, 0);
+    this.size++;
+  }
+
+  delete(key: string): boolean {
+    const slot = this.#table.find(key);
+    const next = this.#next.get(slot);
+    if (slot === 0 || next === undefined) return false;
+    this.#link(this.#previous.get(slot) as number, next);
+    this.#next.set(slot, undefined);
+    this.size--;
+    return true;
+  }
+
+  [Symbol.iterator](): Iterator<string> {
+    return this.every(1);
+  }
+
+  /** The first key, and then each key at this distance. The caller may delete the key that it has just got. */
+  *every(distance: number): IterableIterator<string> {
+    for (let i = 0, next = this.#next.get(0) as number; next !== 0; i++) {
+      const slot = next;
+      next = this.#next.get(slot) as number;
+      if (i % distance === 0) yield this.#table.keyAt(slot);
+    }
+  }
+
+  #link(slot: number, next: number): void {
+    this.#next.set(slot, next);
+    this.#previous.set(next, slot);
+  }
+}
