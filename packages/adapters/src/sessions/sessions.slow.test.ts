@@ -171,6 +171,10 @@ test("the map and errors show no id, and clear ends all sessions", () =>
     const error = await a.set("secret-id", { big: "x".repeat(2 << 20) }).catch(String);
     expect(error).toMatch(/bytes/u);
     expect(error).not.toContain("secret-id");
+    await expect(a.set("id", { big: "x".repeat(70_000) })).rejects.toMatchObject({
+      code: "ERR_MESSAGE_TOO_LARGE",
+      message: expect.stringMatching(/^the session was not stored: .*65536 bytes/u),
+    });
     await b.clear();
     expect(await a.get("secret-id")).toBeNull();
   }));

@@ -265,7 +265,12 @@ function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
 }
 
 function unconfirmed(cause: HearsayError): never {
-  if (cause.code === "ERR_HANDLER" || cause instanceof SessionGoneError) throw cause;
+  if (cause instanceof SessionGoneError) throw cause;
+  if (cause.code === "ERR_HANDLER") {
+    // The code of the leader's refusal says whether the session is too large, or the map is full.
+    const { code } = (cause.cause ?? cause) as HearsayError;
+    throw new HearsayError(code, `the session was not stored: ${cause.message}`, { cause });
+  }
   const message = `this instance cannot confirm the session: ${cause.message}`;
   throw new HearsayError(cause.code, message, { cause });
 }

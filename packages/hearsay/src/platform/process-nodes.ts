@@ -11,6 +11,7 @@ import { reloads } from "./development/reloads.ts";
 import { expectStart, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "./if-taken.ts";
 import { nodePorts } from "./ports.ts";
+import { ServerDrain } from "./server-drain.ts";
 import { closeSharedNodeOnSignals } from "./signals.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
@@ -59,11 +60,14 @@ export function sharedProcessNode(construct: Construct): HearsayNode {
 }
 
 function startSharedNode(construct: Construct): HearsayNode {
+  let drain: ServerDrain | undefined;
   const node = newNode({ discovery: "auto", closeOnSignals: true }, (options, ports) => {
     const { closeTimeoutMs = DEFAULT_CLOSE_TIMEOUT_MS } = options;
-    const onSignal: Ports["onSignal"] = (close) => closeSharedNodeOnSignals(close, closeTimeoutMs);
+    const onSignal: Ports["onSignal"] = (close) =>
+      closeSharedNodeOnSignals(close, (drain = new ServerDrain(closeTimeoutMs)));
     return construct(options, { ...ports, onSignal });
   });
+  node.onClose("the HTTP servers", () => drain?.afterHooks());
   stopAfterTestFile(node);
   void node.start().catch((error: unknown) => {
     // `ERR_STATE` means that the program has closed the node meanwhile.

@@ -2,7 +2,7 @@
  * Handles `process.exit()` after a signal that the program handles itself, while nodes are still open.
  *
  * Hocuspocus, moleculer, Next.js and Nitro end their own signal handlers with `process.exit()`, and some of them offer no hook before
- * it. If an adapter has announced such a framework, or the shared node has waited for HTTP servers, the exit waits until the nodes have
+ * it. If an adapter has announced such a framework, or the program uses the shared node, the exit waits until the nodes have
  * closed. Any other program gets a warning.
  * @see docs/decisions/0082-adapters-observe-their-frameworks.md
  * @module

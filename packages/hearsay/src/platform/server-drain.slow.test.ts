@@ -67,3 +67,25 @@ test("a server that never closes leaves the node 3 of its 8 seconds", () => {
   vi.advanceTimersByTime(2000);
   expect([done.mock.calls.length, drain.leftMs]).toEqual([1, 3000]);
 });
+
+test.each([
+  ["terminates", false],
+  ["handles the signal", true],
+])("after the hooks of a process that %s, servers listen: %s", async (how, isListening) => {
+  const drain = new ServerDrain(8000);
+  onTestFinished(() => drain.end());
+  const [busy, idle] = [new Server(), new Server()];
+  for (const server of [busy, idle]) {
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+  }
+  const response = { shouldKeepAlive: true };
+  channel("http.server.request.start").publish({ server: busy, response });
+  if (how === "terminates") drain.expectTermination();
+  expect(busy.listening).toBe(true);
+  drain.afterHooks();
+  channel("http.server.request.start").publish({ server: idle, response });
+  expect([busy.listening, idle.listening, response.shouldKeepAlive]).toEqual(
+    Array(3).fill(isListening),
+  );
+});

@@ -1,8 +1,11 @@
 /**
- * Keeps the shared node open after a signal while the program's HTTP servers finish their requests.
+ * Coordinates the shared node with the program's HTTP servers at a signal. If the program handles the signal, the node stays open while
+ * the servers finish their requests. Otherwise the servers stop listening when the adapters have closed, so that clients try another
+ * instance while the node leaves the cluster.
  * @see docs/decisions/0088-the-shared-node-waits-for-http-servers.md
  * @module
  */
+import type { ServerResponse } from "node:http";
 import type { Server } from "node:net";
 import { diagnostics, net } from "./builtins.ts";
 
@@ -17,6 +20,8 @@ export class ServerDrain {
   readonly #servers = new Set<Server>();
   #wait: { readonly from: number; readonly done: () => void } | undefined;
   #timer: NodeJS.Timeout | undefined;
+  #isTerminating = false;
+  #isRefusing = false;
 
   constructor(closeTimeoutMs: number) {
     this.#closeTimeoutMs = closeTimeoutMs;
@@ -38,6 +43,18 @@ export class ServerDrain {
     return true;
   }
 
+  /** The program has no listener for the signal, so the process will terminate when the node has closed. */
+  expectTermination(): void {
+    this.#isTerminating = true;
+  }
+
+  /** Called after all other hooks of the node, one of which may close the servers itself. */
+  afterHooks(): void {
+    this.#isRefusing = this.#isTerminating;
+    if (!this.#isRefusing) return;
+    for (const server of this.#servers) if (server.listening) server.close();
+  }
+
   /** Called when the node has stopped. */
   end(): void {
     clearTimeout(this.#timer);
@@ -50,8 +67,13 @@ export class ServerDrain {
   }
 
   readonly #onRequest = (message: unknown): void => {
-    const { server } = message as { readonly server?: unknown };
-    if (!(server instanceof net().Server) || this.#servers.has(server)) return;
+    const { server, response } = message as { server?: unknown; response: ServerResponse };
+    if (!(server instanceof net().Server)) return;
+    if (this.#isRefusing) {
+      response.shouldKeepAlive = false;
+      if (server.listening) server.close();
+    }
+    if (this.#servers.has(server)) return;
     this.#servers.add(server);
     server.once("close", () => {
       this.#servers.delete(server);

@@ -3,6 +3,7 @@ import { channel } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
 import { Server } from "node:http";
 import { expect, test, vi } from "vitest";
+import { ServerDrain } from "./server-drain.ts";
 import { closeOnSignals, closeSharedNodeOnSignals } from "./signals.ts";
 
 const EXITED = new Error("the process has exited");
@@ -169,7 +170,10 @@ test(
 test(
   "the shared node closes after the HTTP server in the remaining time, and the exit waits for it",
   mocked((mock) => {
-    const end = closeSharedNodeOnSignals((ms) => mock.acts.push(`closes within ${ms}`), 8000);
+    const end = closeSharedNodeOnSignals(
+      (ms) => mock.acts.push(`closes within ${ms}`),
+      new ServerDrain(8000),
+    );
     try {
       const server = new Server();
       channel("http.server.request.start").publish({ server });
@@ -179,6 +183,22 @@ test(
       expect(mock.acts).toEqual([]);
       server.emit("close");
       expect(mock.acts.splice(0)).toEqual(["closes within 7000"]);
+    } finally {
+      end();
+    }
+    expect(() => vi.runAllTimers()).toThrow(EXITED);
+    expect(mock.acts).toEqual(["exits 0"]);
+  }),
+);
+
+test(
+  "the exit waits for the shared node although no server has had a request",
+  mocked((mock) => {
+    const end = closeSharedNodeOnSignals(() => mock.acts.push("closes"), new ServerDrain(8000));
+    try {
+      mock.on("SIGTERM", () => mock.exit(0));
+      mock.receive("SIGTERM");
+      expect(mock.acts.splice(0)).toEqual(["closes"]);
     } finally {
       end();
     }

@@ -11,7 +11,7 @@
  * @module
  */
 import { hasDrainingFramework, ProgramExit } from "./program-exit.ts";
-import { ServerDrain } from "./server-drain.ts";
+import type { ServerDrain } from "./server-drain.ts";
 
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const;
 type Signal = keyof typeof SIGNALS;
@@ -55,9 +55,8 @@ export function closeOnSignals(close: () => void, isByDefault = false): () => vo
 /** For the node of `sharedNode()`. It closes at every signal, after a framework or the program's listener has finished its requests. */
 export function closeSharedNodeOnSignals(
   close: (timeoutMs: number) => void,
-  closeTimeoutMs: number,
+  drain: ServerDrain,
 ): () => void {
-  const drain = new ServerDrain(closeTimeoutMs);
   const remove = processSignals().add(() => close(drain.leftMs), false, drain);
   return () => {
     drain.end();
@@ -116,9 +115,9 @@ class Signals {
     this.#exit.expect();
     for (const node of this.#nodes) {
       if (node.isByDefault) continue;
-      // A program usually exits as soon as its server has closed, which would leave the node no time to close.
-      if (node.drain?.wait(() => closeOnce(node)) === true) this.#exit.postpone();
-      else closeOnce(node);
+      // A program that only uses adapters does not know its node, and exits without closing it.
+      if (node.drain !== undefined) this.#exit.postpone();
+      if (node.drain?.wait(() => closeOnce(node)) !== true) closeOnce(node);
     }
     // Some libraries terminate the process only if theirs is the only listener, so ours is absent while they run.
     if (process.listenerCount(signal) === 1) return;
@@ -141,7 +140,11 @@ class Signals {
     this.#termination = { signal, at: performance.now(), keepsStatus };
     if (nodes.length === 0) return this.#raise(signal);
     if (keepsStatus) this.#keepStatus(signal);
-    for (const node of nodes) closeOnce(node);
+    for (const node of nodes) {
+      // The drain of a copy of version 0.4 lacks this method.
+      node.drain?.expectTermination?.();
+      closeOnce(node);
+    }
   }
 
   /**

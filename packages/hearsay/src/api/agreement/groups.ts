@@ -177,6 +177,10 @@ export class Groups implements Subsystem {
     return this.#left.wait();
   }
 
+  get hasOpen(): boolean {
+    return this.#entries.size > 0;
+  }
+
   /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */
   get hasLease(): boolean {
     const agreement = this.host.running?.agreement;

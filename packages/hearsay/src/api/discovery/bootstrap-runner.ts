@@ -96,6 +96,10 @@ export class BootstrapRunner implements SeedSource {
     this.#handle({ type: "listWanted" });
   }
 
+  joinNewcomers(): void {
+    this.#handle({ type: "closing" });
+  }
+
   joinedByHand(): void {
     this.#handle({ type: "joinedByHand" });
   }

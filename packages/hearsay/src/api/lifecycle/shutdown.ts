@@ -4,6 +4,7 @@
  *                                                                  close, until    leave, at most   stop, at most
  *     1  end jobs and locks                                        5 s             stopWithinMs     stopWithinMs
  *        run hooks (`onClose`), end the handlers that run now      5 s             ·                2 s, hooks only
+ *        the last ready node: wait for a starting instance         2 s             ·                ·
  *     2  flush messages and writes, hand over maps                 6 s             ·                ·
  *     3  give up keys and votes; flush what was begun since 1      6.5 s           1 s              in step 6
  *     4  announce the leave                                        7 s             5 s + 5 s        ·
@@ -23,6 +24,7 @@ import type { Unsubscribe } from "../events/emitter.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
+import type { MapFlush } from "../maps/index.ts";
 import { isLargeCluster, nextTurn } from "../methods/pacing.ts";
 import { noop } from "../noop.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
@@ -133,12 +135,14 @@ export class Shutdown {
   /** Steps 1 to 5. */
   async #closeSteps(run: ShutdownRun): Promise<boolean> {
     const handlers = this.#handlers();
+    const newcomers = this.#joinNewcomers();
     await Promise.all([
+      newcomers && this.#deadline.wait(newcomers, this.#limit("work")),
       this.#endJobs(run),
       this.#runHooks(run, { inOrder: Infinity, all: Infinity }),
       this.#endHandlers(run, handlers),
       // Earlier writes need not wait for a stuck job: the platform may kill the process sooner.
-      this.#flushWrites(run, this.#limit("work"), false),
+      this.#flushWrites(run, this.#limit("work"), "begin"),
     ]);
     await this.#flushAll(run, this.#limit("handOn"));
     const joined = this.#node.firstJoin();
@@ -155,6 +159,19 @@ export class Shutdown {
     const isKnown = await this.#announceLeave(run);
     await this.#sendLastAnswers(run, this.#limit("goodbye"));
     return isKnown;
+  }
+
+  /** The last node of a cluster may have a successor that has started, but is not ready yet. */
+  #joinNewcomers(): Promise<void> | undefined {
+    const { seeds } = this.#node.need();
+    const { subsystems } = this.#node;
+    const { readiness, maps } = subsystems;
+    const hasData = (maps?.stats.open ?? 0) > 0 || subsystems.need("groups").hasOpen;
+    const isReady = (readiness.by ?? "alone") !== "alone";
+    if (!hasData || !isReady || seeds.joinNewcomers === undefined) return undefined;
+    readiness.joinAgain();
+    seeds.joinNewcomers();
+    return readiness.firstJoin();
   }
 
   /** Steps 1 and 3 to 5. */
@@ -196,7 +213,7 @@ export class Shutdown {
       this.#endChannels(run, limit),
       this.#isClosing && this.#flushSessions(run, limit),
     ]);
-    await this.#flushWrites(run, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs));
+    await this.#flushWrites(run, this.#limit("lastWrites", LAST_WRITES_MS + this.#joinMs), "last");
     this.#node.halt();
     const withdrawn = this.#node.running?.seeds.withdraw?.();
     const saved = this.#node.subsystems.maps?.save();
@@ -309,9 +326,8 @@ export class Shutdown {
     run.cut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
   }
 
-  /** With `isWhole`, it also waits for a holder that has all of each map. */
-  async #flushWrites(run: ShutdownRun, limit: Limit, isWhole = true): Promise<void> {
-    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), isWhole);
+  async #flushWrites(run: ShutdownRun, limit: Limit, flush: MapFlush = "await"): Promise<void> {
+    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
     if (unconfirmed === undefined) return;
     // The maps have their own timeout, after which they name the unconfirmed ones.
     const isDone = await this.#deadline.wait(unconfirmed, this.#limit("snapshots"));

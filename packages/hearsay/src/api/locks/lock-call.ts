@@ -2,7 +2,7 @@
  * One call of `node.lock`, from its claim to its release.
  * @module
  */
-import { later } from "../../core/kernel/index.ts";
+import { HearsayError, later } from "../../core/kernel/index.ts";
 import type { Work } from "../lifecycle/work.ts";
 import { noop } from "../noop.ts";
 import type { Rings } from "../rings/rings.ts";
@@ -45,7 +45,7 @@ export class LockCall {
     return (this.#work ??= {
       name: `lock ${JSON.stringify(this.#name)}`,
       ended: new Promise((end) => (this.#endWork = end)),
-      giveUp: () => this.reject(this.reason),
+      giveUp: () => this.#abandon(),
     });
   }
 
@@ -86,7 +86,15 @@ export class LockCall {
     const { clock, host } = this.#rings;
     this.#cancelOverdue = clock.wake(later(clock.now(), STOP_WITHIN_MS), () => {
       host.trouble(overdueError(`lock ${this.#name}`, STOP_WITHIN_MS));
-      this.reject(this.reason);
+      this.#abandon();
     });
+  }
+
+  /** The lock is released while the function is still running. */
+  #abandon(): void {
+    const cause = this.reason;
+    if (cause instanceof HearsayError && cause.code === "ERR_LEASE_LOST") return this.reject(cause);
+    const message = `lock ${this.#name} was released before its function returned (${cause?.message}). Return when the signal aborts`;
+    this.reject(new HearsayError("ERR_LEASE_LOST", message, { cause }));
   }
 }

@@ -21,6 +21,7 @@ import type { WaitDeadline } from "../../core/kernel/index.ts";
 import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { FIRST_JOIN_MS } from "../rings/readiness.ts";
+import type { Readiness } from "../rings/readiness.ts";
 import { noSuccessorError, unclaimedVotesError, untransferredPart } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
 import type { Snapshots } from "./snapshots.ts";
@@ -29,6 +30,7 @@ import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
   readonly host: NodeMapHost<Snapshots>;
+  readonly readiness: Pick<Readiness, "by" | "firstJoin">;
   readonly trouble: (error: HearsayError) => void;
 }
 
@@ -211,12 +213,16 @@ export class ClosingMaps {
   }
 
   async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
-    const { host, trouble } = this.#ports;
+    const { host, readiness, trouble } = this.#ports;
     const map = this.#hosted.get(store);
     const isPrivate = (): boolean =>
       host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
     const isReopened = (): boolean => this.#handing.get(store) !== closed;
     this.#handing.set(store, closed);
+    // A closing node may be joining its successor.
+    const joined = readiness.by && readiness.firstJoin();
+    if (joined !== undefined) await joined;
+    if (isReopened()) return;
     // Only an open map can write its snapshot, which is the only place for the writes of a node that is alone.
     if (isPrivate() && host.snapshots !== undefined && map?.isOpening === true) {
       await new Promise<void>((resolve) => map.afterOpening(resolve));

@@ -21,3 +21,4 @@ export type { ReadyOptions } from "./shared-value.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";
 export { RowCalls } from "./row-calls.ts";
+export type { MapFlush } from "./maps.ts";

@@ -79,6 +79,7 @@ export class MapWrites {
   /** When the next time limit may end. */
   #checksAt: Instant = NEVER;
   #cancelCheck: () => void = noop;
+  #isRefusing = false;
 
   /** `firstTicket` is chosen at random: an earlier run of this node may still get confirmations. */
   constructor(host: WritingHost, firstTicket: number) {
@@ -92,6 +93,11 @@ export class MapWrites {
    */
   write(store: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     const { copies } = options;
+    if (this.#isRefusing) {
+      const message =
+        "the node is shutting down, and accepts no more writes: write before close(), or in an onClose hook";
+      throw new HearsayError("ERR_STATE", message);
+    }
     if (options.strict === true && copies !== "all")
       throw optionError("copies", '"all", because `strict` is set', copies);
     const pace = this.#paceOf(store);
@@ -106,6 +112,11 @@ export class MapWrites {
     if (this.#inTurn < WRITES_IN_TURN) return isDone;
     this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
     return isDone === undefined ? this.#turn : both(isDone, this.#turn);
+  }
+
+  /** The last hand-over begins, so no later write could reach another replica. */
+  refuse(): void {
+    this.#isRefusing = true;
   }
 
   /** Sends the writes that were gathered. */

@@ -63,7 +63,8 @@ export interface MapsPorts extends ClosingPorts {
   readonly durableNode: DurablePorts["node"] | undefined;
   readonly soon?: DurablePorts["soon"];
   readonly rng: Rng;
-  readonly readiness: Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
+  readonly readiness: ClosingPorts["readiness"] &
+    Pick<Readiness, "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;
@@ -71,6 +72,9 @@ export interface MapsPorts extends ClosingPorts {
   readonly onError: (error: unknown) => void;
   readonly buffer: EventBuffer;
 }
+
+/** Whether a shutdown only begins the hand-overs, or awaits them. During the last ones, writes are refused. @internal */
+export type MapFlush = "begin" | "await" | "last";
 
 /** What an application holds, whatever its type. */
 type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end"> &
@@ -323,10 +327,13 @@ export class Maps implements Subsystem {
     return [...new Set([...uncommitted, ...failed])].map(shownName);
   }
 
-  /** Like `handOn`, but describes what could not be transferred. Without `isAwaited`, it only starts the hand-overs. @internal */
-  async flushAll(ms: number, isAwaited: boolean): Promise<string[]> {
-    if (!isAwaited) this.#closing.beginAll(this.#withStores());
-    const [uncommitted, failed] = isAwaited ? await this.#transferAll(ms) : [[], []];
+  /** Like `handOn`, but describes what could not be transferred. @internal */
+  async flushAll(ms: number, flush: MapFlush): Promise<string[]> {
+    if (flush === "begin") {
+      this.#closing.beginAll(this.#withStores());
+      return [];
+    }
+    const [uncommitted, failed] = await this.#transferAll(ms, flush === "last");
     return [
       ...uncommitted.map((name) => untransferredPart(name, true)),
       ...failed.map((store) => this.#closing.describe(store)),
@@ -364,7 +371,7 @@ export class Maps implements Subsystem {
   }
 
   /** Resolves with the durable maps whose writes have not committed in time, and the stores that were not handed over. */
-  async #transferAll(limitMs: number): Promise<[string[], string[]]> {
+  async #transferAll(limitMs: number, isLast = false): Promise<[string[], string[]]> {
     const { host } = this.#ports;
     const endsAt = host.now() + limitMs;
     const validating = [...this.#open.values()].flatMap(({ shared }) => shared.validating ?? []);
@@ -373,6 +380,7 @@ export class Maps implements Subsystem {
         deadline: deadlineAfter(host, limitMs, noop),
       });
     }
+    if (isLast) this.#writes.refuse();
     const leftMs = validating.length > 0 ? Math.max(0, endsAt - host.now()) : limitMs;
     const uncommitted = this.#durable?.drainAll(leftMs) ?? [];
     return Promise.all([uncommitted, this.#closing.all(this.#withStores(), leftMs)]);

@@ -104,9 +104,15 @@ export class Readiness implements Subsystem {
     return this.#firstJoin.wait();
   }
 
+  /** A ready node makes another attempt to join, for which `firstJoin` waits too. */
+  joinAgain(): void {
+    this.#firstJoin ??= new Latch();
+  }
+
   /** An attempt to join has ended, with or without success. */
   tried(): void {
     this.#cancelFirstJoin?.();
+    this.#cancelFirstJoin = undefined;
     this.#firstJoin?.resolve();
     this.#firstJoin = undefined;
   }

@@ -13,7 +13,7 @@ const SPREAD_MS = 3000;
 export class Custody {
   /** How often this node has become responsible for rows. */
   version = 0;
-  /** When this node last wrote a key. */
+  /** When this node last wrote a key, or applied a committed update. */
   wroteAt: number = -Infinity;
   /** The replica that was last compared with this one, and was not copying the map. */
   partner: string | undefined;

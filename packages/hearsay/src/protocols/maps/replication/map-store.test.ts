@@ -174,3 +174,26 @@ describe("a store that expects a first copy", () => {
     },
   );
 });
+
+test.each([
+  ["last-writer-wins", LAST_WRITER as MapKind],
+  ["observed-remove", OBSERVED_REMOVE as MapKind],
+])("a restored store takes the same steps of expiry and forgetting: %s", (_, kind) => {
+  const { ann, act, pass, turn } = scene(kind);
+  const keys = Array.from({ length: 4000 }, (_key, i) => `k${i}`);
+  for (const key of keys) act({ type: "set", key, value: VALUE, awaited: undefined });
+  // Neither the expiries nor the deletions are in the order of the table.
+  for (const [i, key] of keys.toReversed().entries()) {
+    if (i % 2 === 0) act({ type: "delete", key, awaited: undefined });
+    else act({ type: "set", key, value: VALUE, ttlMs: 2 * FORGET_MS, awaited: undefined });
+  }
+  pass(2 * FORGET_MS);
+  const restored = new MapStore("map", kind, { replica: "ann", ...OPTIONS });
+  restored.restore(ann.save());
+  let steps = 0;
+  for (; ann.isTending; steps++) {
+    for (const store of [ann, restored]) store.tend(turn());
+    expect([...restored.map.scan()]).toEqual([...ann.map.scan()]);
+  }
+  expect([steps > 1, restored.isTending, ann.size]).toEqual([true, false, 0]);
+});

@@ -535,6 +535,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
     this.room.checkAll(rows, this.map);
     const hasGained = this.takeRows(rows, turn);
+    if (hasGained) this.copies.custody.wroteAt = turn.now;
     // The ring may end with this node, so a hand-over that began earlier must be repeated.
     if (hasGained && this.copies.isEnding) this.copies.custody.accept(turn.now);
   }

@@ -35,6 +35,8 @@ export type BootstrapInput =
     }
   /** A ring waits for a newer list. */
   | { readonly type: "listWanted" }
+  /** The node closes, and needs a successor for its data. `tried` follows when a member has formed, or no instance has answered. */
+  | { readonly type: "closing" }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
   | {
@@ -54,7 +56,7 @@ export interface BootstrapEffects {
   join(address: Address): void;
   /** A new list has come, or a join has shown what is at a listed address. */
   listed(listing: InstanceListing): void;
-  /** The first answer has come, and its first joins are over. */
+  /** An answer has come, and the first joins of its addresses are over. */
   tried(): void;
   /** Each address of a whole list has answered, has failed, or has been silent for `RESPONSE_MS`. Repeated until the node has formed. */
   contacted(): void;
@@ -102,6 +104,9 @@ const TTL_ASKS = 3;
  */
 const JOINS = { perAnswer: 4, max: 32 } as const;
 
+/** Membership reports no event when a member has formed. */
+const CHECK_MS = 50;
+
 export class Bootstrap {
   readonly #options: BootstrapOptions;
   readonly #candidates = new Candidates();
@@ -120,6 +125,9 @@ export class Bootstrap {
   #aloneAt: Instant = NEVER;
   #isKnown = false;
   #isListWanted = false;
+  #isClosing = false;
+  /** When a closing node checks again whether a member has formed. */
+  #checkAt: Instant = NEVER;
   /** The latest list without malformed entries. */
   #list:
     | { askedAt: Instant; addresses: readonly Address[]; overdue: readonly Address[] }
@@ -130,7 +138,7 @@ export class Bootstrap {
   }
 
   get deadline(): Instant {
-    return earlier(this.#dueAt, this.#aloneAt);
+    return earlier(earlier(this.#dueAt, this.#aloneAt), this.#checkAt);
   }
 
   handle(input: BootstrapInput, now: Instant, rng: Rng, effects: BootstrapEffects): void {
@@ -150,6 +158,10 @@ export class Bootstrap {
       case "listWanted":
         this.#isListWanted = true;
         return this.#hasten(members, now);
+      case "closing":
+        this.#isClosing = true;
+        if (members.some(isFormed)) return effects.tried();
+        return this.#isAsking ? undefined : this.#ask(members, now, effects);
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
       case "joinEnded":
@@ -163,6 +175,7 @@ export class Bootstrap {
   }
 
   #onTimeout(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    if (now >= this.#checkAt) this.#tried(members, now, effects);
     if (now >= this.#aloneAt) {
       this.#aloneAt = NEVER;
       if (members.length > 0) this.#form("joined", effects, true);
@@ -203,13 +216,13 @@ export class Bootstrap {
       this.#isKnown = true;
       effects.unknown();
     }
-    if (others.length === 0) effects.tried();
+    if (others.length === 0) this.#tried(members, now, effects);
     this.#awaitNext(members, now, effects);
   }
 
   #onUnlisted(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#firstAt = NEVER;
-    effects.tried();
+    this.#tried(members, now, effects);
     // Others may have found this node.
     if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects, true);
     this.#awaitNext(members, now, effects);
@@ -225,7 +238,7 @@ export class Bootstrap {
     }
     // This node knows the member only by gossip. Only a state exchange with it shows the whole
     // cluster.
-    const formed = members.find(({ isForming }) => !isForming)?.address;
+    const formed = members.find(isFormed)?.address;
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
 
@@ -275,14 +288,14 @@ export class Bootstrap {
     candidates.removeMembers(members);
     if (candidates.outcomeOf(address) !== before) this.#report(effects);
     if (hasAnswered && members.length > 0) {
-      effects.tried();
+      this.#tried(members, now, effects);
       const partners = members.filter((member) => member.address === address);
       // Behind a second address, the partner may be any member.
       const possible = partners.length > 0 ? partners : members;
-      const isFormed = possible.every((one) => !one.isForming && one.wasForming !== true);
-      if (isFormed) this.#form("joined", effects, candidates.hasSilent);
+      const areFormed = possible.every((one) => isFormed(one) && one.wasForming !== true);
+      if (areFormed) this.#form("joined", effects, candidates.hasSilent);
     } else if (candidates.areTried) {
-      effects.tried();
+      this.#tried(members, now, effects);
       const isLate = now >= this.#startedAt + MARGIN_MS;
       if (hasAnswered || members.length > 0 || !isLate) return;
       effects.unanswered(candidates.failed, this.#pauseMs(members, now));
@@ -296,11 +309,12 @@ export class Bootstrap {
     effects: BootstrapEffects,
   ): void {
     const candidates = this.#candidates;
-    const isFormed = this.#phase === "formed";
+    const hasFormed = this.#phase === "formed";
     candidates.removeMembers(members);
-    const max = Math.min(JOINS.perAnswer * (isFormed ? 1 : this.#answers), JOINS.max);
+    const max = Math.min(JOINS.perAnswer * (hasFormed ? 1 : this.#answers), JOINS.max);
     for (const address of candidates.draw(max, rng)) effects.join(address);
-    if (isFormed) return candidates.stopTrying();
+    if (hasFormed && candidates.areTried && !this.#isAsking) this.#tried(members, now, effects);
+    if (hasFormed) return candidates.stopTrying();
     const silentMs = candidates.areTried ? 0 : RESPONSE_MS;
     if (this.#listedAt >= this.#wholeAt + silentMs && !candidates.hasWaiting) effects.contacted();
     if (members.length === 0) {
@@ -315,12 +329,23 @@ export class Bootstrap {
     }
   }
 
+  /** A member that is still forming has opened no ring and has begun no search, so it cannot be a successor yet. */
+  #tried(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+    const isWaiting = this.#isClosing && members.length > 0 && !members.some(isFormed);
+    this.#checkAt = isWaiting ? later(now, CHECK_MS) : NEVER;
+    if (!isWaiting) effects.tried();
+  }
+
   #form(by: "joined" | "first", effects: BootstrapEffects, hasUnreached = false): void {
     if (this.#phase === "formed") return;
     this.#phase = "formed";
     this.#aloneAt = NEVER;
     effects.ready(by, hasUnreached);
   }
+}
+
+function isFormed({ isForming }: KnownMember): boolean {
+  return !isForming;
 }
 
 function steadyMs({ length }: readonly KnownMember[]): number {
