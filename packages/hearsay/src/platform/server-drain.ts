@@ -52,7 +52,7 @@ export class ServerDrain {
   afterHooks(): void {
     this.#isRefusing = this.#isTerminating;
     if (!this.#isRefusing) return;
-    for (const server of this.#servers) if (server.listening) server.close();
+    for (const server of this.#servers) this.#refuse(server);
   }
 
   /** Called when the node has stopped. */
@@ -66,12 +66,19 @@ export class ServerDrain {
     return DRAIN_SHARE * this.#closeTimeoutMs;
   }
 
+  #refuse(server: Server): void {
+    if (!server.listening) return;
+    server.close();
+    // Keeps the process alive in the server's place, so that the signal still decides its exit status.
+    setTimeout(() => {}, 2 * this.#closeTimeoutMs);
+  }
+
   readonly #onRequest = (message: unknown): void => {
     const { server, response } = message as { server?: unknown; response: ServerResponse };
     if (!(server instanceof net().Server)) return;
     if (this.#isRefusing) {
       response.shouldKeepAlive = false;
-      if (server.listening) server.close();
+      this.#refuse(server);
     }
     if (this.#servers.has(server)) return;
     this.#servers.add(server);

@@ -47,7 +47,7 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
 }
 
 /**
- * How long a node that shuts down waits for a running lookup, and then for its withdrawal. An entry
+ * How long a node that shuts down waits for a running lookup, for its abort, and for its withdrawal. An entry
  * that stays expires by itself.
  */
 const WITHDRAW_MS = 500;
@@ -66,6 +66,8 @@ export class BootstrapRunner implements SeedSource {
   #lookupDone: Promise<void> = Promise.resolve();
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
+  #sought: Promise<void> | undefined;
+  #endSearch: () => void = noop;
   #cancel: () => void = noop;
   /** No further lookups or joins start. */
   #isStopped = false;
@@ -96,8 +98,11 @@ export class BootstrapRunner implements SeedSource {
     this.#handle({ type: "listWanted" });
   }
 
-  joinNewcomers(): void {
+  findSuccessor(): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    const sought = (this.#sought = new Promise((resolve) => (this.#endSearch = resolve)));
     this.#handle({ type: "closing" });
+    return sought;
   }
 
   joinedByHand(): void {
@@ -108,9 +113,11 @@ export class BootstrapRunner implements SeedSource {
     this.#isStopped = this.#isReleased = true;
     this.#cancel();
     this.#lookup?.abort();
+    this.#endSearch();
   }
 
   async withdraw(): Promise<void> {
+    if (this.#sought !== undefined) await this.#sought;
     if (this.#isStopped) return;
     const { provider, self, trouble } = this.#options;
     if (provider.withdraw === undefined) return this.stop();
@@ -119,8 +126,9 @@ export class BootstrapRunner implements SeedSource {
     // An aborted lookup could still register this node after the withdrawal.
     await this.#briefly(this.#lookupDone);
     this.#lookup?.abort();
+    await this.#briefly(this.#lookupDone);
     const call = new AbortController();
-    const done = this.#lookupDone
+    const done = Promise.resolve()
       .then(() => provider.withdraw?.({ ...self, ttlMs: 0, signal: call.signal }))
       .catch((cause: unknown) => trouble("withdraw", withdrawalFailed(provider, cause)));
     await this.#briefly(done);
@@ -166,6 +174,7 @@ export class BootstrapRunner implements SeedSource {
     },
     tried: () => this.#options.tried(),
     contacted: () => this.#options.contacted(),
+    successorSought: () => this.#endSearch(),
     ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);

@@ -1,23 +1,24 @@
 /** What the last instance of a deployment leaves to its successor, and what it reports. */
 import { expect, test } from "vitest";
+import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 import { failureOf, simulate } from "../maps/test/durable-cluster.ts";
 import type { DurableCluster } from "../maps/test/durable-cluster.ts";
 
-/** Starts nodes with a common registry, which answers each node's first lookup after `delayMs`. */
-function registryOf({ cluster, node }: DurableCluster) {
+/** Starts nodes with a common registry, which answers each lookup after `delayMs`. */
+function registryOf({ cluster, node }: DurableCluster, onLookup = (_name: string) => {}) {
   const listed = new Set<string>();
   return (name: string, delayMs = 0) => {
-    let waitMs = delayMs;
     const discovery: Discovery = {
       name: "a registry",
       isRegistry: true,
       listsAll: true,
       async find({ address }) {
         listed.add(address);
-        await cluster.sleep(waitMs);
-        waitMs = 0;
-        return [...listed];
+        const list = [...listed];
+        onLookup(name);
+        await cluster.sleep(delayMs);
+        return list;
       },
       withdraw: async ({ address }) => void listed.delete(address),
     };
@@ -55,6 +56,47 @@ test.for(["all", "majority"] as const)(
     }),
 );
 
+test("instances that close together do not rely on each other", () =>
+  simulate(async (scene) => {
+    const start = registryOf(scene);
+    const olds = [await start("a"), await start("b")];
+    for (const old of olds) await old.map("m").set(old.name, 1);
+    await scene.cluster.sleep("2s");
+    const copy = (await start("new", 400)).map("m");
+    await Promise.all(olds.map((old) => old.close()));
+    await copy.ready({ complete: true });
+    expect([copy.size, scene.troubles]).toEqual([2, []]);
+  }));
+
+test("a lookup that began before the successor started is repeated", () =>
+  simulate(async (scene) => {
+    let onLookup = () => {};
+    const start = registryOf(scene, () => onLookup());
+    const old = await start("old", 100);
+    await old.map("m").set("k", 1);
+    await old.map("m").ready();
+    await new Promise<void>((resolve) => (onLookup = resolve));
+    const copy = (await start("new", 400)).map("m");
+    await old.close();
+    await copy.ready({ complete: true });
+    expect([copy.get("k"), scene.troubles]).toEqual([1, []]);
+  }));
+
+test("a node withdraws although its last lookup never ends", () =>
+  simulate(async ({ node }) => {
+    let [lookups, isListed] = [0, true];
+    const discovery: Discovery = {
+      name: "a registry",
+      isRegistry: true,
+      find: ({ address }) => (lookups++ === 0 ? [address] : new Promise(() => {})),
+      withdraw: async () => void (isListed = false),
+    };
+    const a = await node("a", { discovery });
+    await a.map("m").ready();
+    await a.close();
+    expect([lookups, isListed]).toEqual([2, false]);
+  }));
+
 test("without a successor, close() takes only one more lookup", () =>
   simulate(async (scene) => {
     const node = await registryOf(scene)("a");
@@ -80,7 +122,7 @@ test.for(["close", "stop"] as const)("every write that resolves during %s arrive
     await a[end]();
     expect(await failure).toMatchObject({
       code: "ERR_STATE",
-      message: expect.stringContaining("shutting down"),
+      message: "the node is stopping",
     });
     expect([copy.size, troubles]).toEqual([written, []]);
   }),
@@ -114,3 +156,25 @@ test("a lock that close() abandons rejects as lost, unlike a call that never got
       { code: "ERR_STATE" },
     ]);
   }));
+
+test("a successor that is still searching does not report the replicas that have handed over", async () => {
+  for (let seed = 11; seed <= 20; seed++) {
+    const cluster = new VirtualCluster({ seed, network: { latencyMs: [1, 8] } });
+    const start = async (name: string) => {
+      const node = await cluster.launch({ name, discovery: "auto" });
+      const map = node.map("m");
+      node.onClose("an adapter", () => map.close());
+      return { node, map };
+    };
+    await cluster.run(async () => {
+      const olds = await Promise.all(["a", "b", "c"].map(start));
+      await olds[0]!.map.set("k", 1);
+      await cluster.sleep("10s");
+      const { map } = await start("n");
+      await cluster.sleep(15);
+      await Promise.all(olds.map(({ node }) => node.close()));
+      await map.ready({ complete: true });
+      expect(map.get("k")).toBe(1);
+    });
+  }
+});

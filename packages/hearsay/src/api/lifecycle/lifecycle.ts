@@ -242,9 +242,8 @@ export class Lifecycle implements ShutdownNode {
     if (doubt !== undefined) this.trouble(doubt);
     const { closeTimeoutMs } = this.#options;
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
-    const { readiness } = this.subsystems;
     // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
-    const withdraw = (): unknown => readiness.by && !readiness.firstJoin() && seeds.withdraw?.();
+    const withdraw = (): unknown => this.subsystems.readiness.by && seeds.withdraw?.();
     if (seeds.withdraw !== undefined) this.shutdown.onClose("discovery", withdraw);
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();

@@ -184,9 +184,10 @@ export function makeNode(
   if (antiEntropy && requests)
     all.push(new UpdatesProtocol({ name, agreement, maps: antiEntropy }));
   const keepMs = configs.maps?.forgetAfterMs ?? LONGEST_FORGET_MS;
+  const limits = configs.maps ?? {};
   const durable =
     hasDatabase === true
-      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs, schema })
+      ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs, limits, schema })
       : undefined;
   if (durable !== undefined) all.push(durable);
   const own = tenants(context);

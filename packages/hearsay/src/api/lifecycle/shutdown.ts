@@ -4,7 +4,7 @@
  *                                                                  close, until    leave, at most   stop, at most
  *     1  end jobs and locks                                        5 s             stopWithinMs     stopWithinMs
  *        run hooks (`onClose`), end the handlers that run now      5 s             ·                2 s, hooks only
- *        the last ready node: wait for a starting instance         2 s             ·                ·
+ *        wait for an instance that has just started                2 s             ·                ·
  *     2  flush messages and writes, hand over maps                 6 s             ·                ·
  *     3  give up keys and votes; flush what was begun since 1      6.5 s           1 s              in step 6
  *     4  announce the leave                                        7 s             5 s + 5 s        ·
@@ -135,9 +135,9 @@ export class Shutdown {
   /** Steps 1 to 5. */
   async #closeSteps(run: ShutdownRun): Promise<boolean> {
     const handlers = this.#handlers();
-    const newcomers = this.#joinNewcomers();
+    const search = this.#findSuccessor();
     await Promise.all([
-      newcomers && this.#deadline.wait(newcomers, this.#limit("work")),
+      search && this.#deadline.wait(search, this.#limit("work")),
       this.#endJobs(run),
       this.#runHooks(run, { inOrder: Infinity, all: Infinity }),
       this.#endHandlers(run, handlers),
@@ -161,17 +161,16 @@ export class Shutdown {
     return isKnown;
   }
 
-  /** The last node of a cluster may have a successor that has started, but is not ready yet. */
-  #joinNewcomers(): Promise<void> | undefined {
-    const { seeds } = this.#node.need();
+  /** The only instance that stays may have started so recently that it is no member yet. */
+  #findSuccessor(): Promise<void> | undefined {
     const { subsystems } = this.#node;
     const { readiness, maps } = subsystems;
     const hasData = (maps?.stats.open ?? 0) > 0 || subsystems.need("groups").hasOpen;
-    const isReady = (readiness.by ?? "alone") !== "alone";
-    if (!hasData || !isReady || seeds.joinNewcomers === undefined) return undefined;
-    readiness.joinAgain();
-    seeds.joinNewcomers();
-    return readiness.firstJoin();
+    if (!hasData || (readiness.by ?? "alone") === "alone") return undefined;
+    const search = this.#node.need().seeds.findSuccessor?.();
+    return (readiness.successorSearch = search?.then(
+      () => (readiness.successorSearch = undefined),
+    ));
   }
 
   /** Steps 1 and 3 to 5. */

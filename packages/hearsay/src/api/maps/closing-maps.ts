@@ -30,7 +30,7 @@ import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
   readonly host: NodeMapHost<Snapshots>;
-  readonly readiness: Pick<Readiness, "by" | "firstJoin">;
+  readonly readiness: Pick<Readiness, "successorSearch">;
   readonly trouble: (error: HearsayError) => void;
 }
 
@@ -219,9 +219,7 @@ export class ClosingMaps {
       host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
     const isReopened = (): boolean => this.#handing.get(store) !== closed;
     this.#handing.set(store, closed);
-    // A closing node may be joining its successor.
-    const joined = readiness.by && readiness.firstJoin();
-    if (joined !== undefined) await joined;
+    if (readiness.successorSearch !== undefined) await readiness.successorSearch;
     if (isReopened()) return;
     // Only an open map can write its snapshot, which is the only place for the writes of a node that is alone.
     if (isPrivate() && host.snapshots !== undefined && map?.isOpening === true) {

@@ -43,7 +43,8 @@ export class DurableLimits {
     const growth = table.growth(key, value, operation.ttlMs !== undefined);
     if (growth <= 0) return;
     const { maxBytes = Infinity, maxMapBytes = Infinity } = this.#config;
-    if (table.bytes + growth > maxMapBytes) throw fullError(map, "maxMapBytes", maxMapBytes);
+    if (table.bytes - table.deletedBytes + growth > maxMapBytes)
+      throw fullError(map, "maxMapBytes", maxMapBytes);
     if (machine.bytes + growth > maxBytes) throw fullError(map, "maxBytes", maxBytes);
   }
 }

@@ -1,6 +1,7 @@
 /** Expiry, `clear` and the removal of tombstones run in steps. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
+import { contentsOf, simulate } from "./test/durable-cluster.ts";
 
 const KEYS = Array.from({ length: 5000 }, (_, i) => `key:${i}`);
 const CONFLICTS = ["last-writer-wins", "observed-remove"] as const;
@@ -60,3 +61,20 @@ test.for(CONFLICTS)("clear() spares the keys that are written while it runs: %s"
     expect([...map.keys()].toSorted()).toEqual(["key:0", "key:4999", "new"]);
   });
 });
+
+test.for(["maxBytes", "maxMapBytes"])("tombstones do not fill the %s of a durable map", (limit) =>
+  simulate(async ({ cluster, replica }) => {
+    const map = await replica("a", { maps: { [limit]: 1_200_000 } });
+    for (let round = 0; round < 4; round++) {
+      await Promise.all(KEYS.slice(0, 2500).map((key) => map.set(`${round} ${key}`, 1)));
+      await map.clear();
+    }
+    expect(map.view().bytes).toBeGreaterThan(1_200_000);
+    await cluster.sleep("62s");
+    expect(map.view().bytes).toBeLessThanOrEqual(300_000);
+    // The database still has the tombstone that this node has forgotten.
+    expect(await map.add("0 key:0", 5)).toBe(5);
+    await map.set("0 key:1", 2);
+    expect(contentsOf(await replica("b"))).toEqual({ "0 key:0": 5, "0 key:1": 2 });
+  }),
+);

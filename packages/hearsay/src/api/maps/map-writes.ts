@@ -93,11 +93,7 @@ export class MapWrites {
    */
   write(store: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     const { copies } = options;
-    if (this.#isRefusing) {
-      const message =
-        "the node is shutting down, and accepts no more writes: write before close(), or in an onClose hook";
-      throw new HearsayError("ERR_STATE", message);
-    }
+    if (this.#isRefusing) throw new HearsayError("ERR_STATE", "the node is stopping");
     if (options.strict === true && copies !== "all")
       throw optionError("copies", '"all", because `strict` is set', copies);
     const pace = this.#paceOf(store);

@@ -64,7 +64,7 @@ export interface MapsPorts extends ClosingPorts {
   readonly soon?: DurablePorts["soon"];
   readonly rng: Rng;
   readonly readiness: ClosingPorts["readiness"] &
-    Pick<Readiness, "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
+    Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */
   readonly ready: (map: string, from: string | undefined) => void;

@@ -33,6 +33,8 @@ export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 
 export class Readiness implements Subsystem {
+  /** Set while a closing node looks for a successor. Hand-overs wait for it. */
+  successorSearch: Promise<void> | undefined;
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();
   readonly #contacted = new Latch();
@@ -104,15 +106,9 @@ export class Readiness implements Subsystem {
     return this.#firstJoin.wait();
   }
 
-  /** A ready node makes another attempt to join, for which `firstJoin` waits too. */
-  joinAgain(): void {
-    this.#firstJoin ??= new Latch();
-  }
-
   /** An attempt to join has ended, with or without success. */
   tried(): void {
     this.#cancelFirstJoin?.();
-    this.#cancelFirstJoin = undefined;
     this.#firstJoin?.resolve();
     this.#firstJoin = undefined;
   }

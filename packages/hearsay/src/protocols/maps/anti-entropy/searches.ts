@@ -65,6 +65,8 @@ interface SearchState {
   readonly answers: Map<PeerId, Answer>;
   /** Questions to each replica since its latest answer. */
   readonly unanswered: Map<PeerId, number>;
+  /** Closing replicas that have handed all their contents to this node. Their exit loses nothing. */
+  readonly predecessors: Set<PeerId>;
   /** Replicas that get an answer when the phase changes. */
   readonly askers: Set<PeerId>;
   /** At a root: the members whose answer is missing. `undefined` while this node waits for one of its ancestors. */
@@ -269,6 +271,10 @@ export class Searches {
     if (isOpen) return;
     state.askers.delete(peer);
     state.queue = state.queue.filter((other) => other !== peer);
+  }
+
+  onHandedOver(store: string, peer: PeerId): void {
+    this.states.get(store)?.predecessors.add(peer);
   }
 
   /** This node is overloaded. */
@@ -522,6 +528,7 @@ function askAgain(state: SearchState): void {
 
 /** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
 function noteLoss(state: SearchState, peer: PeerId): void {
+  if (state.predecessors.has(peer)) return;
   const answer = state.answers.get(peer);
   if (answer === undefined || answer.rows > 0) state.doubt = "lost";
 }
@@ -556,6 +563,7 @@ function newSearchState(): SearchState {
     mostRows: 0,
     answers: new Map(),
     unanswered: new Map(),
+    predecessors: new Set(),
     askers: new Set(),
     awaited: undefined,
     queue: [],

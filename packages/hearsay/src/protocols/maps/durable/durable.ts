@@ -72,10 +72,10 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.statements > 0;
   }
 
-  /** The estimated memory of all tables. */
+  /** The estimated memory of all rows that have a value. */
   get bytes(): number {
     let bytes = 0;
-    for (const { table } of this.state.maps.values()) bytes += table.bytes;
+    for (const { table } of this.state.maps.values()) bytes += table.bytes - table.deletedBytes;
     return bytes;
   }
 
@@ -381,6 +381,7 @@ function onTimeout(step: Step): void {
     else workAt(step, yielded.until);
   }
   for (const map of state.maps.values()) work(step, map);
+  forgetDeletions(step);
   flush(step);
 }
 
@@ -398,12 +399,24 @@ function tick(step: Step): void {
   }
 }
 
+/** Safety needs a deletion only for `MIN_KEEP_MS`, because the database keeps it. Later it saves a round trip if its key is written again. */
+function forgetDeletions(step: Step): void {
+  const { state, parts, now } = step;
+  const { maxBytes = Infinity, maxMapBytes = Infinity } = parts.limits;
+  let total = 0;
+  for (const { table } of state.maps.values()) total += table.deletedBytes;
+  for (const { table } of state.maps.values()) {
+    const lacksRoom = total > maxBytes / 4 || table.deletedBytes > maxMapBytes / 4;
+    const beforeMs = databaseMs(step) - (lacksRoom ? MIN_KEEP_MS : parts.keepMs);
+    if (table.forget(beforeMs, MAX_STATEMENT_ROWS)) workAt(step, now + 1);
+  }
+}
+
 function work(step: Step, map: DurableMap): void {
   const { now } = step;
   const nowMs = databaseMs(step);
   reportRemoved(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS));
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
-  if (map.table.forget(nowMs - step.parts.keepMs, MAX_STATEMENT_ROWS)) workAt(step, now + 1);
   continueLoad(step, map);
   migrate(step, map);
   const left = map.queues.size + map.blocked.size + (map.migration?.changed.size ?? 0);

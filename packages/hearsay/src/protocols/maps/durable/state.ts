@@ -6,6 +6,7 @@ import { Deadlines, Fifo, NEVER, TransientMap } from "../../../core/kernel/index
 import type { DirectoryEffects, DirectoryView, Instant } from "../../../core/kernel/index.ts";
 import type { PeerId, Peers, RowKey, RowWrite, UpperEffects } from "../../../core/kernel/index.ts";
 import type { AntiEntropy } from "../anti-entropy/index.ts";
+import type { ByteLimits } from "../replication/index.ts";
 import type { DurableEvent, Operation, Version } from "./events.ts";
 import { DurableTable } from "./table.ts";
 import type { DurableMessage, Polled, RowHead, SentRow } from "./wire.ts";
@@ -234,6 +235,8 @@ export interface DurableParts {
   readonly plain: Pick<AntiEntropy, "name" | "store" | "wallMs"> | undefined;
   /** How long deletions are kept. */
   readonly keepMs: number;
+  /** The memory for the values of all maps, and of one map. Deletions may take a quarter as much. */
+  readonly limits: Pick<ByteLimits, "maxBytes" | "maxMapBytes">;
   /** See `DatabaseServices.schema`. */
   readonly schema: string | undefined;
 }

@@ -23,6 +23,8 @@ export class DurableTable {
 
   /** The estimated memory of all rows. */
   bytes = 0;
+  /** The part of `bytes` that rows without a value take. */
+  deletedBytes = 0;
   /** The tag of a key is the reload during or after which its row arrived. */
   private readonly rows = new KeyTable();
   private readonly stamps = new NumberColumn();
@@ -74,9 +76,10 @@ export class DurableTable {
     return this.rows.keys(prefix);
   }
 
-  /** How many bytes a write would add. */
+  /** How many bytes of values a write would add. */
   growth(key: string, value: Uint8Array, expires: boolean): number {
-    return weightOf(key, value.length, expires) - this.weight(key, this.rows.find(key));
+    const replaced = this.hasValue(key) ? this.weight(key, this.rows.find(key)) : 0;
+    return weightOf(key, value.length, expires) - replaced;
   }
 
   /**
@@ -103,7 +106,7 @@ export class DurableTable {
     this.stamps.set(slot, stamp);
     this.expiryTimes.set(slot, expiresAt);
     this.bytes += weightOf(key, value?.length, expiresAt !== undefined);
-    if (value === undefined) this.deletions.set(key, nowMs);
+    if (value === undefined) this.noteDeletion(key, slot, nowMs);
     else if (expiresAt !== undefined) this.expiries.set(slot, expiresAt);
     return value !== undefined || hadValue;
   }
@@ -118,7 +121,7 @@ export class DurableTable {
       this.release(key, slot);
       this.rows.set(key, undefined);
       this.bytes += this.weight(key, slot);
-      this.deletions.set(key, nowMs);
+      this.noteDeletion(key, slot, nowMs);
       keys.push(key);
     }
     return keys;
@@ -154,10 +157,17 @@ export class DurableTable {
     return weightOf(key, this.rows.lengthAt(slot), this.expiryTimes.get(slot) !== undefined);
   }
 
+  private noteDeletion(key: string, slot: number, nowMs: number): void {
+    this.deletions.set(key, nowMs);
+    this.deletedBytes += this.weight(key, slot);
+  }
+
   private release(key: string, slot: number): void {
     this.bytes -= this.weight(key, slot);
-    if (!this.rows.hasValueAt(slot)) this.deletions.delete(key);
-    else if (this.expiryTimes.get(slot) !== undefined) this.expiries.set(slot, undefined);
+    if (!this.rows.hasValueAt(slot)) {
+      this.deletions.delete(key);
+      this.deletedBytes -= this.weight(key, slot);
+    } else if (this.expiryTimes.get(slot) !== undefined) this.expiries.set(slot, undefined);
   }
 }
 

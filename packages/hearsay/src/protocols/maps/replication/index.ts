@@ -52,3 +52,4 @@ export { mapValue } from "./kinds/map-kind.ts";
 export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
 export { RecentWrites } from "./api-0.2.ts";
 export type { SnapshotStore } from "./snapshot-store.ts";
+export type { ByteLimits } from "./map-room.ts";

@@ -23,6 +23,7 @@ import {
 import type { Address, InstanceListing, Instant, Rng } from "../../../core/kernel/index.ts";
 import { Candidates } from "./candidates.ts";
 import type { JoinFailureKind, KnownMember } from "./candidates.ts";
+import { SuccessorSearch } from "./successor-search.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
@@ -35,7 +36,7 @@ export type BootstrapInput =
     }
   /** A ring waits for a newer list. */
   | { readonly type: "listWanted" }
-  /** The node closes, and needs a successor for its data. `tried` follows when a member has formed, or no instance has answered. */
+  /** The node closes, and may have the only copy of some data. `successorSought` follows. */
   | { readonly type: "closing" }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
@@ -56,10 +57,12 @@ export interface BootstrapEffects {
   join(address: Address): void;
   /** A new list has come, or a join has shown what is at a listed address. */
   listed(listing: InstanceListing): void;
-  /** An answer has come, and the first joins of its addresses are over. */
+  /** The first answer has come, and its first joins are over. */
   tried(): void;
   /** Each address of a whole list has answered, has failed, or has been silent for `RESPONSE_MS`. Repeated until the node has formed. */
   contacted(): void;
+  /** A closing node has found a new instance that is ready, has found that none is starting, or has run out of time. */
+  successorSought(): void;
   /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
   ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
   /** This node knows no member, and these listed addresses have failed. */
@@ -104,9 +107,6 @@ const TTL_ASKS = 3;
  */
 const JOINS = { perAnswer: 4, max: 32 } as const;
 
-/** Membership reports no event when a member has formed. */
-const CHECK_MS = 50;
-
 export class Bootstrap {
   readonly #options: BootstrapOptions;
   readonly #candidates = new Candidates();
@@ -125,9 +125,7 @@ export class Bootstrap {
   #aloneAt: Instant = NEVER;
   #isKnown = false;
   #isListWanted = false;
-  #isClosing = false;
-  /** When a closing node checks again whether a member has formed. */
-  #checkAt: Instant = NEVER;
+  #successor: SuccessorSearch | undefined;
   /** The latest list without malformed entries. */
   #list:
     | { askedAt: Instant; addresses: readonly Address[]; overdue: readonly Address[] }
@@ -138,11 +136,24 @@ export class Bootstrap {
   }
 
   get deadline(): Instant {
-    return earlier(earlier(this.#dueAt, this.#aloneAt), this.#checkAt);
+    return earlier(earlier(this.#dueAt, this.#aloneAt), this.#successor?.deadline ?? NEVER);
   }
 
   handle(input: BootstrapInput, now: Instant, rng: Rng, effects: BootstrapEffects): void {
     const members = this.#options.members();
+    this.#onInput(input, members, now, rng, effects);
+    if (this.#successor?.isOver(members, this.#candidates.isTrying, now) !== true) return;
+    this.#successor = undefined;
+    effects.successorSought();
+  }
+
+  #onInput(
+    input: BootstrapInput,
+    members: readonly KnownMember[],
+    now: Instant,
+    rng: Rng,
+    effects: BootstrapEffects,
+  ): void {
     switch (input.type) {
       case "start":
         this.#startedAt = now;
@@ -159,8 +170,7 @@ export class Bootstrap {
         this.#isListWanted = true;
         return this.#hasten(members, now);
       case "closing":
-        this.#isClosing = true;
-        if (members.some(isFormed)) return effects.tried();
+        this.#successor = new SuccessorSearch(members, this.#isAsking, now);
         return this.#isAsking ? undefined : this.#ask(members, now, effects);
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
@@ -175,7 +185,6 @@ export class Bootstrap {
   }
 
   #onTimeout(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
-    if (now >= this.#checkAt) this.#tried(members, now, effects);
     if (now >= this.#aloneAt) {
       this.#aloneAt = NEVER;
       if (members.length > 0) this.#form("joined", effects, true);
@@ -216,13 +225,13 @@ export class Bootstrap {
       this.#isKnown = true;
       effects.unknown();
     }
-    if (others.length === 0) this.#tried(members, now, effects);
+    if (others.length === 0) effects.tried();
     this.#awaitNext(members, now, effects);
   }
 
   #onUnlisted(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#firstAt = NEVER;
-    this.#tried(members, now, effects);
+    effects.tried();
     // Others may have found this node.
     if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects, true);
     this.#awaitNext(members, now, effects);
@@ -230,7 +239,8 @@ export class Bootstrap {
 
   #awaitNext(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
     this.#isAsking = false;
-    this.#dueAt = later(now, this.#pauseMs(members, now));
+    const isOutdated = this.#successor?.onLookupEnded() === true;
+    this.#dueAt = isOutdated ? now : later(now, this.#pauseMs(members, now));
     this.#hasten(members, now);
     if (this.#phase === "formed") return;
     for (const at of [this.#wholeAt, this.#firstAt]) {
@@ -238,7 +248,7 @@ export class Bootstrap {
     }
     // This node knows the member only by gossip. Only a state exchange with it shows the whole
     // cluster.
-    const formed = members.find(isFormed)?.address;
+    const formed = members.find(({ isForming }) => !isForming)?.address;
     if (formed !== undefined && this.#candidates.begin(formed)) effects.join(formed);
   }
 
@@ -288,14 +298,14 @@ export class Bootstrap {
     candidates.removeMembers(members);
     if (candidates.outcomeOf(address) !== before) this.#report(effects);
     if (hasAnswered && members.length > 0) {
-      this.#tried(members, now, effects);
+      effects.tried();
       const partners = members.filter((member) => member.address === address);
       // Behind a second address, the partner may be any member.
       const possible = partners.length > 0 ? partners : members;
-      const areFormed = possible.every((one) => isFormed(one) && one.wasForming !== true);
-      if (areFormed) this.#form("joined", effects, candidates.hasSilent);
+      const isFormed = possible.every((one) => !one.isForming && one.wasForming !== true);
+      if (isFormed) this.#form("joined", effects, candidates.hasSilent);
     } else if (candidates.areTried) {
-      this.#tried(members, now, effects);
+      effects.tried();
       const isLate = now >= this.#startedAt + MARGIN_MS;
       if (hasAnswered || members.length > 0 || !isLate) return;
       effects.unanswered(candidates.failed, this.#pauseMs(members, now));
@@ -309,12 +319,11 @@ export class Bootstrap {
     effects: BootstrapEffects,
   ): void {
     const candidates = this.#candidates;
-    const hasFormed = this.#phase === "formed";
+    const isFormed = this.#phase === "formed";
     candidates.removeMembers(members);
-    const max = Math.min(JOINS.perAnswer * (hasFormed ? 1 : this.#answers), JOINS.max);
+    const max = Math.min(JOINS.perAnswer * (isFormed ? 1 : this.#answers), JOINS.max);
     for (const address of candidates.draw(max, rng)) effects.join(address);
-    if (hasFormed && candidates.areTried && !this.#isAsking) this.#tried(members, now, effects);
-    if (hasFormed) return candidates.stopTrying();
+    if (isFormed) return candidates.stopTrying();
     const silentMs = candidates.areTried ? 0 : RESPONSE_MS;
     if (this.#listedAt >= this.#wholeAt + silentMs && !candidates.hasWaiting) effects.contacted();
     if (members.length === 0) {
@@ -329,23 +338,12 @@ export class Bootstrap {
     }
   }
 
-  /** A member that is still forming has opened no ring and has begun no search, so it cannot be a successor yet. */
-  #tried(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
-    const isWaiting = this.#isClosing && members.length > 0 && !members.some(isFormed);
-    this.#checkAt = isWaiting ? later(now, CHECK_MS) : NEVER;
-    if (!isWaiting) effects.tried();
-  }
-
   #form(by: "joined" | "first", effects: BootstrapEffects, hasUnreached = false): void {
     if (this.#phase === "formed") return;
     this.#phase = "formed";
     this.#aloneAt = NEVER;
     effects.ready(by, hasUnreached);
   }
-}
-
-function isFormed({ isForming }: KnownMember): boolean {
-  return !isForming;
 }
 
 function steadyMs({ length }: readonly KnownMember[]): number {

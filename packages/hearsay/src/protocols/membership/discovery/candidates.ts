@@ -46,6 +46,11 @@ export class Candidates {
     return this.#due.some((address) => this.#outcomes.get(address) === "untried");
   }
 
+  /** Whether the first join of some address is in flight. */
+  get isTrying(): boolean {
+    return [...this.#underWay].some((address) => this.#outcomes.get(address) === "untried");
+  }
+
   get hasSilent(): boolean {
     return [...this.#outcomes.values()].includes("silent");
   }
