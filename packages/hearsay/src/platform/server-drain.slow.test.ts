@@ -89,3 +89,16 @@ test.each([
     Array(3).fill(isListening),
   );
 });
+
+test("during the wait, a server that was closed keeps no connection alive", async () => {
+  const [closed, open] = [new Server(), new Server()];
+  await once(open.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void open.close());
+  waitingFor([closed, open]);
+  const keepsAlive = [closed, open].map((server) => {
+    const response = { shouldKeepAlive: true };
+    channel("http.server.request.start").publish({ server, response });
+    return response.shouldKeepAlive;
+  });
+  expect(keepsAlive).toEqual([false, true]);
+});

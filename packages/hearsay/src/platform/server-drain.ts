@@ -76,10 +76,10 @@ export class ServerDrain {
   readonly #onRequest = (message: unknown): void => {
     const { server, response } = message as { server?: unknown; response: ServerResponse };
     if (!(server instanceof net().Server)) return;
-    if (this.#isRefusing) {
-      response.shouldKeepAlive = false;
-      this.#refuse(server);
-    }
+    if (this.#isRefusing) this.#refuse(server);
+    // `server.close()` ends only idle connections, so a busy connection would outlast the node.
+    const isEnding = this.#isRefusing || this.#wait !== undefined;
+    if (isEnding && !server.listening) response.shouldKeepAlive = false;
     if (this.#servers.has(server)) return;
     this.#servers.add(server);
     server.once("close", () => {
