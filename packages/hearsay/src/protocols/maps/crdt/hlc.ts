@@ -14,7 +14,7 @@
  */
 import { checkInteger, MINUTE_MS, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
-import type { KeyQueue } from "./row-table.ts";
+import type { DeletedKeys } from "./row-table.ts";
 
 /** Stamps of one millisecond. A safe integer has 11 bits beside the 42 of the time. */
 const STAMPS_PER_MS = 2048;
@@ -83,7 +83,7 @@ export function timesOf(arrived?: number, expires?: number): RowTimes | undefine
 const SAMPLES = 1000;
 
 /** The age that half of some keys exceed, from a sample of them; 0 if there are none. */
-export function middleAge(keys: KeyQueue, ageOf: (key: string) => number | undefined): number {
+export function middleAge(keys: DeletedKeys, ageOf: (key: string) => number | undefined): number {
   const ages: number[] = [];
   const step = Math.max(1, Math.floor(keys.size / SAMPLES));
   for (const key of keys.every?.(step) ?? [...keys].filter((_, i) => i % step === 0)) {

@@ -51,4 +51,4 @@ export type { ValueField, ValueOptions } from "./values.ts";
 export { VersionedMap } from "./versioned-map.ts";
 export type { Versioned } from "./versioned-map.ts";
 export { contextField, deltaField, rowsField } from "./wire.ts";
-export type { KeyQueue } from "./row-table.ts";
+export type { DeletedKeys } from "./row-table.ts";

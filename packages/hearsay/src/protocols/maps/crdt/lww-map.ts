@@ -12,7 +12,7 @@ import { DotSet } from "./dots.ts";
 import { LAST_STAMP, latestStamp, middleAge, timesOf } from "./hlc.ts";
 import type { HybridClock } from "./hlc.ts";
 import { OrderedStore } from "./ordered-store.ts";
-import type { KeyQueue } from "./row-table.ts";
+import type { DeletedKeys } from "./row-table.ts";
 import { ValueGuard } from "./values.ts";
 import type { ValueOptions } from "./values.ts";
 
@@ -78,7 +78,7 @@ abstract class LastWriterWins<V> extends OrderedStore<V> {
   }
 
   /** @internal */
-  get tombstoneKeys(): KeyQueue {
+  get tombstoneKeys(): DeletedKeys {
     return this.deletedKeys();
   }
 

@@ -17,12 +17,12 @@ import { DeltaStore } from "./delta-store.ts";
 import type { CrdtOptions, RowRest, RowsOutcome } from "./delta-store.ts";
 import { DotSet, runsOf } from "./dots.ts";
 import type { DotRuns } from "./dots.ts";
-import type { KeyQueue, RowTable } from "./row-table.ts";
+import type { DeletedKeys, RowTable } from "./row-table.ts";
 
 export abstract class OrderedStore<V> extends DeltaStore<V> {
   readonly #rows: RowTable<V>;
   /** Keys whose row has no value. */
-  readonly #deleted: KeyQueue;
+  readonly #deleted: DeletedKeys;
 
   constructor(options: CrdtOptions) {
     super(options);
@@ -117,7 +117,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return forgotten;
   }
 
-  protected deletedKeys(): KeyQueue {
+  protected deletedKeys(): DeletedKeys {
     return this.#deleted;
   }
 

@@ -8,7 +8,7 @@ import type { Row } from "./delta-crdt.ts";
 export interface RowTable<V> {
   readonly size: number;
   /** Where the store keeps its deleted keys. @default a `Set` */
-  readonly deleted?: KeyQueue;
+  readonly deleted?: DeletedKeys;
   /** Two calls may return different objects for the same row. */
   get(key: string): Row<V> | undefined;
   prefetch?(rows: readonly Row<V>[]): void;
@@ -18,8 +18,8 @@ export interface RowTable<V> {
   values(): Iterable<Row<V>>;
 }
 
-/** Keys in the order in which they were added. A `Set` is such a queue. */
-export interface KeyQueue extends Iterable<string> {
+/** The keys of tombstones, in the order in which they were added. A `Set` has this interface. */
+export interface DeletedKeys extends Iterable<string> {
   readonly size: number;
   add(key: string): void;
   delete(key: string): boolean;

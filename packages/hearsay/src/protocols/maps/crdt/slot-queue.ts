@@ -5,10 +5,10 @@
  */
 import type { KeyTable } from "./key-table.ts";
 import { NumberColumn } from "./number-column.ts";
-import type { KeyQueue } from "./row-table.ts";
+import type { DeletedKeys } from "./row-table.ts";
 
 /** A key must be in the table when it is added, and when it is deleted. @internal */
-export class SlotQueue implements KeyQueue {
+export class SlotQueue implements DeletedKeys {
   size = 0;
   readonly #table: KeyTable;
   /** Slot 0 is the head of the circular list. */

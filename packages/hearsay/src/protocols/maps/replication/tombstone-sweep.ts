@@ -4,7 +4,7 @@
  * @module
  */
 import type { Saved } from "../../../core/kernel/index.ts";
-import type { KeyQueue } from "../crdt/index.ts";
+import type { DeletedKeys } from "../crdt/index.ts";
 import type { SharedCrdt } from "./kinds/map-kind.ts";
 
 /** A step takes a few ms. */
@@ -53,6 +53,6 @@ export class TombstoneSweep {
   }
 }
 
-function moveToEnd(queue: KeyQueue, keys: readonly string[]): void {
+function moveToEnd(queue: DeletedKeys, keys: readonly string[]): void {
   for (const key of keys) if (queue.delete(key)) queue.add(key);
 }

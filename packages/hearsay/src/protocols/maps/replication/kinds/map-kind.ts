@@ -22,7 +22,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { CounterFolding, FoldedStore } from "../counter/folding.ts";
-import type { KeyQueue } from "../../crdt/index.ts";
+import type { DeletedKeys } from "../../crdt/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
 /** What a store needs of a replicated type. */
@@ -70,7 +70,7 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number;
   /** @internal The keys that `forget` examines. Callers may reorder them. @default there are few */
-  readonly tombstoneKeys?: KeyQueue;
+  readonly tombstoneKeys?: DeletedKeys;
   /** Forgets deletions from before this time, at most those of `keys`; returns how many. */
   forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number;
   /** Whether a row is a deletion from before this time. */
