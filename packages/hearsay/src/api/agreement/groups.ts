@@ -177,8 +177,9 @@ export class Groups implements Subsystem {
     return this.#left.wait();
   }
 
-  get hasOpen(): boolean {
-    return this.#entries.size > 0;
+  /** Whether a ring is open whose ticks no arbiter keeps. */
+  get hasDataInMemory(): boolean {
+    return [...this.#entries.values()].some(({ group }) => group.options.rule !== "arbiter");
   }
 
   /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */

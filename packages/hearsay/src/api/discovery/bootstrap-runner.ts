@@ -5,6 +5,7 @@
  */
 import { Bootstrap } from "../../protocols/membership/discovery/index.ts";
 import type {
+  AwaitedSuccessors,
   KnownMember,
   BootstrapEffects,
   BootstrapInput,
@@ -66,8 +67,8 @@ export class BootstrapRunner implements SeedSource {
   #lookupDone: Promise<void> = Promise.resolve();
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
-  #sought: Promise<void> | undefined;
-  #endSearch: () => void = noop;
+  #sought: Promise<AwaitedSuccessors> | undefined;
+  #endSearch: (awaited: AwaitedSuccessors) => void = noop;
   #cancel: () => void = noop;
   /** No further lookups or joins start. */
   #isStopped = false;
@@ -98,11 +99,15 @@ export class BootstrapRunner implements SeedSource {
     this.#handle({ type: "listWanted" });
   }
 
-  findSuccessor(): Promise<void> {
-    if (this.#isStopped) return Promise.resolve();
-    const sought = (this.#sought = new Promise((resolve) => (this.#endSearch = resolve)));
-    this.#handle({ type: "closing" });
-    return sought;
+  findSuccessor(departed: readonly Address[]): Promise<string[]> {
+    if (this.#isStopped) return Promise.resolve([]);
+    this.#sought = new Promise((resolve) => (this.#endSearch = resolve));
+    this.#handle({ type: "closing", departed });
+    const describe = (one: AwaitedSuccessors[number]): string =>
+      one === "list"
+        ? `a list of successors from ${this.#options.provider.name}`
+        : `the new instance at ${one}`;
+    return this.#sought.then((awaited) => awaited.map(describe));
   }
 
   joinedByHand(): void {
@@ -113,7 +118,7 @@ export class BootstrapRunner implements SeedSource {
     this.#isStopped = this.#isReleased = true;
     this.#cancel();
     this.#lookup?.abort();
-    this.#endSearch();
+    this.#endSearch([]);
   }
 
   async withdraw(): Promise<void> {
@@ -174,7 +179,7 @@ export class BootstrapRunner implements SeedSource {
     },
     tried: () => this.#options.tried(),
     contacted: () => this.#options.contacted(),
-    successorSought: () => this.#endSearch(),
+    successorSought: (awaited) => this.#endSearch(awaited),
     ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);

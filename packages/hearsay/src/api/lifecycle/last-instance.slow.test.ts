@@ -82,6 +82,62 @@ test("a lookup that began before the successor started is repeated", () =>
     expect([copy.get("k"), scene.troubles]).toEqual([1, []]);
   }));
 
+test("leave() waits for a successor too", () =>
+  simulate(async (scene) => {
+    const start = registryOf(scene);
+    const old = await start("old");
+    await old.ring("cron").once("k");
+    const ring = (await start("new", 200)).ring("cron");
+    await old.leave();
+    await old.close();
+    expect([await ring.once("k"), scene.troubles]).toEqual([false, []]);
+  }));
+
+test("a failed lookup is repeated", () =>
+  simulate(async (scene) => {
+    let failures = 0;
+    const start = registryOf(scene, (name) => {
+      if (name === "old" && failures-- > 0) throw new Error("no route");
+    });
+    const old = await start("old");
+    await old.map("m").set("k", 1);
+    await old.map("m").ready();
+    const copy = (await start("new", 600)).map("m");
+    failures = 1;
+    await old.close();
+    await copy.ready();
+    expect(copy.get("k")).toBe(1);
+  }));
+
+test.for([
+  ["is reported by the last instance", ["old"], 1],
+  ["does not matter if another member stays", ["old", "other"], 0],
+] as const)("a paused successor %s", ([, names, count]) =>
+  simulate(async (scene) => {
+    const start = registryOf(scene);
+    for (const name of names) await (await start(name)).map("m").set(name, 1);
+    await scene.cluster.sleep("2s");
+    const { address } = await start("new", 200);
+    scene.cluster.pause("new");
+    await scene.cluster.node("old").close();
+    const report = expect.stringContaining(`waiting for the new instance at ${address}`);
+    expect(scene.troubles.map(({ message }) => message)).toEqual(Array(count).fill(report));
+  }),
+);
+
+test("the last instance does not wait for a member that has left, but is still listed", () =>
+  simulate(async ({ cluster, node, troubles }) => {
+    const listed = new Set<string>();
+    const discovery: Discovery = { name: "DNS", find: ({ address }) => [...listed.add(address)] };
+    const [a, b] = [await node("a", { discovery }), await node("b", { discovery })];
+    await a.map("m").ready();
+    await b.close();
+    cluster.partition(["a"], ["b"]);
+    const closedAt = cluster.now();
+    await a.close();
+    expect([cluster.now() - closedAt < 500, troubles]).toEqual([true, []]);
+  }));
+
 test("a node withdraws although its last lookup never ends", () =>
   simulate(async ({ node }) => {
     let [lookups, isListed] = [0, true];

@@ -34,8 +34,8 @@ export interface SeedSource {
   start(): void;
   /** Membership needs the addresses of the seeds, to find lost or unknown members. */
   wanted(): unknown;
-  /** Joins the instances that have just started. Resolves when one of them is ready, or after a short time. */
-  findSuccessor?(): Promise<void>;
+  /** Joins the instances that have just started, until one of them is ready. Resolves with what has timed out. */
+  findSuccessor?(departed: readonly Address[]): Promise<string[]>;
   /** The program has joined a member. */
   joinedByHand?(): void;
   /** Stops, and removes the registration of this node. */

@@ -4,7 +4,7 @@
  *                                                                  close, until    leave, at most   stop, at most
  *     1  end jobs and locks                                        5 s             stopWithinMs     stopWithinMs
  *        run hooks (`onClose`), end the handlers that run now      5 s             ·                2 s, hooks only
- *        wait for an instance that has just started                2 s             ·                ·
+ *        wait for an instance that has just started                2 s             2 s              ·
  *     2  flush messages and writes, hand over maps                 6 s             ·                ·
  *     3  give up keys and votes; flush what was begun since 1      6.5 s           1 s              in step 6
  *     4  announce the leave                                        7 s             5 s + 5 s        ·
@@ -83,6 +83,7 @@ export class Shutdown {
   /** The run of `close` or `stop`, whichever came first. */
   #final: ShutdownRun | undefined;
   #isClosing = false;
+  #missedSuccessors: string[] = [];
 
   constructor(node: ShutdownNode, clock: Clock) {
     this.#node = node;
@@ -157,27 +158,43 @@ export class Shutdown {
     // Updates can commit until the node has left their rings.
     await this.#flushWrites(run, hasLease ? this.#limit("keys", CONFIRM_MS) : limit);
     const isKnown = await this.#announceLeave(run);
+    this.#reportMissedSuccessors(run);
     await this.#sendLastAnswers(run, this.#limit("goodbye"));
     return isKnown;
   }
 
-  /** The only instance that stays may have started so recently that it is no member yet. */
-  #findSuccessor(): Promise<void> | undefined {
+  /** The only instance that stays may have started so recently that it is no member yet. A node searches only once. */
+  #findSuccessor(): Promise<unknown> | undefined {
     const { subsystems } = this.#node;
     const { readiness, maps } = subsystems;
-    const hasData = (maps?.stats.open ?? 0) > 0 || subsystems.need("groups").hasOpen;
-    if (!hasData || (readiness.by ?? "alone") === "alone") return undefined;
-    const search = this.#node.need().seeds.findSuccessor?.();
-    return (readiness.successorSearch = search?.then(
-      () => (readiness.successorSearch = undefined),
-    ));
+    const groups = subsystems.need("groups");
+    const { seeds, membership } = this.#node.need();
+    const isNeeded = maps?.hasDataInMemory === true || groups.hasDataInMemory;
+    const isReady = (readiness.by ?? "alone") !== "alone" && !groups.isLeaving;
+    if (isNeeded && isReady && seeds.findSuccessor !== undefined) {
+      const known = [...membership.members(), ...membership.gone(this.#clock.now())];
+      const departed = known.filter(({ state }) => state === "dead" || state === "left");
+      readiness.successorSearch ??= seeds
+        .findSuccessor(departed.map(({ address }) => address))
+        .then((missed) => void (this.#missedSuccessors = missed));
+    }
+    return readiness.successorSearch;
+  }
+
+  /** A missed successor matters only if no other member stays. */
+  #reportMissedSuccessors(run: ShutdownRun): void {
+    if (this.#missedSuccessors.length === 0) return;
+    const peers = this.#node.running?.membership.livingPeers() ?? [];
+    if (peers.every(({ isForming }) => isForming)) run.cut(this.#missedSuccessors.splice(0));
   }
 
   /** Steps 1 and 3 to 5. */
   async #leaveSteps(run: ShutdownRun): Promise<boolean> {
+    const search = this.#findSuccessor();
     const jobs = this.#endJobs(run);
-    // Without jobs, the node has given up its keys when `leave` returns.
+    // Without jobs and discovery, the node has given up its keys when `leave` returns.
     if (jobs !== undefined) await jobs;
+    if (search !== undefined) await this.#deadline.wait(search, this.#limit("work"));
     // Each of the next steps reads all members.
     const isLarge = isLargeCluster(this.#node.need().membership);
     this.#node.subsystems.need("rings").leave();
@@ -193,6 +210,7 @@ export class Shutdown {
     ]);
     await this.#flushWrites(run, this.#limit("keys", CONFIRM_MS));
     const isKnown = await this.#announceLeave(run);
+    this.#reportMissedSuccessors(run);
     try {
       await this.#sendLastAnswers(run, this.#limit("goodbye", LAST_HANDLERS_MS));
     } catch (error) {

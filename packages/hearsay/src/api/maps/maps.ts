@@ -225,6 +225,11 @@ export class Maps implements Subsystem {
     return this.#opened(kind, name, (ports) => new ReplicatedCounter(name, ports));
   }
 
+  /** Whether a map, set or counter is open that no database keeps. @internal */
+  get hasDataInMemory(): boolean {
+    return this.#withStores().size > 0;
+  }
+
   get snapshots(): Snapshots | undefined {
     return this.#ports.snapshots;
   }

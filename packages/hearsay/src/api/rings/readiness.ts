@@ -33,7 +33,7 @@ export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
 const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 
 export class Readiness implements Subsystem {
-  /** Set while a closing node looks for a successor. Hand-overs wait for it. */
+  /** Set when a node that shuts down looks for a successor. Hand-overs wait for it. */
   successorSearch: Promise<void> | undefined;
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();

@@ -165,7 +165,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.changes = new Changes(parts, this.searches);
     this.summaries = new Summaries(parts, this.searches);
     this.handOvers = new HandOvers(parts, this.searches);
-    this.handOverAnswers = new HandOverAnswers(parts, this.searches);
+    this.handOverAnswers = new HandOverAnswers(parts);
   }
 
   get deadline(): Instant {

@@ -18,7 +18,6 @@ import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
-import type { Searches } from "./searches.ts";
 
 interface Asker {
   readonly question: HandOver;
@@ -44,13 +43,11 @@ const MAX_ASKER_MS = 2 * MINUTE_MS;
 
 export class HandOverAnswers {
   readonly #parts: AntiEntropyParts;
-  readonly #searches: Searches;
   private readonly askers = new LazyMap<string, Map<PeerId, Asker>>();
   private readonly due = new Deadlines<string>();
 
-  constructor(parts: AntiEntropyParts, searches: Searches) {
+  constructor(parts: AntiEntropyParts) {
     this.#parts = parts;
-    this.#searches = searches;
   }
 
   get deadline(): Instant {
@@ -149,7 +146,6 @@ export class HandOverAnswers {
   #succeed(store: string, peer: PeerId, context: InputContext): void {
     const { search, succession } = this.#parts.stores.find(store).comparison;
     succession?.custody.accept(context.now);
-    this.#searches.onHandedOver(store, peer);
     if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
   }
 

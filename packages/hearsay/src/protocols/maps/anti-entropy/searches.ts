@@ -65,8 +65,6 @@ interface SearchState {
   readonly answers: Map<PeerId, Answer>;
   /** Questions to each replica since its latest answer. */
   readonly unanswered: Map<PeerId, number>;
-  /** Closing replicas that have handed all their contents to this node. Their exit loses nothing. */
-  readonly predecessors: Set<PeerId>;
   /** Replicas that get an answer when the phase changes. */
   readonly askers: Set<PeerId>;
   /** At a root: the members whose answer is missing. `undefined` while this node waits for one of its ancestors. */
@@ -106,6 +104,8 @@ const UNLISTED = { tries: 6, most: 64 } as const;
  * map to more than four.
  */
 const CHILDREN = 4;
+/** A store that has inherited a complete copy goes before all other searching stores. */
+const INHERITED_RANK = 2 ** 30;
 
 export class Searches {
   readonly #parts: AntiEntropyParts;
@@ -273,10 +273,6 @@ export class Searches {
     state.queue = state.queue.filter((other) => other !== peer);
   }
 
-  onHandedOver(store: string, peer: PeerId): void {
-    this.states.get(store)?.predecessors.add(peer);
-  }
-
   /** This node is overloaded. */
   onBusy(until: Instant): void {
     this.busyUntil = until;
@@ -432,10 +428,16 @@ export class Searches {
     send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
   }
 
-  #end(store: string, state: SearchState, gap: SearchGap | undefined, context: InputContext): void {
+  #end(
+    store: string,
+    state: SearchState,
+    feared: SearchGap | undefined,
+    context: InputContext,
+  ): void {
     this.closed(store);
     this.#parts.lost.setOrphaned(store, false, context.now);
     const search = this.#searchOf(store) as StoreSearch;
+    const gap = feared === "lost" && search.hasInherited?.() === true ? undefined : feared;
     const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
     if (search.isOn() || gap !== undefined)
       search.end(this.#parts.turn(store, context), lostRows, gap);
@@ -511,7 +513,8 @@ function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
 
 /** The rows of a store, and until it has taken up its snapshot, also the writes that are gone from that snapshot. */
 function writesOf(search: StoreSearch | undefined): number {
-  return (search?.rows() ?? 0) + (search?.history?.() ?? 0);
+  const rank = search?.isOn() === true && search.hasInherited?.() === true ? INHERITED_RANK : 0;
+  return (search?.rows() ?? 0) + (search?.history?.() ?? 0) + rank;
 }
 
 /** The gap of a copy from a replica that has named this gap. */
@@ -528,7 +531,6 @@ function askAgain(state: SearchState): void {
 
 /** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
 function noteLoss(state: SearchState, peer: PeerId): void {
-  if (state.predecessors.has(peer)) return;
   const answer = state.answers.get(peer);
   if (answer === undefined || answer.rows > 0) state.doubt = "lost";
 }
@@ -563,7 +565,6 @@ function newSearchState(): SearchState {
     mostRows: 0,
     answers: new Map(),
     unanswered: new Map(),
-    predecessors: new Set(),
     askers: new Set(),
     awaited: undefined,
     queue: [],

@@ -194,6 +194,8 @@ export interface StoreSearch {
    * @default 0
    */
   history?(): number;
+  /** Whether a replica that had ended its own search has handed all its contents to this store. @internal */
+  hasInherited?(): boolean;
   /** How many nodes have shown in a comparison that they search too, and have nothing more. */
   others(): number;
   /**

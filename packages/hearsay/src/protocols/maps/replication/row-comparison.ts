@@ -177,7 +177,10 @@ export class RowComparison implements Comparison {
     store.transfer.ends(sender);
     const hasContext = store.forgetting.hasContextOf(comparisonId);
     store.map.noteSeen(store.forgetting.seenBefore(comparisonId));
-    if (this.#isPull(heard)) store.transfer.pulls.delete(sender);
+    if (this.#isPull(heard)) {
+      store.transfer.pulls.delete(sender);
+      store.search.hasInherited ||= !asks && store.room.shortage === undefined;
+    }
     // A pull sends no rows, and can run before the replicas know each other. So it does not put the two stores in step.
     if (comparisonId < PULL_IDS) return;
     if (!asks) store.copies.custody.compared(sender, false, turn.now);
@@ -277,6 +280,7 @@ function searchOf(store: MapStore): StoreSearch {
     isFull: () => store.map.isFull || store.room.shortage !== undefined,
     rows: () => store.index.tree.size + store.loadedRows,
     history: () => store.loadedGone,
+    hasInherited: () => store.search.hasInherited,
     others: () => store.search.others,
     expect: (rows) => store.expect(rows),
     gap: () => store.search.gap,

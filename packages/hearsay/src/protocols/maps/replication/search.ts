@@ -16,6 +16,8 @@ export class Search {
   isOn: boolean;
   /** Why the first copy may be incomplete. */
   gap: SearchGap | undefined = undefined;
+  /** See `StoreSearch.hasInherited`. */
+  hasInherited = false;
   /** Nodes that search too, and had nothing more than this one. */
   private readonly searching = new Set<string>();
 

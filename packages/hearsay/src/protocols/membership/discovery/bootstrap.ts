@@ -24,6 +24,7 @@ import type { Address, InstanceListing, Instant, Rng } from "../../../core/kerne
 import { Candidates } from "./candidates.ts";
 import type { JoinFailureKind, KnownMember } from "./candidates.ts";
 import { SuccessorSearch } from "./successor-search.ts";
+import type { AwaitedSuccessors } from "./successor-search.ts";
 
 export type BootstrapInput =
   | { readonly type: "start" | "timeout" }
@@ -37,7 +38,7 @@ export type BootstrapInput =
   /** A ring waits for a newer list. */
   | { readonly type: "listWanted" }
   /** The node closes, and may have the only copy of some data. `successorSought` follows. */
-  | { readonly type: "closing" }
+  | { readonly type: "closing"; readonly departed: readonly Address[] }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
   | {
@@ -62,7 +63,7 @@ export interface BootstrapEffects {
   /** Each address of a whole list has answered, has failed, or has been silent for `RESPONSE_MS`. Repeated until the node has formed. */
   contacted(): void;
   /** A closing node has found a new instance that is ready, has found that none is starting, or has run out of time. */
-  successorSought(): void;
+  successorSought(awaited: AwaitedSuccessors): void;
   /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
   ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
   /** This node knows no member, and these listed addresses have failed. */
@@ -142,9 +143,10 @@ export class Bootstrap {
   handle(input: BootstrapInput, now: Instant, rng: Rng, effects: BootstrapEffects): void {
     const members = this.#options.members();
     this.#onInput(input, members, now, rng, effects);
-    if (this.#successor?.isOver(members, this.#candidates.isTrying, now) !== true) return;
+    const awaited = this.#successor?.outcome(members, this.#candidates.joining, now);
+    if (awaited === undefined) return;
     this.#successor = undefined;
-    effects.successorSought();
+    effects.successorSought(awaited);
   }
 
   #onInput(
@@ -170,7 +172,7 @@ export class Bootstrap {
         this.#isListWanted = true;
         return this.#hasten(members, now);
       case "closing":
-        this.#successor = new SuccessorSearch(members, this.#isAsking, now);
+        this.#successor = new SuccessorSearch(members, input.departed, this.#isAsking, now);
         return this.#isAsking ? undefined : this.#ask(members, now, effects);
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
@@ -234,13 +236,18 @@ export class Bootstrap {
     effects.tried();
     // Others may have found this node.
     if (this.#phase === "alone" && members.length > 0) this.#form("joined", effects, true);
-    this.#awaitNext(members, now, effects);
+    this.#awaitNext(members, now, effects, true);
   }
 
-  #awaitNext(members: readonly KnownMember[], now: Instant, effects: BootstrapEffects): void {
+  #awaitNext(
+    members: readonly KnownMember[],
+    now: Instant,
+    effects: BootstrapEffects,
+    hasFailed = false,
+  ): void {
     this.#isAsking = false;
-    const isOutdated = this.#successor?.onLookupEnded() === true;
-    this.#dueAt = isOutdated ? now : later(now, this.#pauseMs(members, now));
+    const wantedAt = this.#successor?.onLookup(hasFailed, now) ?? NEVER;
+    this.#dueAt = earlier(wantedAt, later(now, this.#pauseMs(members, now)));
     this.#hasten(members, now);
     if (this.#phase === "formed") return;
     for (const at of [this.#wholeAt, this.#firstAt]) {

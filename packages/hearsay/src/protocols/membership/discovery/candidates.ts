@@ -46,9 +46,9 @@ export class Candidates {
     return this.#due.some((address) => this.#outcomes.get(address) === "untried");
   }
 
-  /** Whether the first join of some address is in flight. */
-  get isTrying(): boolean {
-    return [...this.#underWay].some((address) => this.#outcomes.get(address) === "untried");
+  /** The addresses whose first join is in flight. */
+  get joining(): Address[] {
+    return [...this.#underWay].filter((address) => this.#outcomes.get(address) === "untried");
   }
 
   get hasSilent(): boolean {

@@ -5,3 +5,4 @@
 export { Bootstrap, ANSWER_MS } from "./bootstrap.ts";
 export type { BootstrapEffects, BootstrapInput } from "./bootstrap.ts";
 export type { KnownMember } from "./candidates.ts";
+export type { AwaitedSuccessors } from "./successor-search.ts";

@@ -4,7 +4,7 @@
  * @see docs/decisions/0094-a-closing-node-looks-for-a-successor.md
  * @module
  */
-import { earlier, later, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import type { KnownMember } from "./candidates.ts";
 
@@ -12,29 +12,62 @@ const SEARCH_MS = 2 * RESPONSE_MS;
 /** Membership reports no event when a member has formed. */
 const CHECK_MS = 50;
 
+/** What a search still waits for: addresses, or a list from the provider. */
+export type AwaitedSuccessors = readonly (Address | "list")[];
+
 export class SuccessorSearch {
   deadline: Instant;
   readonly #endsAt: Instant;
   readonly #formedBefore: ReadonlySet<Address>;
-  #missingLookups: number;
+  readonly #departed: ReadonlySet<Address>;
+  #missingLists: number;
+  #listedAt: Instant = NEVER;
 
-  /** @param isAsking whether a lookup is in flight, whose list may be older than a new instance */
-  constructor(members: readonly KnownMember[], isAsking: boolean, now: Instant) {
+  /**
+   * @param departed the addresses of members that have left or failed
+   * @param isAsking whether a lookup is in flight, whose list may be older than a new instance
+   */
+  constructor(
+    members: readonly KnownMember[],
+    departed: readonly Address[],
+    isAsking: boolean,
+    now: Instant,
+  ) {
     this.deadline = this.#endsAt = later(now, SEARCH_MS);
     this.#formedBefore = new Set(members.flatMap((one) => (one.isForming ? [] : one.address)));
-    this.#missingLookups = isAsking ? 2 : 1;
+    this.#departed = new Set([...departed, ...this.#formedBefore]);
+    this.#missingLists = isAsking ? 2 : 1;
   }
 
-  /** Returns whether another lookup must follow at once. */
-  onLookupEnded(): boolean {
-    return --this.#missingLookups > 0;
+  /** A lookup has ended. Returns when the search needs the next one. */
+  onLookup(hasFailed: boolean, now: Instant): Instant {
+    if (hasFailed) {
+      this.#missingLists = Math.min(this.#missingLists, 1);
+      return this.#missingLists > 0 ? later(now, ROUND_TRIP_MS) : NEVER;
+    }
+    if (--this.#missingLists === 0) this.#listedAt = now;
+    return this.#missingLists > 0 ? now : NEVER;
   }
 
-  /** @param isJoining whether the first join of a listed address is in flight */
-  isOver(members: readonly KnownMember[], isJoining: boolean, now: Instant): boolean {
+  /**
+   * Returns `undefined` while the search continues, and at its end what it has waited for in vain.
+   * @param joining the listed addresses whose first join is in flight
+   */
+  outcome(
+    members: readonly KnownMember[],
+    joining: readonly Address[],
+    now: Instant,
+  ): AwaitedSuccessors | undefined {
     this.deadline = earlier(this.#endsAt, later(now, CHECK_MS));
     const newcomers = members.filter(({ address }) => !this.#formedBefore.has(address));
-    if (now >= this.#endsAt || newcomers.some(({ isForming }) => !isForming)) return true;
-    return this.#missingLookups <= 0 && !isJoining && newcomers.length === 0;
+    if (newcomers.some(({ isForming }) => !isForming)) return [];
+    const awaited: AwaitedSuccessors = [
+      ...(this.#missingLists > 0 ? (["list"] as const) : []),
+      ...newcomers.map(({ address }) => address),
+      ...joining.filter((address) => !this.#departed.has(address)),
+    ];
+    // Providers still list exited instances for a while, but a new process may also have taken the port.
+    const isQuiet = joining.length === 0 || now >= this.#listedAt + ROUND_TRIP_MS;
+    return now >= this.#endsAt || (awaited.length === 0 && isQuiet) ? awaited : undefined;
   }
 }
