@@ -183,8 +183,8 @@ export class BootstrapRunner implements SeedSource {
     ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);
-      // An instance that has just left is still listed for a moment.
-      if (failed.length > 0 && failed.every(({ reason }) => reason === "left")) return;
+      // An instance that has just left is still listed for a moment. If this node has left, its joins have no result.
+      if (failed.every(({ reason }) => reason === "left")) return;
       const by = `instance listed by ${this.#options.provider.name}`;
       this.#options.trouble("join", noSeedAnswered(failed.slice(0, NAMED_FAILURES), retryMs, by));
     },

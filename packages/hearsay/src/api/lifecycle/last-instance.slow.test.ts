@@ -4,6 +4,7 @@ import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 import { failureOf, simulate } from "../maps/test/durable-cluster.ts";
 import type { DurableCluster } from "../maps/test/durable-cluster.ts";
+import { troublesOf } from "../test/troubles.ts";
 
 /** Starts nodes with a common registry, which answers each lookup after `delayMs`. */
 function registryOf({ cluster, node }: DurableCluster, onLookup = (_name: string) => {}) {
@@ -138,6 +139,22 @@ test("the last instance does not wait for a member that has left, but is still l
     expect([cluster.now() - closedAt < 500, troubles]).toEqual([true, []]);
   }));
 
+test("a silent address that was listed before a node started is not its successor", () =>
+  simulate(async ({ cluster, node, troubles }) => {
+    const listed = new Set<string>();
+    const discovery: Discovery = { name: "DNS", find: ({ address }) => [...listed.add(address)] };
+    const a = await node("a", { discovery });
+    await a.ready();
+    const gone = await node("gone", { discovery: async () => [] });
+    listed.add(gone.address);
+    cluster.pause(gone);
+    const script = await node("script", { discovery });
+    await script.map("m").ready();
+    const closedAt = cluster.now();
+    await script.close();
+    expect([cluster.now() - closedAt < 1500, troubles]).toEqual([true, []]);
+  }));
+
 test("a node withdraws although its last lookup never ends", () =>
   simulate(async ({ node }) => {
     let [lookups, isListed] = [0, true];
@@ -234,3 +251,40 @@ test("a successor that is still searching does not report the replicas that have
     });
   }
 });
+
+test("a closing replica asks again if its successor crashes", () =>
+  simulate(async ({ cluster }) => {
+    const [a, b, c] = await cluster.form(["a", "b", "c"], { discovery: "auto" });
+    const troubles = troublesOf(a);
+    await Promise.all([a, b, c].map((node) => node.map("m").ready()));
+    cluster.pause(c);
+    await a.map("m").set("k", 1, { copies: 1 });
+    a.onClose("slow work", () => cluster.sleep("2s"));
+    const closed = a.close();
+    await cluster.sleep("1s");
+    await cluster.kill(b);
+    await closed;
+    expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT: .*"m"/u)]);
+  }));
+
+test("a new instance knows that it lacks the map of a member that has crashed before any answer", () =>
+  simulate(async ({ cluster }) => {
+    const options = { discovery: "auto" } as const;
+    const [old] = await cluster.form(["old"], options);
+    await old.map("m").set("k", 1);
+    await cluster.sleep("1s");
+    const next = cluster.createNode({ name: "new", ...options });
+    next.on("join", ({ member }) => member.name === "old" && void cluster.kill(old));
+    const copy = next.map("m");
+    await next.start();
+    await expect(copy.ready({ complete: true })).rejects.toMatchObject({ code: "ERR_SEPARATED" });
+  }));
+
+test("a node that has left reports no failed joins", () =>
+  simulate(async ({ cluster, node, troubles }) => {
+    const nodes = [await node("a"), await node("b"), await node("c")];
+    await cluster.sleep("6s");
+    await Promise.all(nodes.map((one) => one.leave()));
+    await cluster.sleep("20s");
+    expect(troubles).toEqual([]);
+  }));

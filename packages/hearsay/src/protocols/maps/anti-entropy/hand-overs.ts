@@ -198,6 +198,7 @@ export class HandOvers {
     else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
     this.joined = others.slice(-NEWCOMERS.count);
     const member = this.#parts.peers.nameOf(signal.peer);
+    if (signal.type === "peerDown" && signal.reason === "failed") this.#forgetSuccessor(member);
     this.gone.delete(member);
     if (signal.type === "peerDown") this.gone.set(member, now);
     for (const [one, at] of this.gone) {
@@ -225,6 +226,16 @@ export class HandOvers {
     this.waves.timeout(context);
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       this.#advance(store, context);
+    }
+  }
+
+  /** A successor that has crashed has handed nothing over in turn, so the next command asks again. */
+  #forgetSuccessor(member: string): void {
+    for (const store of this.states.keys()) {
+      const custody = this.#successionOf(store)?.custody;
+      if (custody?.successor !== member || this.#isRunning(store)) continue;
+      custody.successor = undefined;
+      this.states.delete(store);
     }
   }
 

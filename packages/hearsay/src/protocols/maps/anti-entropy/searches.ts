@@ -283,9 +283,8 @@ export class Searches {
     for (const [store, state] of this.states) {
       state.hasLost ||= hasFailed;
       // It has never said whether it has the contents, and may only be paused or partitioned.
-      if (hasFailed && state.unanswered.has(peer) && !state.answers.has(peer)) {
-        state.doubt ??= "lost";
-      }
+      const wasAwaited = state.unanswered.has(peer) || state.dueAt === NEVER;
+      if (hasFailed && wasAwaited && !state.answers.has(peer)) state.doubt ??= "lost";
       if (hasFailed && isOpeningSnapshot(state, peer)) state.doubt = "lost";
       if (state.awaited?.has(peer) !== true) continue;
       askAgain(state);
@@ -295,9 +294,11 @@ export class Searches {
 
   /** The process of a member has exited. */
   onEnded(peer: PeerId, context: InputContext): void {
+    const { replicas } = this.#parts;
     for (const [store, state] of this.states) {
-      const isListed = this.#parts.replicas.of(store).includes(peer);
-      if (isListed || isOpeningSnapshot(state, peer)) noteLoss(state, peer);
+      // The directory of a new node cannot say yet whether the member was a replica.
+      const mayBeReplica = !replicas.isComplete || replicas.of(store).includes(peer);
+      if (mayBeReplica || isOpeningSnapshot(state, peer)) noteLoss(state, peer);
       this.onSought({ ...CLOSED, store }, peer, false, context);
     }
   }

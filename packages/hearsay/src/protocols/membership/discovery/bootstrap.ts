@@ -127,6 +127,8 @@ export class Bootstrap {
   #isKnown = false;
   #isListWanted = false;
   #successor: SuccessorSearch | undefined;
+  /** Instances that were listed before this node, and so are not its successors. */
+  #firstList: readonly Address[] | undefined;
   /** The latest list without malformed entries. */
   #list:
     | { askedAt: Instant; addresses: readonly Address[]; overdue: readonly Address[] }
@@ -171,9 +173,11 @@ export class Bootstrap {
       case "listWanted":
         this.#isListWanted = true;
         return this.#hasten(members, now);
-      case "closing":
-        this.#successor = new SuccessorSearch(members, input.departed, this.#isAsking, now);
+      case "closing": {
+        const former = [...input.departed, ...(this.#firstList ?? [])];
+        this.#successor = new SuccessorSearch(members, former, this.#isAsking, now);
         return this.#isAsking ? undefined : this.#ask(members, now, effects);
+      }
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
       case "joinEnded":
@@ -217,6 +221,7 @@ export class Bootstrap {
     const others = addresses.filter((address) => address !== self);
     const marginEndsAt = later(this.#askedAt, isRegistry ? 0 : MARGIN_MS);
     this.#answers++;
+    this.#firstList ??= others;
     this.#listedAt = this.#askedAt;
     this.#candidates.renew(others, members);
     this.#wholeAt = earlier(this.#wholeAt, marginEndsAt);

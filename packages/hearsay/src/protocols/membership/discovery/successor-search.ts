@@ -19,23 +19,23 @@ export class SuccessorSearch {
   deadline: Instant;
   readonly #endsAt: Instant;
   readonly #formedBefore: ReadonlySet<Address>;
-  readonly #departed: ReadonlySet<Address>;
+  readonly #former: ReadonlySet<Address>;
   #missingLists: number;
   #listedAt: Instant = NEVER;
 
   /**
-   * @param departed the addresses of members that have left or failed
+   * @param former the addresses of departed members, and of instances that are older than this node
    * @param isAsking whether a lookup is in flight, whose list may be older than a new instance
    */
   constructor(
     members: readonly KnownMember[],
-    departed: readonly Address[],
+    former: readonly Address[],
     isAsking: boolean,
     now: Instant,
   ) {
     this.deadline = this.#endsAt = later(now, SEARCH_MS);
     this.#formedBefore = new Set(members.flatMap((one) => (one.isForming ? [] : one.address)));
-    this.#departed = new Set([...departed, ...this.#formedBefore]);
+    this.#former = new Set([...former, ...this.#formedBefore]);
     this.#missingLists = isAsking ? 2 : 1;
   }
 
@@ -64,7 +64,7 @@ export class SuccessorSearch {
     const awaited: AwaitedSuccessors = [
       ...(this.#missingLists > 0 ? (["list"] as const) : []),
       ...newcomers.map(({ address }) => address),
-      ...joining.filter((address) => !this.#departed.has(address)),
+      ...joining.filter((address) => !this.#former.has(address)),
     ];
     // Providers still list exited instances for a while, but a new process may also have taken the port.
     const isQuiet = joining.length === 0 || now >= this.#listedAt + ROUND_TRIP_MS;
