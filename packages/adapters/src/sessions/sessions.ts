@@ -268,7 +268,7 @@ function unconfirmed(cause: HearsayError): never {
   if (cause instanceof SessionGoneError) throw cause;
   if (cause.code === "ERR_HANDLER") {
     // The code of the leader's refusal says whether the session is too large, or the map is full.
-    const { code } = (cause.cause ?? cause) as HearsayError;
+    const { code = cause.code } = (cause.cause ?? {}) as Partial<HearsayError>;
     throw new HearsayError(code, `the session was not stored: ${cause.message}`, { cause });
   }
   const message = `this instance cannot confirm the session: ${cause.message}`;

@@ -105,7 +105,7 @@ const UNLISTED = { tries: 6, most: 64 } as const;
  */
 const CHILDREN = 4;
 /** A store that has inherited a complete copy goes before all other searching stores. */
-const INHERITED_RANK = 2 ** 30;
+const INHERITED_RANK = 1 << 30;
 
 export class Searches {
   readonly #parts: AntiEntropyParts;
