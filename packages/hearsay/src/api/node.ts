@@ -419,10 +419,14 @@ export class HearsayNode<Metadata = unknown> {
   send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
     return abortable(async () => {
       const reliable = options.reliable ?? false;
-      const limit = this.#life.need().messaging.maxSendBytes(reliable);
+      const { messaging } = this.#life.need();
+      const limit = messaging.maxSendBytes(reliable);
       const advice = reliable ? "split it" : "split it or send it with { reliable: true }";
       checkPayload(payload, limit, advice);
       const copy = copyOf(payload);
+      // A member's first message can overtake its answer to this node's join, and the program may reply to it.
+      const joins = messaging.hasMember(to) ? undefined : this.#life.pendingJoins();
+      if (joins !== undefined) await joins;
       await this.#life.request("messaging", (id) => {
         return { type: "send", id, to, payload: copy, reliable };
       });

@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, LazySet } from "../../core/kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
 import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
@@ -46,6 +46,7 @@ export class Lifecycle implements ShutdownNode {
   readonly #ports: Ports;
   readonly #troubles: Troubles;
   readonly #commands = new OpenCommands();
+  readonly #joins = new LazySet<Promise<JoinResult>>();
   readonly #released = new AbortController();
   #state: State = "new";
   #running: RunningNode | undefined;
@@ -136,13 +137,20 @@ export class Lifecycle implements ShutdownNode {
 
   /** Joins the nodes at these addresses, for the program. */
   async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
-    const result = await this.#exchange(addresses);
+    const join = this.#exchange(addresses);
+    this.#joins.add(join);
+    const result = await join.finally(() => this.#joins.delete(join));
     const running = this.#running;
     if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
       running.seeds.joinedByHand?.();
       this.subsystems.readiness.become("joined");
     }
     return result;
+  }
+
+  /** Resolves when the joins that the program has started are over; `undefined` if there are none. */
+  pendingJoins(): Promise<unknown> | undefined {
+    return this.#joins.size === 0 ? undefined : Promise.allSettled(this.#joins);
   }
 
   async #exchange(addresses: readonly Address[]): Promise<JoinResult> {

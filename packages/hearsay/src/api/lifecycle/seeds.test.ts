@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import { HearsayError, later } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import { SILENT } from "../host/clock.ts";
@@ -112,4 +113,23 @@ test("after the stop nothing is asked any more", async () => {
   wake();
   void seeds.wanted();
   expect(await take()).toEqual([]);
+});
+
+test("send waits for a join in flight that may bring its receiver", async () => {
+  const cluster = new VirtualCluster();
+  await cluster.run(async () => {
+    const [ann, bob] = [
+      await cluster.launch({ name: "ann" }),
+      await cluster.launch({ name: "bob" }),
+    ];
+    const senders: string[] = [];
+    ann.on("message", ({ from }) => senders.push(from));
+    const joined = bob.join(ann.address);
+    await cluster.sleep(0.5);
+    expect(bob.members()).toHaveLength(1);
+    const unknown = bob.send("cee", Uint8Array.of(1)).catch(({ code }) => code);
+    await bob.send("ann", Uint8Array.of(1), { reliable: true });
+    await joined;
+    expect([senders, await unknown]).toEqual([["bob"], "ERR_UNKNOWN_MEMBER"]);
+  });
 });

@@ -289,7 +289,8 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       } else if (!isOpen) {
         const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
         this.lost.setOrphaned(store, isOrphaned, now);
-      } else if (this.#replicas.of(store).length === 1) {
+      } else if (this.#replicas.of(store)[0] === peer) {
+        // The directory may have learned of several replicas in one input, so their number says nothing.
         notifyApplication(context, { type: "storeUnknown", store });
       }
     }

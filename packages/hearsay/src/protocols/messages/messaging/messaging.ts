@@ -102,6 +102,11 @@ export class Messaging implements Tenant<MessagingMessage, MessagingCommand> {
     return this.#config.datagramBytes - empty - RAW_HEADER_BYTES;
   }
 
+  /** Whether `send` knows a member of this name. @internal */
+  hasMember(name: string): boolean {
+    return this.members.get(name) !== undefined;
+  }
+
   /** Largest payload of a `send`. */
   maxSendBytes(reliable: boolean): number {
     const empty = DIRECT.sizeOf({ type: "direct", from: this.#name, payload: undefined });
