@@ -245,7 +245,7 @@ export class Driver implements TransportListener {
     if (this.#catchingUp !== undefined || !mayWait(plain)) {
       return this.#handle({ type: "datagram", from, bytes: plain });
     }
-    this.#pacer.whole(this, plain, (copy) => this.#handle({ type: "datagram", from, bytes: copy }));
+    this.#pacer.whole(this, plain, (due) => this.#handle({ type: "datagram", from, bytes: due }));
   }
 
   accept(stream: TransportStream, from: Address): StreamListener {

@@ -53,15 +53,20 @@ export class Pacer {
     this.#work();
   }
 
-  /** Gives `take` a copy of the bytes in one step. They count as a piece at least, which bounds the number of steps that wait. */
-  whole(stream: unknown, bytes: Uint8Array, take: (copy: Uint8Array) => void): void {
-    const copy = new Uint8Array(bytes);
-    const weight = Math.max(copy.length, PLAIN_PIECE_BYTES);
+  /**
+   * Gives `take` the bytes in one step. They are copied only if they must wait, and count as at
+   * least a piece, which bounds the number of waiting steps.
+   */
+  whole(stream: unknown, bytes: Uint8Array, take: (bytes: Uint8Array) => void): void {
+    const weight = Math.max(bytes.length, PLAIN_PIECE_BYTES);
+    const waiting = { bytes, isTaken: false };
     this.#waitingBytes += weight;
     this.run(stream, () => {
       this.#waitingBytes -= weight;
-      take(copy);
+      waiting.isTaken = true;
+      take(waiting.bytes);
     });
+    if (!waiting.isTaken) waiting.bytes = new Uint8Array(bytes);
   }
 
   /** Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in pieces. */

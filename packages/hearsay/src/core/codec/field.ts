@@ -136,6 +136,21 @@ export function viewedBytes(maxBytes: number): Field<Uint8Array | undefined> {
   };
 }
 
+/** Like `bytes`, but it checks and skips a value, and decodes only its length. @internal */
+export function measuredBytes(maxBytes: number): Field<{ readonly length: number } | undefined> {
+  const copied = bytes(maxBytes);
+  return {
+    ...copied,
+    read(reader) {
+      if (read.isArray(reader.bytes[reader.at] ?? 0)) return copied.read(reader);
+      const length = read.readRawHeader(reader, maxBytes);
+      if (length < 0) return undefined;
+      reader.at += length;
+      return { length };
+    },
+  };
+}
+
 /** A required byte array with one of the given lengths. */
 export function fixedBytes(...lengths: readonly number[]): Field<Uint8Array> {
   const maybe = optionalFixedBytes(...lengths);
@@ -292,6 +307,12 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
 
 /** A shared empty byte array. */
 export const NO_BYTES: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
+
+/** Reads a string that rarely repeats, and would only evict names from the cache. @internal */
+export function readKey(reader: Reader, maxBytes: number): string {
+  const length = read.readRawHeader(reader, maxBytes);
+  return length <= 0 ? "" : decodeUtf8(reader.bytes, reader.at, (reader.at += length));
+}
 
 function readText(reader: Reader, maxBytes: number): string {
   const length = read.readRawHeader(reader, maxBytes);

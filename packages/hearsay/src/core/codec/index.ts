@@ -18,7 +18,7 @@ export * from "./keyring.ts";
 export * from "./label.ts";
 export * from "./layers.ts";
 export * from "./message.ts";
-export { readArrayHeader, readRawLength, skipValue } from "./msgpack-read.ts";
+export { readArrayHeader, readInt, readRawLength, skipValue } from "./msgpack-read.ts";
 export { containerHeaderSize, writeArrayHeader } from "./msgpack-write.ts";
 export { NoiseHandshake } from "./noise-handshake.ts";
 export * from "./noise-primitives.ts";

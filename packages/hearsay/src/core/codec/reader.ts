@@ -59,8 +59,11 @@ export class Reader {
 
   /** Reads an unsigned integer of 32 bits, big-endian. */
   uint32(): number {
-    const high = this.uint16();
-    return high * 0x10000 + this.uint16();
+    this.need(4);
+    const { bytes, at } = this;
+    this.at = at + 4;
+    const high = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+    return (high | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
   }
 
   /** Reads a 32-bit floating-point number, big-endian. */

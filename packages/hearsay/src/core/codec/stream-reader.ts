@@ -147,7 +147,7 @@ export class StreamReader {
     // amortised.
     if (fits && this.start >= available) this.buffer.copyWithin(0, this.start, this.end);
     else {
-      const size = Math.max(FIRST_BUFFER_BYTES, 2 * (available + count));
+      const size = Math.max(FIRST_BUFFER_BYTES, 2 * available + count);
       const larger = new Uint8Array(size);
       larger.set(this.buffer.subarray(this.start, this.end));
       this.buffer = larger;

@@ -34,8 +34,12 @@ export class Writer {
 
   /** Writes an unsigned integer of 32 bits, big-endian. */
   uint32(value: number): void {
-    this.uint16(value >>> 16);
-    this.uint16(value);
+    const { bytes, at } = this;
+    bytes[at] = value >>> 24;
+    bytes[at + 1] = value >>> 16;
+    bytes[at + 2] = value >>> 8;
+    bytes[at + 3] = value;
+    this.at = at + 4;
   }
 
   /** Writes a 64-bit floating-point number, big-endian. */

@@ -125,14 +125,14 @@ export class FingerprintTree {
    * @internal Adds items, each as the four arguments of `add`. A leaf of a large tree is rarely in the processor's cache, but in the
    * first loop the processor waits for many leaves at once.
    */
-  addAll(items: readonly number[]): void {
+  addAll(items: Uint32Array, count: number): void {
     const { nodes } = this;
     let counts = 0;
-    for (let at = 1; at < items.length; at += 4)
+    for (let at = 1; at < 4 * count; at += 4)
       counts |= this.#countOf(this.#leafOf(items[at] as number));
     // The compiler would remove reads whose result is not stored. Node 0 is unused.
     nodes[0] = counts;
-    for (let at = 0; at < items.length; at += 4) {
+    for (let at = 0; at < 4 * count; at += 4) {
       this.add(
         items[at] as number,
         items[at + 1] as number,

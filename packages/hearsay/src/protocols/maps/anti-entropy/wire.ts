@@ -38,7 +38,7 @@ import {
   writeArrayHeader,
 } from "../../../core/codec/index.ts";
 import type { Field, Reader, WireMessage } from "../../../core/codec/index.ts";
-import { DecodeError, encode, registeredChannel, Slab } from "../../../core/kernel/index.ts";
+import { DecodeError, registeredChannel, Slab } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type {
@@ -276,10 +276,11 @@ const PREFIX_BYTES = 3;
 
 /** A message as it stands on a stream. */
 export function streamFrame(message: AntiEntropyMessage): Uint8Array {
-  const body = encode(typeOf(message), message);
-  const frame = new Uint8Array(LENGTH_BYTES + body.length);
-  new DataView(frame.buffer).setUint32(0, body.length);
-  frame.set(body, LENGTH_BYTES);
+  const type = typeOf(message);
+  const length = type.sizeOf(message);
+  const frame = new Uint8Array(LENGTH_BYTES + length);
+  new DataView(frame.buffer).setUint32(0, length);
+  type.encodeInto(message, frame, LENGTH_BYTES);
   return frame;
 }
 

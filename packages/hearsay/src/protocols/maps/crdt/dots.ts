@@ -98,14 +98,18 @@ export class DotSet {
 
   /** Adds a dot. */
   add(replica: string, number: number): void {
-    const list = this.#lists.get(replica);
-    if (list === undefined) this.#put(replica, [number, number]);
-    else this.#extend(list, number, number);
+    this.#addRun(replica, number, number);
   }
 
   /** Adds dots. */
   addDots(dots: readonly Dot[]): void {
-    for (const { replica, number } of dots) this.add(replica, number);
+    for (let i = 0; i < dots.length; ) {
+      const { replica, number } = dots[i] as Dot;
+      let last = number;
+      // The rows of a burst or a snapshot often have consecutive numbers.
+      while (++i < dots.length && isDot(dots[i] as Dot, replica, last + 1)) last++;
+      this.#addRun(replica, number, last);
+    }
   }
 
   /** Adds all dots of another set. */
@@ -185,6 +189,12 @@ export class DotSet {
     }
   }
 
+  #addRun(replica: string, first: number, last: number): void {
+    const list = this.#lists.get(replica);
+    if (list === undefined) this.#put(replica, [first, last]);
+    else this.#extend(list, first, last);
+  }
+
   #union(replica: string, runs: readonly number[]): void {
     const list = this.#lists.get(replica);
     if (list === undefined) return this.#put(replica, runs);
@@ -205,4 +215,8 @@ export class DotSet {
     this.#runCount += runs.length / 2 - (known?.count ?? 0);
     this.#lists.set(replica, new RunList(runs));
   }
+}
+
+function isDot(dot: Dot, replica: string, number: number): boolean {
+  return dot.number === number && dot.replica === replica;
 }

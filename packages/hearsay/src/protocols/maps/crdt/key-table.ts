@@ -87,7 +87,11 @@ export class KeyTable {
 
   /** The slot of a key, or 0. */
   find(key: string): number {
-    return this.findHashed(key, seededHash(key, this.seed));
+    return this.findHashed(key, this.hashOf(key));
+  }
+
+  hashOf(key: string): number {
+    return seededHash(key, this.seed);
   }
 
   /**
@@ -96,7 +100,7 @@ export class KeyTable {
    */
   prefetch(rows: readonly { readonly key: string }[]): void {
     if (this.size < CACHED_KEYS) return;
-    const places = rows.map(({ key }) => this.bucketOf(seededHash(key, this.seed)));
+    const places = rows.map(({ key }) => this.bucketOf(this.hashOf(key)));
     for (let i = 0; i < places.length; i++) places[i] = this.firstOf(places[i] as number);
     // The compiler would remove a read whose result is not stored.
     for (let i = 0; i < places.length; i++) places[i] = this.field(places[i] as number, HASH);
@@ -104,8 +108,12 @@ export class KeyTable {
 
   /** Copies the key and a small value into the table, and returns the key's slot. */
   set(key: string, value: Uint8Array | undefined): number {
-    const hash = seededHash(key, this.seed);
-    const known = this.findHashed(key, hash);
+    const hash = this.hashOf(key);
+    return this.setFound(key, value, hash, this.findHashed(key, hash));
+  }
+
+  /** As `set`, with the results of `hashOf` and `findHashed`. */
+  setFound(key: string, value: Uint8Array | undefined, hash: number, known: number): number {
     const slot = known === 0 ? this.insert(hash) : known;
     if (known !== 0) {
       if (value !== undefined && !this.hasValueAt(slot)) this.moveToEnd(slot);
@@ -254,7 +262,7 @@ export class KeyTable {
     return slot;
   }
 
-  private findHashed(key: string, hash: number): number {
+  findHashed(key: string, hash: number): number {
     let slot = this.firstOf(this.bucketOf(hash));
     for (; slot !== 0; slot = this.field(slot, CHAIN)) {
       if (this.field(slot, HASH) !== hash) continue;

@@ -30,6 +30,8 @@ export class PackedRows implements RowTable<Uint8Array> {
   readonly #freeTags: number[] = [];
   /** A write looks up its key several times. */
   #lastKey: string | undefined;
+  #lastHash = 0;
+  #lastSlot = 0;
   #lastRow: Row<Uint8Array> | undefined;
 
   /** The name of the local replica is random, and so it seeds the hash. */
@@ -43,10 +45,8 @@ export class PackedRows implements RowTable<Uint8Array> {
   }
 
   get(key: string): Row<Uint8Array> | undefined {
-    if (key === this.#lastKey) return this.#lastRow;
-    const slot = this.table.find(key);
-    this.#lastKey = key;
-    return (this.#lastRow = slot === 0 ? undefined : this.at(slot, key));
+    const slot = this.#find(key);
+    return slot === 0 ? undefined : (this.#lastRow ??= this.at(slot, key));
   }
 
   prefetch(rows: readonly Row<Uint8Array>[]): void {
@@ -66,7 +66,8 @@ export class PackedRows implements RowTable<Uint8Array> {
   }
 
   set(key: string, row: Row<Uint8Array>): void {
-    const slot = this.table.set(key, row.value);
+    const known = this.#find(key);
+    const slot = this.table.setFound(key, row.value, this.#lastHash, known);
     if (this.#tagged[this.table.tagAt(slot)]?.replica !== row.replica) {
       this.#releaseWriter(slot);
       const writer = this.#writers.get(row.replica) ?? this.#addWriter(row.replica);
@@ -77,8 +78,8 @@ export class PackedRows implements RowTable<Uint8Array> {
     this.#versions.set(2 * slot + 1, row.order);
     this.#arrivals.set(slot, row.arrived);
     this.#expiries.set(slot, row.expires);
-    this.changedSlot = slot;
-    this.#lastKey = this.#lastRow = undefined;
+    this.changedSlot = this.#lastSlot = slot;
+    this.#lastRow = undefined;
   }
 
   delete(key: string): void {
@@ -89,6 +90,14 @@ export class PackedRows implements RowTable<Uint8Array> {
 
   *values(): IterableIterator<Row<Uint8Array>> {
     for (const slot of this.table.slots()) yield this.at(slot);
+  }
+
+  #find(key: string): number {
+    if (key === this.#lastKey) return this.#lastSlot;
+    this.#lastKey = key;
+    this.#lastRow = undefined;
+    this.#lastHash = this.table.hashOf(key);
+    return (this.#lastSlot = this.table.findHashed(key, this.#lastHash));
   }
 
   #addWriter(replica: string): Writer {

@@ -8,7 +8,7 @@
  * The bytes are those of a `record` with these fields. Nodes spend most of their time with maps on rows, and this takes half as long.
  * @module
  */
-import { int, list, optional, record, text } from "../../../core/codec/index.ts";
+import { int, list, optional, readInt, readKey, record, text } from "../../../core/codec/index.ts";
 import type { Field, Reader, Writer } from "../../../core/codec/index.ts";
 import type { AbsorbedSum } from "./delta-crdt.ts";
 
@@ -37,6 +37,7 @@ const COUNT: Field<number> = /* @__PURE__ */ int(0, Number.MAX_SAFE_INTEGER);
 export class RowField<V, W> implements Field<WireRow<V, W>> {
   readonly zero: WireRow<V, W>;
   readonly mandatory = false;
+  readonly #maxKeyBytes: number;
   readonly #key: Field<string>;
   readonly #writer: Field<W>;
   readonly #value: Field<V | undefined>;
@@ -57,6 +58,7 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
       { key, writer, number: NUMBER, order: COUNT, value, arrived: time, expires: time, absorbed },
       3,
     );
+    this.#maxKeyBytes = maxKeyBytes;
     this.#key = key;
     this.#writer = writer;
     this.#value = value;
@@ -68,10 +70,10 @@ export class RowField<V, W> implements Field<WireRow<V, W>> {
     const head = reader.at < reader.end ? (reader.bytes[reader.at] as number) : 0;
     if (head < SHORTEST || head > LONGEST) return this.#table.read(reader);
     reader.at++;
-    const key = this.#key.read(reader);
+    const key = readKey(reader, this.#maxKeyBytes);
     const writer = this.#writer.read(reader);
-    const number = NUMBER.read(reader);
-    const order = COUNT.read(reader);
+    const number = readInt(reader, 1, Number.MAX_SAFE_INTEGER);
+    const order = readInt(reader, 0, Number.MAX_SAFE_INTEGER);
     const value = this.#value.read(reader);
     const arrived = head > SHORTEST ? this.#time.read(reader) : undefined;
     const expires = head === LONGEST ? this.#time.read(reader) : undefined;

@@ -192,7 +192,8 @@ class Indexer<V> {
     if (kind === "end" || kind === "commit") this.#seen ??= delta;
     const replaced = this.#replaced;
     const skipped: number[] = [];
-    for (const [i, row] of rows.entries()) {
+    for (let i = 0; i < rows.length; i++) {
+      const row = rows[i] as Row<V>;
       if ((replaced.size > 0 && replaced.has(row.key)) || !this.#keeps(row)) skipped.push(i);
     }
     if (skipped.length < rows.length) this.#pages.push({ bytes, skipped });

@@ -111,9 +111,13 @@ export class MapRoom {
   /** A row has come into the map (1), or has left it (-1). */
   count(row: Row<unknown>, sign: 1 | -1): void {
     const bytes = sign * this.weightOf(row);
-    const part = this.#weights.lengthOf(row) === undefined ? "deletions" : "values";
-    this.#own[part] += bytes;
-    this.#node[part] += bytes;
+    if (this.#weights.lengthOf(row) === undefined) {
+      this.#own.deletions += bytes;
+      this.#node.deletions += bytes;
+    } else {
+      this.#own.values += bytes;
+      this.#node.values += bytes;
+    }
   }
 
   /** The rows of a snapshot that wait beside the map take this many bytes now. */

@@ -3,11 +3,11 @@
  * @see protocols/maps/crdt/snapshot-records.ts for the format
  * @module
  */
+import { measuredBytes } from "../../../core/codec/index.ts";
 import type { Crc32 } from "../../../core/codec/index.ts";
 import { basePieces, indexSnapshot, readSnapshot, segmentPieces } from "../crdt/index.ts";
 import type { Row, Snapshot, SnapshotForm, SnapshotIndex } from "../crdt/index.ts";
 import type { MapStore } from "./map-store.ts";
-import { loadedValue } from "./snapshot-loading.ts";
 
 /** A map with at most this many keys is captured at once. */
 const CAPTURED_KEYS = 1024;
@@ -51,14 +51,15 @@ export function readMapSnapshot(
   return readSnapshot(bytes, { ...formOf(store, crc32), keeps });
 }
 
-/** Like `readMapSnapshot`, but it yields after each step, and leaves the rows encoded. */
+/** Like `readMapSnapshot`, but it yields after each step, and leaves the rows encoded. `keeps` may only weigh a row. */
 export function indexMapSnapshot(
   store: MapStore,
   bytes: Uint8Array,
   crc32: Crc32 | undefined,
   keeps: SnapshotForm<unknown>["keeps"],
 ): Generator<void, SnapshotIndex> {
-  return indexSnapshot(bytes, { ...formOf(store, crc32), value: loadedValue(store.kind), keeps });
+  const value = store.kind.label === "last-writer-wins" ? measuredBytes : store.kind.value;
+  return indexSnapshot<unknown>(bytes, { ...formOf(store, crc32), value, keeps });
 }
 
 function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {

@@ -15,11 +15,13 @@ const DEEPEST_LEVEL = 17;
 
 /** Rows enter the tree in batches, which take a few µs, so that a single write does not wait for the tree. */
 const BATCH_ROWS = 32;
+const NO_ROWS = /* @__PURE__ */ new Uint32Array(0);
 
 export class RowIndex implements RowObserver {
   readonly #tree = new FingerprintTree(DEEPEST_LEVEL);
   /** The arguments of `FingerprintTree.add`, for each new row. */
-  #added: number[] = [];
+  #added = NO_ROWS;
+  #addedCount = 0;
   readonly #replaced: (readonly [slot: number, row: Row<unknown>])[] = [];
   /** Packed rows have slots, and the tree uses the same slots. Other rows get their slots here. */
   readonly #packed: PackedRows | undefined;
@@ -41,9 +43,15 @@ export class RowIndex implements RowObserver {
     const slot = this.#packed?.changedSlot ?? this.#free.pop() ?? this.#rows.length;
     if (this.#packed === undefined) this.#rows[slot] = row;
     const hash = hashOfKey(row);
-    const position = hash.high;
-    const { high, low } = withWrite(hash, row);
-    if (this.#added.push(slot, position, high, low) === 4 * BATCH_ROWS) this.#addBatch();
+    if (this.#added === NO_ROWS) this.#added = new Uint32Array(4 * BATCH_ROWS);
+    const added = this.#added;
+    const at = 4 * this.#addedCount;
+    added[at] = slot;
+    added[at + 1] = hash.high;
+    withWrite(hash, row);
+    added[at + 2] = hash.high;
+    added[at + 3] = hash.low;
+    if (++this.#addedCount === BATCH_ROWS) this.#addBatch();
   }
 
   removed(row: Row<unknown>): void {
@@ -67,9 +75,9 @@ export class RowIndex implements RowObserver {
   }
 
   #addBatch(): void {
-    if (this.#added.length === 0) return;
-    this.#tree.addAll(this.#added);
-    this.#added = [];
+    if (this.#addedCount === 0) return;
+    this.#tree.addAll(this.#added, this.#addedCount);
+    this.#addedCount = 0;
   }
 
   #catchUp(): void {

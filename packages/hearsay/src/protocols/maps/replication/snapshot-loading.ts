@@ -297,7 +297,7 @@ export class SnapshotLoading {
 }
 
 /** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
-export function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
+function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
   return label === "last-writer-wins" ? viewedBytes : value;
 }
 
