@@ -21,8 +21,8 @@
  * - Packets and bytes are those given to the socket, with encryption and checksums.
  * - Memory is the growth of the process per further node after the first, after a garbage
  *   collection. It is measured in a process of its own, in which a cluster of 8 has run before, so
- *   that most compiled code does not count. The code that V8 optimizes later still adds 10 to 25 KB
- *   for each of 100 nodes.
+ *   that most compiled code does not count. The code that V8 optimizes later still counts, and
+ *   has a row of its own. Go keeps no code in its heap.
  *
  * `--go FILE`: a program that does the same with memberlist's preset, takes `-n -config -messages
  * -burst -kills -leaves -steady`, and prints JSON (`join`, `steady`, `spaced`, `kills`, `leaves`).
@@ -36,6 +36,7 @@ import { execFile } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { getHeapCodeStatistics } from "node:v8";
 import { createNode } from "hearsay";
 import { udpTcp } from "hearsay/node";
 import { reportGoal } from "./goals.mjs";
@@ -116,6 +117,7 @@ const ROWS = [
   ["idle: bytes per node and s", (run) => [run.bytes]],
   ["memory: RSS, KB a node", (run) => [run.rssKb]],
   ["memory: heap, KB a node", (run) => [run.heapKb]],
+  ["memory: compiled code in that heap, KB a node", (run) => [run.codeKb]],
   ["crash: first detection, s", (run) => run.kills.map(([first]) => first)],
   ["crash: last detection, s", (run) => run.kills.map(([, all]) => all)],
   ["leave: first detection, s", (run) => run.leaves.map(([first]) => first)],
@@ -207,6 +209,7 @@ async function measureMemory(size) {
   return {
     rssKb: (after.rss - before.rss) / further,
     heapKb: (after.heap - before.heap) / further,
+    codeKb: (after.code - before.code) / further,
   };
 }
 
@@ -236,7 +239,7 @@ async function memory() {
     await sleep(500);
   }
   const { rss, heapUsed, external } = process.memoryUsage();
-  return { rss, heap: heapUsed + external };
+  return { rss, heap: heapUsed + external, code: getHeapCodeStatistics().code_and_metadata_size };
 }
 
 class Cluster {

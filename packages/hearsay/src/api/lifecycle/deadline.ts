@@ -2,7 +2,7 @@
  * The deadline of a node that closes. It limits every wait of the shutdown, also those of a `leave` or `stop` that began earlier.
  * @module
  */
-import { later, NEVER, waitFor } from "../../core/kernel/index.ts";
+import { later, NEVER, waitFor, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant, PendingWait, WaitDeadline } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 
@@ -16,7 +16,7 @@ export interface Limit {
 
 export class Deadline {
   readonly #clock: Clock;
-  readonly #waits = new Map<PendingWait<boolean>, Limit>();
+  readonly #waits = new LazyMap<PendingWait<boolean>, Limit>();
   #span: { readonly from: Instant; readonly ms: number } | undefined;
 
   constructor(clock: Clock) {

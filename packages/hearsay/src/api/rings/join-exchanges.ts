@@ -8,7 +8,7 @@
  * push/pull, up to 30 s later. In larger clusters news is sent more often.
  * @module
  */
-import { CONVERGENCE_MS, later } from "../../core/kernel/index.ts";
+import { CONVERGENCE_MS, later, LazySet } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { isLivingMember } from "../../protocols/locks/ownership/index.ts";
 import { noop } from "../noop.ts";
@@ -22,7 +22,7 @@ const MAX_JOIN_EXCHANGES = 9;
 
 export class JoinExchanges {
   readonly #rings: AskingContext;
-  readonly #contacted = new Set<string>();
+  readonly #contacted = new LazySet<string>();
   #isNewUntil = -Infinity as Instant;
   #isWaiting = false;
 

@@ -8,7 +8,7 @@
  */
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
-import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, LazySet } from "../../core/kernel/index.ts";
 import type { DatabaseServices, NodeEvent, Rng } from "../../core/kernel/index.ts";
 import type { MemberView, MembershipConfig } from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
@@ -63,7 +63,7 @@ const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
 
 export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
-  readonly others: Set<{ readonly view: RingView | undefined }> = new Set();
+  readonly others: Set<{ readonly view: RingView | undefined }> = new LazySet();
   readonly self: string;
   readonly host: SubsystemHost;
   readonly clock: Clock;

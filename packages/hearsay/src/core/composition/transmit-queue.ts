@@ -193,6 +193,7 @@ export class TransmitQueue {
       }
     }
     if (run.length > 0) this.#place(run);
+    if (this.length === 0) this.buckets.length = 0;
   }
 
   /** Inserts a sorted run of entries into its bucket. */

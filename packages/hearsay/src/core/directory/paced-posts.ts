@@ -3,7 +3,7 @@
  * peer share a frame.
  * @module
  */
-import { later, LazyMap, NEVER } from "../kernel/index.ts";
+import { later, LazyMap, NEVER, LazySet } from "../kernel/index.ts";
 import type { Instant, PeerId } from "../kernel/index.ts";
 import type { DirectoryContext, DirectoryMessage } from "./wire.ts";
 
@@ -18,7 +18,7 @@ export class PacedPosts {
   deadline: Instant = NEVER;
   private readonly waiting = new LazyMap<PeerId, DirectoryMessage[]>();
   /** Peers that do not read. They get what they have missed by a later check. */
-  readonly full: Set<PeerId> = new Set();
+  readonly full: Set<PeerId> = new LazySet();
   private freeAt = -Infinity;
 
   /** `peer` is a member, or the sender of the input at hand: `forget` it when it is gone. */

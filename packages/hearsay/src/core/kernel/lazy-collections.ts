@@ -59,30 +59,31 @@ export class LazyMap<K, V> implements Map<K, V> {
   }
 
   forEach(visit: (value: V, key: K, map: Map<K, V>) => void): void {
-    for (const [key, value] of this.#iterated()) visit(value, key, this);
+    for (const [key, value] of this.iterated()) visit(value, key, this);
   }
 
   keys(): MapIterator<K> {
-    return this.#iterated().keys();
+    return this.iterated().keys();
   }
 
   values(): MapIterator<V> {
-    return this.#iterated().values();
+    return this.iterated().values();
   }
 
   entries(): MapIterator<[K, V]> {
-    return this.#iterated().entries();
+    return this.iterated().entries();
   }
 
   [Symbol.iterator](): MapIterator<[K, V]> {
-    return this.#iterated().entries();
+    return this.iterated().entries();
   }
 
   get [Symbol.toStringTag](): string {
     return "LazyMap";
   }
 
-  #iterated(): Map<K, V> {
+  // A `#private` method would add a field to each instance.
+  private iterated(): Map<K, V> {
     if (this.#map !== NO_ENTRIES) this.#deletions = ITERATED;
     return this.#map;
   }
@@ -121,30 +122,31 @@ export class LazySet<T> implements Set<T> {
   }
 
   forEach(visit: (item: T, key: T, set: Set<T>) => void): void {
-    for (const item of this.#iterated()) visit(item, item, this);
+    for (const item of this.iterated()) visit(item, item, this);
   }
 
   keys(): SetIterator<T> {
-    return this.#iterated().values();
+    return this.iterated().values();
   }
 
   values(): SetIterator<T> {
-    return this.#iterated().values();
+    return this.iterated().values();
   }
 
   entries(): SetIterator<[T, T]> {
-    return this.#iterated().entries();
+    return this.iterated().entries();
   }
 
   [Symbol.iterator](): SetIterator<T> {
-    return this.#iterated().values();
+    return this.iterated().values();
   }
 
   get [Symbol.toStringTag](): string {
     return "LazySet";
   }
 
-  #iterated(): Set<T> {
+  // A `#private` method would add a field to each instance.
+  private iterated(): Set<T> {
     if (this.#set !== NO_ITEMS) this.#deletions = ITERATED;
     return this.#set;
   }

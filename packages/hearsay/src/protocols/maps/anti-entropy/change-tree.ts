@@ -73,7 +73,7 @@ export class ChangeTree {
   /** Replicas that have failed and have sent nothing since, each with the time until which it gets no change. */
   private readonly unreliable = new LazyMap<PeerId, Instant>();
   /** By store: the changes that were sent before its replicas were known. */
-  readonly early: Map<string, EarlyChanges> = new Map();
+  readonly early: Map<string, EarlyChanges> = new LazyMap();
   private readonly held: Batch[] = [];
   /** When a write last waited for copies. */
   private awaitedAt = -Infinity;

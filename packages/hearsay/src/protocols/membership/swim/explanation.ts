@@ -51,7 +51,7 @@ export function explain(
   { observer, localHealth }: Pick<Explanation, "observer" | "localHealth">,
   now: Instant,
 ): Explanation | undefined {
-  const history = claims.history.of(name);
+  const history = claims.history.of(name, member);
   const lost = claims.lost.get(name);
   const forgottenUpTo = claims.forgotten.incarnationOf(name, now);
   const isKnown = member !== undefined || history.length > 0 || lost !== undefined;

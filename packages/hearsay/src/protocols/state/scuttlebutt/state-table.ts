@@ -28,7 +28,7 @@ const LARGEST_HASH = 0xffff_ffff;
 const TWO_32 = 0x1_0000_0000;
 
 export class StateTable {
-  readonly owners: Map<string, OwnerState> = new Map();
+  readonly owners: Map<string, OwnerState> = new LazyMap();
   /** Members whose state is sent and accepted. */
   private readonly live = new Set<string>();
   /** Owners that are live, by hash. */

@@ -603,7 +603,8 @@ test.each<[string, (scene: ClaimsScene) => void]>([
   ["a move", (scene) => [scene.alive("b", 2, { address: elsewhere }), scene.silence()]],
 ])("the history still has a member's join as it was after %s", (_, change) => {
   const scene = new ClaimsScene();
-  const [join] = scene.claims.history.of("b");
+  const [join] = scene.claims.history.of("b", scene.table.get("b"));
+  expect(scene.claims.history.of("b")).toEqual([]);
   expect(join).toMatchObject({ type: "join", state: "alive", incarnation: 1 });
   scene.wait(10);
   change(scene);

@@ -589,7 +589,7 @@ export class Claims implements SuspicionEffects {
     const previous = member.address;
     // The informant is looked up first: the claim may have come from the address that is now given up.
     const reason = { type: "moved", previous, from: this.#informant(source) } as const;
-    this.history.beforeChange(member);
+    this.#countEvicted(this.history.beforeChange(member));
     const peer = this.#table.move(member, address);
     this.#peerDown(peer, "moved");
     this.#peers.release(peer);
@@ -605,7 +605,7 @@ export class Claims implements SuspicionEffects {
     const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.suspicions.cancel(member);
-    this.history.beforeChange(member);
+    this.#countEvicted(this.history.beforeChange(member));
     member.setClaim(aliveClaim);
     this.#learnFeatures(member);
     const refuted = { type: "refuted", was, from } as const;
@@ -628,7 +628,7 @@ export class Claims implements SuspicionEffects {
   }
 
   #suspect(member: Member, claim: Suspect, reason: Reason): void {
-    this.history.beforeChange(member);
+    this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, "suspect", reason, this.#call.now);
     this.suspicions.start(member, claim.from, this.#table.living, this.#call.now);
@@ -676,7 +676,7 @@ export class Claims implements SuspicionEffects {
 
   #markGone(member: Member, state: "dead" | "left", claim: Dead, reason: Reason): void {
     this.suspicions.cancel(member);
-    this.history.beforeChange(member);
+    this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.suspicions.handleFewer(this.#table.living, this.#call.now);
@@ -707,11 +707,19 @@ export class Claims implements SuspicionEffects {
     const at = this.#call.now;
     const isSelf = member === this.#local.member;
     const isJoin = type === "join" && !isSelf;
-    const entry = isJoin ? member : { type, at, state, incarnation, address, reason };
-    const evicted = this.history.record(name, entry);
-    for (let i = 0; i < evicted; i++) this.drop("historyGivenUp");
+    const { history } = this;
+    this.#countEvicted(history.beforeChange(member));
+    this.#countEvicted(
+      isJoin
+        ? history.recordJoin(member)
+        : history.record(name, { type, at, state, incarnation, address, reason }),
+    );
     const selfMark = isSelf && ({ isSelf: true } as const);
     return { member: viewOf(member), ...selfMark, reason, at };
+  }
+
+  #countEvicted(histories: number): void {
+    for (let i = 0; i < histories; i++) this.drop("historyGivenUp");
   }
 
   /** The node that sent a claim, as far as known. */

@@ -50,6 +50,8 @@ export class Member {
   reason: Reason;
   /** Its index in `StateOrder`, which owns this field. */
   index = -1;
+  /** Whether this row stands for the only entry of its history. `History` owns this field. */
+  isOwnHistory = false;
 
   constructor(
     aliveClaim: StoredClaim,
