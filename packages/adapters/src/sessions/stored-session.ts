@@ -2,7 +2,7 @@
  * A session as the map keeps it, and when a save is worth a write.
  * @module
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import { jsonEncoding } from "hearsay";
 
 /** Refuses a session with a value that JSON would lose. */
@@ -40,7 +40,7 @@ const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
 
 /** An id is a credential, so the map, its messages and errors have only a hash. */
 export function keyOf(id: string): string {
-  return createHash("sha256").update(id).digest("base64url");
+  return hash("sha256", id, "base64url");
 }
 
 /** The generation as `@fastify/session` defines it: the id, unless the session names another. */

@@ -9,7 +9,9 @@ import type { DurableResult, Operation, Version } from "../../protocols/maps/dur
 import type { NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
 import { deadlineAfter } from "./closing-maps.ts";
-import type { ChangeValues, KeyUpdates } from "./own-updates.ts";
+import type { KeyUpdates } from "./own-updates.ts";
+import { callChange } from "./value-change.ts";
+import type { ChangeValues } from "./value-change.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
 
 type Operate = (key: string, operation: Operation, timeoutMs: number) => Promise<DurableResult>;
@@ -85,12 +87,8 @@ export class DurableUpdates implements KeyUpdates {
     let version = cached ?? (await read());
     for (let losses = 0; ; losses++) {
       if (host.now() >= endsAt) tooLate("ERR_TIMEOUT", "other nodes kept changing the key");
-      const changed = change(valuesOf(version)).then(
-        (value) => ({ value }),
-        (error: unknown) => ({ error }),
-      );
-      const outcome = await inTime(changed, () =>
-        tooLate("ERR_TIMEOUT", "the function has not returned"),
+      const outcome = await callChange(change, valuesOf(version), (pending) =>
+        inTime(pending, () => tooLate("ERR_TIMEOUT", "the function has not returned")),
       );
       let current: Version | undefined;
       if ("value" in outcome && (outcome.value ?? version.value) !== undefined) {

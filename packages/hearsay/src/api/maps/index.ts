@@ -22,3 +22,4 @@ export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";
 export { RowCalls } from "./row-calls.ts";
 export type { MapFlush } from "./maps.ts";
+export { StrandedCalls } from "./stranded-calls.ts";

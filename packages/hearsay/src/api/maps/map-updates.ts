@@ -117,6 +117,11 @@ export class MapUpdates {
     ready();
   }
 
+  /** The node has stopped. */
+  stop(): void {
+    this.#node.stranded.close();
+  }
+
   /** While its store is still there. */
   closed(store: string): void {
     const entry = this.#entries.get(store);

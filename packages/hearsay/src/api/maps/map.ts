@@ -21,7 +21,8 @@ import { decodeWith, jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
-import type { ChangeValues } from "./own-updates.ts";
+import { andThen } from "./value-change.ts";
+import type { ChangeValues } from "./value-change.ts";
 import type { CheckedUpdateOptions, ReadOptions, UpdateOptions } from "./write-options.ts";
 import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
@@ -229,19 +230,24 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     checked: CheckedUpdateOptions,
   ): Promise<V | undefined> {
     let result: V | undefined;
-    const change: ChangeValues = async (all) => {
-      const decoded = this.#changes.inTime(this.#decodeAll(all));
-      const values = valueOf(decoded instanceof Promise ? await decoded : decoded).map(valueOf);
-      const { merge } = this.#form;
-      // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
-      result = (await fn(merge && values.length > 1 ? merge(values, key) : values[0])) as V;
+    const encode: (value: unknown) => ReturnType<ChangeValues> = (value) => {
       const schema = this.#schema;
+      result = value as V | undefined;
       if (result === undefined) return undefined;
       if (schema === undefined) return this.#encode(result);
-      const { bytes, output } = valueOf(await this.#calls.inTime(schema.write(result)));
-      result = output;
-      return bytes;
+      return andThen(this.#calls.inTime(schema.write(result)), (outcome) => {
+        const { bytes, output } = valueOf(outcome);
+        result = output;
+        return bytes;
+      });
     };
+    const change: ChangeValues = (all) =>
+      andThen(this.#changes.inTime(this.#decodeAll(all)), (decoded) => {
+        // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
+        const values = valueOf(decoded).map(valueOf);
+        const { merge } = this.#form;
+        return andThen(fn(merge && values.length > 1 ? merge(values, key) : values[0]), encode);
+      });
     await this.#inOrder(checked, () => this.ports.updates().update(key, change, checked));
     this.countWrite();
     return result;

@@ -370,6 +370,7 @@ export class Maps implements Subsystem {
     for (const open of this.#open.values()) endMap(open, error);
     this.#writes.close(error);
     this.#durable?.stop(error);
+    this.#updates?.stop();
     this.#closed.reject(error);
     this.#listed.reject(error);
     this.#stopHolding();

@@ -6,7 +6,8 @@
 import { later } from "../../core/kernel/index.ts";
 import { GROUP_PREFIX } from "../../protocols/maps/updates/index.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import type { ChangeValues, KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { ChangeValues } from "./value-change.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
 
 /** Ends a request between two attempts, when no attempt can have changed the map. */

@@ -26,16 +26,17 @@ import type { Rings } from "../rings/rings.ts";
 import type { RequestOptions } from "../requests/request-options.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
-import { StrandedCalls, StrandedError } from "./stranded-calls.ts";
+import { StrandedError } from "./stranded-calls.ts";
+import type { StrandedCalls } from "./stranded-calls.ts";
+import { callChange } from "./value-change.ts";
+import type { ChangeOutcome, ChangeValues } from "./value-change.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
 
 export interface UpdatingNode {
   readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
   readonly rings: Rings;
+  readonly stranded: StrandedCalls;
 }
-
-/** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
-export type ChangeValues = (values: readonly Uint8Array[]) => Promise<Uint8Array | undefined>;
 
 /** `add`, `latest` and `update` of one map. */
 export interface KeyUpdates {
@@ -54,14 +55,12 @@ type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
 const MAX_UNITS = 80;
 /** Ends a request that names a policy which the map has replaced since. */
 const OTHER_POLICY = new Error("the policy of the map has changed");
-const FAILED: unique symbol = Symbol("failed");
 
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
   readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
   readonly #localValues: LocalValues;
-  readonly #stranded: StrandedCalls;
   /**
    * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
    * the owner's values, unless it has failed.
@@ -76,7 +75,6 @@ export class OwnUpdates implements KeyUpdates {
   ) {
     this.#localValues = localValues;
     this.#store = store;
-    this.#stranded = new StrandedCalls(node.rings);
     this.#node = node;
     this.#replicas = replicas;
   }
@@ -144,20 +142,19 @@ export class OwnUpdates implements KeyUpdates {
     before ??= await take();
     try {
       for (;;) {
-        const changed = change(before.map(updatedBytes));
-        // No swap checks a failure, and it may be due to a stale value.
-        const mayBeStale = optimistic === true && !hasTurn;
-        const outcome = mayBeStale ? changed.catch((): typeof FAILED => FAILED) : changed;
-        const value: Uint8Array | undefined | typeof FAILED = await inTime(
-          outcome,
-          "the function has not returned",
+        const outcome: ChangeOutcome = await callChange(
+          change,
+          before.map(updatedBytes),
+          (pending) => inTime(pending, "the function has not returned"),
         );
-        if (value === FAILED) {
+        if ("error" in outcome) {
+          // No swap checks a failure, and it may be due to a stale value.
+          if (optimistic !== true || hasTurn) throw outcome.error;
           before = await take();
           hasTurn = true;
           continue;
         }
-        const after = value && encodeBase64(value);
+        const after = outcome.value && encodeBase64(outcome.value);
         const swap = { store: this.#store, key, before, isTake, after, ttlMs, isSlow: hasTurn };
         const result: SwapResult = await ask(swap, false);
         if (result.isDone) return result.values;
@@ -178,7 +175,7 @@ export class OwnUpdates implements KeyUpdates {
     options: RequestOptions & { timeoutMs: number },
     mayStrand = false,
   ): Promise<unknown> {
-    const { rings, requests } = this.#node;
+    const { rings, requests, stranded } = this.#node;
     const endsAt = later(rings.clock.now(), options.timeoutMs);
     for (let limits = options; ;) {
       const { rule } = this.#replicas();
@@ -192,9 +189,7 @@ export class OwnUpdates implements KeyUpdates {
       const send = (route: () => string): Promise<unknown> =>
         requests.requestVia(route, UPDATE_REQUESTS, key, { rule, ...asked }, attempt);
       try {
-        return await (mayStrand && rule !== "all"
-          ? this.#stranded.watch(ownerOf, send)
-          : send(ownerOf));
+        return await (mayStrand && rule !== "all" ? stranded.watch(ownerOf, send) : send(ownerOf));
       } catch (error) {
         const isRepeated = error instanceof StrandedError && options.retry === true;
         if (error !== OTHER_POLICY && !isRepeated) throw error;

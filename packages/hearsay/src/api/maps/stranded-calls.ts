@@ -30,6 +30,7 @@ export class StrandedError extends RequestError {
 export class StrandedCalls {
   readonly #rings: Rings;
   readonly #calls = new LazySet<AwaitedCall>();
+  #isClosed = false;
   #cancelCheck: (() => void) | undefined;
 
   constructor(rings: Rings) {
@@ -61,15 +62,19 @@ export class StrandedCalls {
     });
   }
 
+  /** The node has stopped. Until then the timer outlasts its calls, so that they need no timers of their own. */
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelCheck?.();
+  }
+
   #end(call: AwaitedCall, settle: (outcome: unknown) => void, outcome: unknown): void {
     this.#calls.delete(call);
     settle(outcome);
-    if (this.#calls.size > 0) return;
-    this.#cancelCheck?.();
-    this.#cancelCheck = undefined;
   }
 
   #schedule(): void {
+    if (this.#isClosed) return;
     const { clock } = this.#rings;
     this.#cancelCheck ??= clock.wake(later(clock.now(), RESPONSE_MS / 2), () => this.#check());
   }

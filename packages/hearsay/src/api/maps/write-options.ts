@@ -83,7 +83,7 @@ export type ReadOptions = Omit<UpdateOptions, "ttlMs" | "optimistic">;
 /** Selects keys of a map or elements of a set. */
 export interface KeyOptions {
   /**
-   * Selects only the keys that start with this string. The call still scans every key.
+   * Selects only the keys that start with this string.
    * @default all keys
    */
   readonly prefix?: string;

@@ -11,7 +11,7 @@ import { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
 import type { SubsystemHost } from "./subsystem-host.ts";
-import { Maps, RowCalls, withinHeap } from "../maps/index.ts";
+import { Maps, RowCalls, StrandedCalls, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
@@ -69,7 +69,8 @@ export function makeSubsystems(
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({ host, clock: ports.clock, readiness });
-  if (nodeRequests !== undefined) sharedMaps?.connect({ rings, requests: nodeRequests });
+  if (nodeRequests !== undefined)
+    sharedMaps?.connect({ rings, requests: nodeRequests, stranded: new StrandedCalls(rings) });
   return {
     ...ownership,
     topics: topics && new Topics(options, ports, host, undecodable, channels, readiness),

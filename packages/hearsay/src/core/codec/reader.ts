@@ -12,6 +12,9 @@
  */
 import { DecodeError } from "../kernel/index.ts";
 
+/** Copying a number here costs less than creating a view of it. */
+const FLOAT = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
+
 export class Reader {
   bytes: Uint8Array;
   end: number;
@@ -92,10 +95,8 @@ export class Reader {
 
   #number(count: number): DataView {
     this.need(count);
-    const { buffer, byteOffset } = this.bytes;
-    const view = new DataView(buffer, byteOffset + this.at, count);
-    this.at += count;
-    return view;
+    for (let i = 0; i < count; i++) FLOAT.setUint8(i, this.bytes[this.at++] as number);
+    return FLOAT;
   }
 
   #truncated(count: number): never {

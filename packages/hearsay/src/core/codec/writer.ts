@@ -4,6 +4,9 @@
  * @module
  */
 
+/** Copying a number from here costs less than creating a view of the target. */
+const FLOAT = /* @__PURE__ */ new DataView(/* @__PURE__ */ new ArrayBuffer(8));
+
 export class Writer {
   bytes: Uint8Array;
   at: number;
@@ -44,9 +47,9 @@ export class Writer {
 
   /** Writes a 64-bit floating-point number, big-endian. */
   float64(value: number): void {
-    const { buffer, byteOffset } = this.bytes;
-    new DataView(buffer, byteOffset + this.at, 8).setFloat64(0, value);
-    this.at += 8;
+    FLOAT.setFloat64(0, value);
+    this.uint32(FLOAT.getUint32(0));
+    this.uint32(FLOAT.getUint32(4));
   }
 
   /** Copies bytes. Up to about 40, a loop is faster than `set`. */

@@ -401,7 +401,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   /** Applies an input to a ring, and then the messages that the ring sends to itself. */
   #step(ring: RingState, { now, rng, effects }: Context, act: (step: RingStep) => void): void {
-    const relinked = new Set<string>();
+    let relinked: Set<string> | undefined;
     let isChanged = false;
     let hasNotice = false;
     const report = (event: AgreementEvent): void => effects.notify(event);
@@ -416,7 +416,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
         if (event.type === "ringChanged") isChanged = true;
         else report({ ring: ring.name, ...event });
       },
-      relink: (name) => void relinked.add(name),
+      relink: (name) => void (relinked ??= new Set()).add(name),
       inquire: (name, process) => {
         if (process === "" || this.cluster.exitedAt(process) !== undefined) return;
         effects.signal({ type: "processMissing", peer: this.cluster.peerOf(name), process });
@@ -438,7 +438,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (deadline === NEVER) this.deadlines.delete(ring.name);
     else this.deadlines.set(ring.name, deadline);
     if (hasNotice) this.notices.spread(ring.name, { now, effects });
-    for (const name of relinked) this.#relink(name, effects);
+    if (relinked !== undefined) for (const name of relinked) this.#relink(name, effects);
   }
 
   /**
@@ -446,6 +446,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
    */
   #flush(step: RingStep, effects: Context["effects"]): boolean {
     const { outbox, disk } = step.ring;
+    if (outbox.length === 0) return false;
     const held = outbox.findIndex(({ count }) => count > disk.saved);
     let hasReceived = false;
     for (const { to, message } of outbox.splice(0, held === -1 ? outbox.length : held)) {

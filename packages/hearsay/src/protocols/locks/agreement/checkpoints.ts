@@ -24,11 +24,18 @@ const FEW_RECORDS = 256;
 const FEW_BYTES: number = 32 << 10;
 const NONE: Checkpoints = { base: "", next: "" };
 
+/** Every commit reads the checkpoints, and few commits change them. */
+const decoded = /* @__PURE__ */ new WeakMap<Uint8Array, Checkpoints>();
+
 export function checkpointsOf({ records }: Ledger): Checkpoints {
   const value = records.get(CHECKPOINTS_KEY);
   if (value === undefined) return NONE;
-  const [base = "", next = ""] = decodeUtf8(value).split(" ");
-  return { base, next };
+  let checkpoints = decoded.get(value);
+  if (checkpoints === undefined) {
+    const [base = "", next = ""] = decodeUtf8(value).split(" ");
+    decoded.set(value, (checkpoints = { base, next }));
+  }
+  return checkpoints;
 }
 
 /** Whether a node's store has all records that have left the ledger. */

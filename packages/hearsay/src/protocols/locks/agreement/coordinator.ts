@@ -18,13 +18,13 @@ import {
   unlistedUntil,
 } from "./leases.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
-import type { Grant, Ledger, ViewMember } from "./ledger.ts";
+import type { Grant, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { nextGrants } from "./next-grants.ts";
-import { followerOf, nextView } from "./next-view.ts";
+import { followerOf, nextView, viewChange } from "./next-view.ts";
 import { publish, witnessesOf } from "./leadership.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
-import { sendTo } from "./ring-state.ts";
+import { sendTo, sendToEach } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
@@ -206,9 +206,10 @@ function commit(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
     for (const id of lead.writing.splice(0))
       step.notify({ type: "recorded", id, isCommitted: true });
   }
-  const message = { type: "commit", version, isPriorOnly: !isChosen } as const;
+  const waiting: string[] = [];
   for (const { name, earlyVersion } of lead.followers.values())
-    if (name !== step.self && earlyVersion !== version) sendTo(step, name, message);
+    if (name !== step.self && earlyVersion !== version) waiting.push(name);
+  sendToEach(step, waiting, { type: "commit", version, isPriorOnly: !isChosen });
 }
 
 /**
@@ -222,6 +223,7 @@ function awaitsOtherHalf(
   hasAccepted: (one: Follower) => boolean,
 ): boolean {
   const voters = members.filter(({ isVoter }) => isVoter);
+  if (voters.length % 2 === 1) return false;
   const lacking = voters.filter((member) => {
     const follower = followerOf(lead, member);
     return follower === undefined || !hasAccepted(follower);
@@ -251,9 +253,9 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const { ring, cluster, self } = step;
   if (ledger.members.length === 0) return announceRingEnd(step, lead);
   lead.isDue = false;
-  const runs = new Set(ledger.members.map(({ run }) => run));
   for (const { name, run, seat, wish } of lead.followers.values()) {
-    if (!wish.isClosing || runs.has(run) || name === self) continue;
+    if (!wish.isClosing || name === self || ledger.members.some((member) => member.run === run))
+      continue;
     // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
     if (ledger.members.some((member) => member.isVoter && member.seat === seat)) continue;
     sendTo(step, name, { type: "farewell" });
@@ -270,18 +272,18 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   const view = nextView(step, lead, ledger);
   if (view.length > 0) lead.finalPoll = undefined;
   else if (awaitsSuccessor(step, lead, ledger)) return;
-  const before = new Set(ledger.members);
-  const members = view.filter((member) => !before.has(member));
-  for (const { run } of view) runs.delete(run);
+  const { members, removed } = viewChange(ledger.members, view);
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
   refuseTries(step, lead, ledger, changes);
   const elders = cluster.oldMembers;
   const writes = lead.writes.splice(0);
-  const written = writes.flatMap((write) => write.records);
+  const written: LedgerRecord[] = [];
+  for (const write of writes) for (const record of write.records) written.push(record);
   const records = nextRecords(step, lead, ledger, view, written);
-  const isSame = members.length + runs.size + changes.size + writes.length + records.length === 0;
+  const isSame =
+    members.length + removed.length + changes.size + writes.length + records.length === 0;
   if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
-  for (const run of runs) lead.reweighedIn.delete(run);
+  for (const run of removed) lead.reweighedIn.delete(run);
   const grants: Grant[] = [];
   const released: string[] = [];
   for (const [key, grant] of changes) {
@@ -291,7 +293,7 @@ function proceed(step: RingStep, lead: CoordinatorState, ledger: Ledger): void {
   lead.writing = writes.map(({ id }) => id);
   publish(step, lead, {
     members,
-    removed: [...runs],
+    removed,
     grants,
     released,
     records,

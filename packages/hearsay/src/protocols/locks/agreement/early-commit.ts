@@ -7,29 +7,42 @@
  * knows that the change is chosen, like a Paxos acceptor that is also a learner.
  * @module
  */
-import { hasQuorum } from "./leases.ts";
 import type { Ledger, LedgerChange } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { followerOf } from "./next-view.ts";
+import { isLeased, isQuorumOf } from "./quorums.ts";
 import type { CoordinatorState, Follower, RingStep } from "./ring-state.ts";
-import { votersOf } from "./tally.ts";
 
-/** Whether the follower may commit the leader's latest change as soon as it has accepted it. */
-export function commitsEarly(
-  step: RingStep,
+/** The leader and one follower. */
+const PAIR = 2;
+
+/**
+ * Returns the test of whether a follower may commit the leader's latest change as soon as it has
+ * accepted the change, or `undefined` if no follower may.
+ */
+export function earlyCommitTest(
+  { ring, self }: RingStep,
   lead: CoordinatorState,
-  follower: Follower,
   change: LedgerChange,
-): boolean {
-  const { ring, self } = step;
-  if (!isLeased(ring.rule) || ring.rule === "arbiter" || lead.committedVersion === 0) return false;
+): ((follower: Follower) => boolean) | undefined {
+  const { rule } = ring;
+  const { members, prior } = ring.ledger as Ledger;
+  if (!isLeased(rule) || rule === "arbiter" || lead.committedVersion === 0) return undefined;
   // Views take effect at the leader first. Records need not: the leader answers no read of a key while its write is in flight.
-  if (change.members.length + change.removed.length > 0) return false;
-  // A follower of 0.3 reports no process. One with a disk has not accepted before its write ends.
-  if (follower.name === self || follower.wish.process?.hasDisk !== false) return false;
-  const isOfPair = (one: Follower): boolean => one === follower || one.name === self;
-  if (!hasQuorum(step, lead, isOfPair)) return false;
+  if (change.members.length + change.removed.length > 0 || prior !== members) return undefined;
+  // For each voter, the oldest first, the follower that casts its vote.
+  const voters: (Follower | undefined)[] = [];
+  for (const member of members) {
+    const follower = followerOf(lead, member);
+    if (member.isVoter) voters.push(follower?.seat === member.seat ? follower : undefined);
+  }
+  const leader = lead.followers.get(self);
+  if (leader === undefined || !voters.includes(leader)) return undefined;
   // Half of the voters can be a quorum, but their commit waits for one more voter.
-  const { members } = ring.ledger as Ledger;
-  const voters = votersOf(members, ({ run }) => run === follower.run || run === ring.run);
-  return 2 * voters.filter(Boolean).length !== voters.length;
+  if (2 * PAIR === voters.length) return undefined;
+  return (follower) => {
+    // A follower of 0.3 reports no process. One with a disk has not accepted before its write ends.
+    if (follower === leader || follower.wish.process?.hasDisk !== false) return false;
+    const hasOldest = voters[0] === leader || voters[0] === follower;
+    return isQuorumOf(rule, PAIR, voters.length, hasOldest) && voters.includes(follower);
+  };
 }

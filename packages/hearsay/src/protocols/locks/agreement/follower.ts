@@ -216,10 +216,12 @@ export function takeCommit(step: RingStep): void {
   dropPrior(step);
   ring.isCommitted = true;
   ring.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
+  // Rings with records have no grants.
+  const hasOnlyRecords = ring.committed === members && (ring.changedRecords?.length ?? 0) > 0;
   ring.committed = members;
   reportRecords(step);
   reviewClaims(step);
-  step.notify({ type: "ringChanged" });
+  if (!hasOnlyRecords) step.notify({ type: "ringChanged" });
 }
 
 /** Reports the records that have changed, if they are committed. */

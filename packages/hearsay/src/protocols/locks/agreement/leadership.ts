@@ -5,13 +5,13 @@
 import { later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
-import { commitsEarly } from "./early-commit.ts";
+import { earlyCommitTest } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
-import { emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
+import { emptyLedger, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { isLeased } from "./quorums.ts";
-import { drawId, drawTimed, ledgerPositionOf, sendTo } from "./ring-state.ts";
+import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "./ring-state.ts";
 import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
 import { wantsVoters } from "./standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
@@ -136,7 +136,7 @@ export function becomeCoordinator(step: RingStep, start: TermStart): void {
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
     if (start.prior === undefined && lacksStore(ledger, ring.told))
-      ledger.records.delete(CHECKPOINTS_KEY);
+      setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
     const prior = start.prior ?? members;
     takeChange(step, { ...snapshotOf(ledger), position, members, prior, elders });
   }
@@ -161,11 +161,17 @@ export function publish(
   if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
     lead.ticks.granted = position.version;
   if (lead.committedVersion === 0) lead.opening = change;
+  const commitsEarly = earlyCommitTest(step, lead, change);
+  const early: string[] = [];
+  const others: string[] = [];
   for (const follower of lead.followers.values()) {
-    const completesQuorum = commitsEarly(step, lead, follower, change) || undefined;
-    if (completesQuorum) follower.earlyVersion = position.version;
-    sendTo(step, follower.name, { type: "publish", change, completesQuorum });
+    if (commitsEarly?.(follower) === true) {
+      follower.earlyVersion = position.version;
+      early.push(follower.name);
+    } else others.push(follower.name);
   }
+  sendToEach(step, early, { type: "publish", change, completesQuorum: true });
+  sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
 }
 
 /** The voters that announcements name, so that a ring with quorums is not founded twice. */

@@ -88,7 +88,10 @@ export interface Ledger {
    */
   prior: readonly ViewMember[] | undefined;
   readonly grants: Map<string, Grant>;
+  /** Change it only with `setRecord`. */
   readonly records: Map<string, Uint8Array>;
+  /** The bytes of all values in `records`. */
+  recordBytes: number;
   lastToken: number;
   /** Living members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
   elders: readonly string[];
@@ -123,6 +126,7 @@ export function emptyLedger(): Ledger {
     prior: undefined,
     grants: new Map(),
     records: new Map(),
+    recordBytes: 0,
     lastToken: 0,
     elders: [],
   };
@@ -139,14 +143,17 @@ export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
   }
   for (const key of change.released) ledger.grants.delete(key);
   for (const grant of change.grants) ledger.grants.set(grant.key, grant);
-  for (const { key, value } of change.records) {
-    if (value === undefined) ledger.records.delete(key);
-    else ledger.records.set(key, value);
-  }
+  for (const record of change.records) setRecord(ledger, record);
   ledger.position = change.position;
   ledger.lastToken = change.lastToken;
   ledger.elders = change.elders;
   return ledger;
+}
+
+export function setRecord(ledger: Ledger, { key, value }: LedgerRecord): void {
+  ledger.recordBytes += (value?.length ?? 0) - (ledger.records.get(key)?.length ?? 0);
+  if (value === undefined) ledger.records.delete(key);
+  else ledger.records.set(key, value);
 }
 
 /** A snapshot, for a node that lacks the previous ledger. */

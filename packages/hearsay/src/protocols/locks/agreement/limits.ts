@@ -47,9 +47,6 @@ export function isLedgerFull(ledger: Ledger): boolean {
 }
 
 /** Whether the ledger has more records, or more bytes in them, than this. */
-export function exceeds({ records }: Ledger, max: number, maxBytes: number): boolean {
-  if (records.size > max) return true;
-  let bytes = 0;
-  for (const { length } of records.values()) bytes += length;
-  return bytes > maxBytes;
+export function exceeds({ records, recordBytes }: Ledger, max: number, maxBytes: number): boolean {
+  return records.size > max || recordBytes > maxBytes;
 }

@@ -46,6 +46,7 @@ export function nextGrants(
     changes: new Map(),
     lastToken: Math.max(ledger.lastToken, lead.floor),
   };
+  if (ledger.grants.size + lead.ticks.offered.length === 0 && !hasClaims(lead)) return next;
   const runs = new Set<number>();
   for (const { run } of view) runs.add(run);
   const followers = new Map<number, Follower>();
@@ -95,6 +96,11 @@ export function nextGrants(
   if (next.changes.size > 0 && ledger.position.version % SWEEP_EVERY < 2)
     sweep(step, lead, ticks, next);
   return next;
+}
+
+function hasClaims({ followers }: CoordinatorState): boolean {
+  for (const { claims } of followers.values()) if (claims.size > 0) return true;
+  return false;
 }
 
 /**

@@ -13,12 +13,20 @@ import { earlier, later } from "../../../core/kernel/index.ts";
 import { hasKeptBase } from "./checkpoints.ts";
 import { meetsFixedQuorum, isAnswering, isSilent, leaseEndOf, unlistedUntil } from "./leases.ts";
 import { MAP_RING_PREFIX } from "./ledger.ts";
-import type { Ledger, ViewMember } from "./ledger.ts";
+import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import type { Follower, CoordinatorState, RingStep } from "./ring-state.ts";
 import { FEW_FOLLOWERS } from "./timing.ts";
 
-export function nextView(step: RingStep, lead: CoordinatorState, ledger: Ledger): ViewMember[] {
+/** Returns `ledger.members` itself in steady state, so that locks and updates compare no views. */
+export function nextView(
+  step: RingStep,
+  lead: CoordinatorState,
+  ledger: Ledger,
+): readonly ViewMember[] {
+  const { members } = ledger;
+  if (members.length === lead.followers.size && members.every((one) => isSettled(step, lead, one)))
+    return members;
   // Below a fixed quorum no member acts. The view then keeps its voters, because any of them can
   // restore the quorum.
   const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
@@ -49,6 +57,30 @@ export function nextView(step: RingStep, lead: CoordinatorState, ledger: Ledger)
   if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing) return [...ledger.members];
   // Starts from the unchanged members, so that a vote that was removed and restored is no change.
   return remaining.map((member) => withVote(member, true));
+}
+
+/** Whether a member is a voter that answers, and is what its follower wishes to be. */
+function isSettled(step: RingStep, lead: CoordinatorState, member: ViewMember): boolean {
+  const follower = followerOf(lead, member);
+  if (follower === undefined || !member.isVoter || isSilent(step, lead, member)) return false;
+  const { isEligible, weight, process } = follower.wish;
+  const hasWeight = weight === member.weight && weight === member.settledWeight;
+  return (
+    isEligible && hasWeight && follower.seat === member.seat && process?.id === member.process?.id
+  );
+}
+
+/** The new or changed members of a view, and the runs that it no longer has. */
+export function viewChange(
+  before: readonly ViewMember[],
+  view: readonly ViewMember[],
+): Pick<LedgerChange, "members" | "removed"> {
+  if (view === before) return { members: [], removed: [] };
+  const [known, runs] = [new Set(before), new Set(view.map(({ run }) => run))];
+  return {
+    members: view.filter((member) => !known.has(member)),
+    removed: before.map(({ run }) => run).filter((run) => !runs.has(run)),
+  };
 }
 
 /** The same object if nothing changes: only changed members are published. */

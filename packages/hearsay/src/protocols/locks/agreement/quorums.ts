@@ -21,10 +21,17 @@ export function isLeased(rule: QuorumRule): boolean {
  * @returns true also for a view without voters, which ends a ring
  */
 export function isQuorum(rule: QuorumRule, present: readonly boolean[]): boolean {
-  const all = present.length;
-  const count = present.filter(Boolean).length;
+  return isQuorumOf(rule, present.filter(Boolean).length, present.length, present[0] === true);
+}
+
+/** The same for `count` of `all` voters. */
+export function isQuorumOf(
+  rule: QuorumRule,
+  count: number,
+  all: number,
+  hasOldest: boolean,
+): boolean {
   if (count === all) return true;
-  const hasOldest = present[0] === true;
   switch (rule) {
     case "majority":
       return 2 * count > all || (2 * count === all && hasOldest);

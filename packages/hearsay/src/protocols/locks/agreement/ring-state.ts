@@ -358,9 +358,19 @@ export type RingFacts = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 
 /** Sends a message of the present term, unless it names another. */
-export function sendTo({ ring }: RingStep, to: string, body: Body<RingMessage>): void {
+export function sendTo(step: RingStep, to: string, body: Body<RingMessage>): void {
+  sendToEach(step, [to], body);
+}
+
+/** All receivers get the same object, which the node then encodes only once. */
+export function sendToEach(
+  { ring }: RingStep,
+  names: readonly string[],
+  body: Body<RingMessage>,
+): void {
+  if (names.length === 0) return;
   const message = { ring: ring.name, term: ring.term, ...body } as RingMessage;
-  ring.outbox.push({ to, message, count: ring.disk.count });
+  for (const to of names) ring.outbox.push({ to, message, count: ring.disk.count });
 }
 
 /** Marks the state as changed. Messages from now on wait until the disk has it. */

@@ -103,7 +103,7 @@ export class DotSet {
 
   /** Adds dots. */
   addDots(dots: readonly Dot[]): void {
-    for (let i = 0; i < dots.length; ) {
+    for (let i = 0; i < dots.length;) {
       const { replica, number } = dots[i] as Dot;
       let last = number;
       // The rows of a burst or a snapshot often have consecutive numbers.

@@ -17,7 +17,7 @@
  */
 import { writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
-import { Reader } from "../../../core/codec/index.ts";
+import { Reader, viewedBytes } from "../../../core/codec/index.ts";
 import { HybridClock, PackedRows } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
 import {
@@ -167,7 +167,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.index = new RowIndex(this.#packed);
     this.#expiries = this.#packed ? new SlotExpiries(this.#packed) : new KeyExpiries();
     this.sweep = new TombstoneSweep(this.map);
-    this.codec = wiring(new MapCodec(kind.value, this.map.limits));
+    this.codec = wiring(new MapCodec(kind.value, this.map.limits, this.#packed && viewedBytes));
     this.time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
     const { map, codec, forgetting, search } = this;
@@ -523,15 +523,15 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   #takeAgreed(records: readonly Uint8Array[], turn: StoreTurn): void {
-    const rows = records.flatMap((bytes) => {
+    const rows: Row<unknown>[] = [];
+    for (const bytes of records) {
       try {
-        return this.codec.rows.read(new Reader(bytes));
+        for (const row of this.codec.viewedRows.read(new Reader(bytes))) rows.push(row);
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
         turn.drop(error.reason);
-        return [];
       }
-    });
+    }
     // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
     this.room.checkAll(rows, this.map);
     const hasGained = this.takeRows(rows, turn);

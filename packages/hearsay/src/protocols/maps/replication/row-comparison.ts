@@ -21,8 +21,6 @@ import type {
   StoreSummary,
   StoreTurn,
 } from "../anti-entropy/index.ts";
-import { viewedBytes } from "../../../core/codec/index.ts";
-import { PackedRows, rowsField } from "../crdt/index.ts";
 import type { DotRuns, Row } from "../crdt/index.ts";
 import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
@@ -234,14 +232,12 @@ function roomFor(turn: StoreTurn, contextBytes = 0, isLargeCopy = false): StoreT
 
 /** A map as comparisons by ranges see it. */
 function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
-  const { index, codec, map } = store;
-  const isPacked = map.table instanceof PackedRows;
+  const { index, codec } = store;
   return {
     get tree() {
       return index.tree;
     },
-    // Packed rows copy their values, so a received value needs no buffer of its own.
-    field: isPacked ? rowsField<unknown>(viewedBytes, map.limits) : codec.rows,
+    field: codec.viewedRows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,
     takeAll: (rows, turn) => {

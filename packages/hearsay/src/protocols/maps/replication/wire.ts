@@ -78,16 +78,20 @@ const DELTAS = /* @__PURE__ */ new Slab();
 export class MapCodec<V> {
   /** Rows that travel without a context. */
   readonly rows: Field<readonly Row<V>[]>;
+  /** The same, but the values may be views of the message. @internal */
+  readonly viewedRows: Field<readonly Row<V>[]>;
   readonly delta: Field<Delta<V>>;
   readonly context: Field<DotRuns>;
   readonly #head: Field<RowHead>;
   /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
   #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
 
-  constructor(value: ValueField<V>, limits: CrdtLimits) {
+  /** @param viewed decodes values without a copy, for a map that copies them itself */
+  constructor(value: ValueField<V>, limits: CrdtLimits, viewed?: ValueField<V>) {
     this.delta = deltaField(value, limits);
     this.context = contextField(limits);
     this.rows = rowsField(value, limits);
+    this.viewedRows = viewed === undefined ? this.rows : rowsField(viewed, limits);
     this.#head = record<RowHead>(
       {
         sender: text(MAX_NAME_BYTES),

@@ -98,7 +98,7 @@ export function resume(step: MapStep): void {
   map.isDue = false;
 }
 
-/** Does the leader's work that is possible now. With a policy, only `resume` starts a batch. */
+/** Does the leader's work that is possible now. */
 export function lead(step: MapStep, isResumed: boolean): void {
   const { map, ring, store, now } = step;
   if (ring.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
@@ -110,9 +110,10 @@ export function lead(step: MapStep, isResumed: boolean): void {
   if (!map.turns.hasNext(now) || isBusy || store === undefined) return;
   const { time } = map;
   const hasPolicy = map.rule !== "all";
-  if (time?.at !== now || (hasPolicy ? !isResumed : map.writes >= WRITES_AT_ONCE)) {
-    return askToResume(step);
-  }
+  const mayBegin = hasPolicy
+    ? isResumed || (map.wasLone && !map.isDue)
+    : map.writes < WRITES_AT_ONCE;
+  if (time?.at !== now || !mayBegin) return askToResume(step);
   // Without a policy there is no lease, and a node that was paused may have been replaced.
   const cameAt = hasPolicy ? 0 : time.cameAt;
   if (cameAt === undefined) return refuseAll(step, `${step.parts.name} was paused`);
@@ -122,6 +123,14 @@ export function lead(step: MapStep, isResumed: boolean): void {
     refuseAll(step, "the leader has not received all earlier updates from the other replicas yet");
   } else if (hasPolicy) commit(step, store, time, tenure);
   else write(step, store, time);
+}
+
+/** The publication in flight is committed, or has failed. */
+export function onRecorded(step: MapStep, isCommitted: boolean): void {
+  const { map, now } = step;
+  // If commits wait for nothing, a loop of updates that do not wait either would block the process.
+  map.wasLone = map.batch?.calls.length === 1 && map.time?.at !== now;
+  endBatch(step, isCommitted);
 }
 
 /** Answers the calls of the publication in flight. Reads and errors have waited too: they may rest on drafts, or on a lost leadership. */
@@ -228,6 +237,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
   if (ring.ledger !== undefined && isLedgerFull(ring.ledger)) {
     return refuseAll(step, "too many updates wait until all replicas have stored them");
   }
+  map.wasLone = false;
   const drafts = new Map<string, Draft>();
   const calls: Decision[] = [];
   for (let bytes = 0, call; bytes < BATCH_BYTES && (call = map.turns.take()) !== undefined;) {

@@ -41,6 +41,8 @@ export interface MapState {
   /** The publication in flight. */
   batch: Batch | undefined;
   batches: number;
+  /** Whether the last batch had a single call. The next call then does not wait for others to share its commit. */
+  wasLone: boolean;
   rows: number;
   /** Under `all`: the call whose write is in flight, and the writes since the last `resume`. */
   writing: UpdateSettled | undefined;
@@ -116,6 +118,7 @@ export function newMapState(name: string, { run, rule }: Readonly<RingState>): M
     proven: undefined,
     batch: undefined,
     batches: 0,
+    wasLone: false,
     rows: 0,
     writing: undefined,
     writes: 0,

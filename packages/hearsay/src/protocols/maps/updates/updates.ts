@@ -15,7 +15,7 @@ import { endStoring, isBehind, storeRecords, takeRecords } from "./committed-rec
 import { GROUP_PREFIX, UPDATES } from "./events.ts";
 import type { UpdatesCommand, UpdatesEvent } from "./events.ts";
 import { inherit, inheritIfNew } from "./inheritance.ts";
-import { addCall, endBatch, endWrite, lead, recordWrites } from "./leader.ts";
+import { addCall, endBatch, endWrite, lead, onRecorded, recordWrites } from "./leader.ts";
 import { refusedUpdate, refuseAll, resume } from "./leader.ts";
 import { newMapState, STORING, WRITING } from "./map-state.ts";
 import type { MapState, MapStep, UpdatesParts } from "./map-state.ts";
@@ -95,7 +95,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
       storeRecords(step);
     } else if (event.type === "ringRuleDiffers") step.map.hasSeenOtherRule = true;
     else if (event.type === "recorded") {
-      if (event.id === step.map.batch?.id) endBatch(step, event.isCommitted);
+      if (event.id === step.map.batch?.id) onRecorded(step, event.isCommitted);
     } else if (event.type === "mutated" || event.type === "storeRefused") {
       const isDone = event.type === "mutated";
       if (event.id === STORING) endStoring(step, isDone);
