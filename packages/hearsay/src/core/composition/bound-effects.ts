@@ -104,13 +104,21 @@ export class BoundEffects implements DirectoryEffects {
   }
 
   post(peer: PeerId, message: Message, flow: number = MAIN_FLOW, ticket = 0): void {
+    this.#parts.sessions.post(this.#tenant, peer, this.#bytesOf(message), flow, ticket, 0);
+  }
+
+  postWithin(peer: PeerId, message: Message, delayMs: number): void {
+    this.#parts.sessions.post(this.#tenant, peer, this.#bytesOf(message), MAIN_FLOW, 0, delayMs);
+  }
+
+  #bytesOf(message: Message): Uint8Array {
     if (this.#posted !== message || this.#postedBytes === undefined) {
       const type = this.#parts.registry.typeOf(this.#tenant, message);
       this.#postedBytes = POSTED.room(type.sizeOf(message));
       type.encodeInto(message, this.#postedBytes, 0);
       this.#posted = message;
     }
-    this.#parts.sessions.post(this.#tenant, peer, this.#postedBytes, flow, ticket);
+    return this.#postedBytes;
   }
 
   recall(peer: PeerId, ticket: number): void {

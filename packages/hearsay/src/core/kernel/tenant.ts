@@ -320,7 +320,7 @@ export interface DirectoryEffects<M extends Message = Message> extends SessionEf
   signalDirectory(input: DirectoryInput): void;
 }
 
-/** The effects of a tenant that knows about relays. Only a node has them. @internal */
+/** The effects of a tenant that knows about relays and packets. Only a node has them. @internal */
 export interface RouteEffects {
   /**
    * Whether the session with the peer uses a relay. If so, datagrams and streams probably do not
@@ -332,6 +332,8 @@ export interface RouteEffects {
    * relays are tried immediately.
    */
   hurry?(peer: PeerId): void;
+  /** Like `post`, but the message may wait this long to share a packet with the next message. */
+  postWithin?(peer: PeerId, message: Message, delayMs: number): void;
 }
 
 /** Signals between tenants. */

@@ -101,9 +101,9 @@ export class Sessions {
   private readonly due: Session[] = [];
   /** Sessions that wait for a link to drain. */
   private readonly blocked = new LazySet<Session>();
-  /** Peers with a delayed acknowledgement, and when it is sent. */
-  private readonly delayedAcks = new Set<PeerId>();
-  private ackAt: Instant = NEVER;
+  /** Peers with a delayed acknowledgement or message, and when these are sent. */
+  private readonly delayed = new Set<PeerId>();
+  private delayedUntil: Instant = NEVER;
   private sweepAt: Instant = NEVER;
 
   constructor(
@@ -134,7 +134,7 @@ export class Sessions {
   }
 
   get deadline(): Instant {
-    const timers = earlier(this.routes.deadline, this.ackAt);
+    const timers = earlier(this.routes.deadline, this.delayedUntil);
     return earlier(timers, earlier(this.pool.deadline, this.sweepAt));
   }
 
@@ -146,8 +146,17 @@ export class Sessions {
 
   // Called by tenants.
 
-  post(tenant: number, peer: PeerId, message: Uint8Array, flow: number, ticket: number): void {
-    const session = this.#use(peer);
+  post(
+    tenant: number,
+    peer: PeerId,
+    message: Uint8Array,
+    flow: number,
+    ticket: number,
+    delayMs: number,
+  ): void {
+    const session = this.sessions.get(peer) ?? this.#begin(peer);
+    if (delayMs > 0) this.#sendWithin(peer, delayMs);
+    else this.#wake(session);
     session.queue.post(tenant, flow, ticket, message);
     this.#call.posted(tenant, peer);
     if (this.#charge(session, tenant, message.length)) return;
@@ -234,7 +243,7 @@ export class Sessions {
 
   timeout(): void {
     const { now } = this.#call;
-    if (this.ackAt <= now) this.#sendDelayedAcks();
+    if (this.delayedUntil <= now) this.#sendDelayed();
     this.routes.timeout();
     if (this.sweepAt <= now) this.#sweep();
   }
@@ -385,14 +394,15 @@ export class Sessions {
     }
   }
 
-  /** Sends the delayed acknowledgements. */
-  #sendDelayedAcks(): void {
-    this.ackAt = NEVER;
-    for (const peer of this.delayedAcks) {
+  #sendDelayed(): void {
+    this.delayedUntil = NEVER;
+    for (const peer of this.delayed) {
       const session = this.sessions.get(peer);
-      if (session !== undefined && session.unackedBytes > 0) this.#acknowledge(session);
+      if (session === undefined) continue;
+      if (session.queue.isReady) this.#advance(session);
+      if (session.unackedBytes > 0) this.#acknowledge(session);
     }
-    this.delayedAcks.clear();
+    this.delayed.clear();
   }
 
   /** The session of a frame. If there is none, the sender gets `reset` or a ping. */
@@ -448,8 +458,12 @@ export class Sessions {
       return this.#end(session, "overLimit");
     }
     if (session.unackedBytes >= ACK_BYTES) return this.#acknowledge(session);
-    this.delayedAcks.add(peer);
-    this.ackAt = earlier(this.ackAt, later(this.#call.now, delayMs));
+    this.#sendWithin(peer, delayMs);
+  }
+
+  #sendWithin(peer: PeerId, delayMs: number): void {
+    this.delayed.add(peer);
+    this.delayedUntil = earlier(this.delayedUntil, later(this.#call.now, delayMs));
   }
 
   #acknowledge(session: Session): void {

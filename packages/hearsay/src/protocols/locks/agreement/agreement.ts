@@ -20,6 +20,7 @@ import {
 import { restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../../../core/kernel/index.ts";
 import type {
+  RouteEffects,
   SessionEffects,
   SessionInput,
   Tenant,
@@ -28,6 +29,7 @@ import type {
 import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts";
 import { askAgain, reconsider, retrySoon } from "./candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import { BYSTANDER_DELAY_MS } from "./early-commit.ts";
 import { expireLease } from "./follower.ts";
 import { isOfLaterTerm, viewsOf } from "./ledger.ts";
 import {
@@ -71,7 +73,7 @@ export interface AgreementParts {
 interface Context {
   readonly now: Instant;
   readonly rng: Rng;
-  readonly effects: SessionEffects<AgreementMessage>;
+  readonly effects: SessionEffects<AgreementMessage> & RouteEffects;
 }
 
 /**
@@ -449,13 +451,15 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (outbox.length === 0) return false;
     const held = outbox.findIndex(({ count }) => count > disk.saved);
     let hasReceived = false;
-    for (const { to, message } of outbox.splice(0, held === -1 ? outbox.length : held)) {
+    for (const { to, message, mayWait } of outbox.splice(0, held === -1 ? outbox.length : held)) {
       if (to === this.#self) {
         onRingMessage(step, to, message);
         hasReceived = true;
       } else {
         const peer = this.cluster.peerOf(to);
-        if (peer !== NO_PEER) effects.post(peer, message);
+        if (peer === NO_PEER) continue;
+        if (mayWait && effects.postWithin) effects.postWithin(peer, message, BYSTANDER_DELAY_MS);
+        else effects.post(peer, message);
       }
     }
     return hasReceived;

@@ -5,12 +5,19 @@
  *
  * The leader has accepted a change before it sends it. A follower that completes the quorum thus
  * knows that the change is chosen, like a Paxos acceptor that is also a learner.
+ *
+ * The commit then needs no further follower. While a lock passes from holder to holder, the other
+ * followers get the change with their next message, which nearly halves the packets.
+ * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments ("thrifty")
  * @module
  */
 import type { Ledger, LedgerChange } from "./ledger.ts";
 import { followerOf } from "./next-view.ts";
 import { isLeased, isQuorumOf } from "./quorums.ts";
 import type { CoordinatorState, Follower, RingStep } from "./ring-state.ts";
+
+/** How long a change waits for a follower that its commit does not need. A paused next holder delays the ring's other locks by this time. */
+export const BYSTANDER_DELAY_MS = 5;
 
 /** The leader and one follower. */
 const PAIR = 2;
@@ -45,4 +52,25 @@ export function earlyCommitTest(
     const hasOldest = voters[0] === leader || voters[0] === follower;
     return isQuorumOf(rule, PAIR, voters.length, hasOldest) && voters.includes(follower);
   };
+}
+
+/** Whether a change gives a lock straight from its holder to a waiting claim. */
+export function passesLock(before: Ledger | undefined, { grants }: LedgerChange): boolean {
+  return grants.some(({ key }) => key.startsWith("lock:") && before?.grants.has(key) === true);
+}
+
+/**
+ * The names of the followers that need not get a change at once. The commit rests on the followers
+ * that get a grant, or else on the most current follower.
+ * @param early followers that each complete the quorum
+ */
+export function bystandersOf(early: readonly Follower[], { grants }: LedgerChange): Set<string> {
+  const names = new Set<string>();
+  let current: Follower | undefined;
+  for (const follower of early) {
+    if (grants.every(({ run }) => run !== follower.run)) names.add(follower.name);
+    if (follower.version > (current?.version ?? -1)) current = follower;
+  }
+  if (current !== undefined && names.size === early.length) names.delete(current.name);
+  return names;
 }

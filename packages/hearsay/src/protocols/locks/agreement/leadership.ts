@@ -5,14 +5,14 @@
 import { later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
-import { earlyCommitTest } from "./early-commit.ts";
+import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { MAX_GRANTS } from "./limits.ts";
 import { isLeased } from "./quorums.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "./ring-state.ts";
-import type { Election, CoordinatorState, RingStep } from "./ring-state.ts";
+import type { Election, CoordinatorState, Follower, RingStep } from "./ring-state.ts";
 import { wantsVoters } from "./standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
@@ -156,21 +156,24 @@ export function publish(
   const { lineage, version, id: baseId } = ledgerPositionOf(ring);
   const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
+  const isContended = passesLock(ring.ledger, change);
   takeChange(step, change);
   lead.isPriorCommitSent = false;
   if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
     lead.ticks.granted = position.version;
   if (lead.committedVersion === 0) lead.opening = change;
   const commitsEarly = earlyCommitTest(step, lead, change);
-  const early: string[] = [];
+  const early: Follower[] = [];
   const others: string[] = [];
   for (const follower of lead.followers.values()) {
     if (commitsEarly?.(follower) === true) {
       follower.earlyVersion = position.version;
-      early.push(follower.name);
+      early.push(follower);
     } else others.push(follower.name);
   }
-  sendToEach(step, early, { type: "publish", change, completesQuorum: true });
+  const bystanders = isContended ? bystandersOf(early, change) : undefined;
+  const names = early.map(({ name }) => name);
+  sendToEach(step, names, { type: "publish", change, completesQuorum: true }, bystanders);
   sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
 }
 

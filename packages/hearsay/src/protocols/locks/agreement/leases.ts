@@ -12,11 +12,10 @@ import { earlier, later, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
-import { isLeased, isQuorum, minMembers } from "./quorums.ts";
+import { isLeased, isQuorumOf, minMembers } from "./quorums.ts";
 import { ledgerPositionOf, sendTo } from "./ring-state.ts";
 import type { Follower, CoordinatorState, RingStep, RingFacts } from "./ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
-import { votersOf } from "./tally.ts";
 import { FEW_FOLLOWERS, SILENT_BEATS } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { LeaseRequest } from "./wire.ts";
@@ -96,11 +95,17 @@ export function hasQuorum(
     return cluster.living.has(name) || now < unlistedUntil(lead, timing);
   };
   return views.every((view) => {
-    const side = isLeased(rule) ? view : view.filter(isHere);
-    return isQuorum(
-      rule,
-      votersOf(side, ({ seat }) => seats.has(seat)),
-    );
+    let count = 0;
+    let all = 0;
+    let hasOldest = false;
+    for (const member of view) {
+      if (!member.isVoter || !(isLeased(rule) || isHere(member))) continue;
+      all++;
+      if (!seats.has(member.seat)) continue;
+      count++;
+      hasOldest ||= all === 1;
+    }
+    return isQuorumOf(rule, count, all, hasOldest);
   });
 }
 

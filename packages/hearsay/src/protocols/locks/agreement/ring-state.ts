@@ -116,7 +116,13 @@ export interface RingState {
   readonly arbitration: Arbitration;
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
-  readonly outbox: { readonly to: string; readonly message: RingMessage; readonly count: number }[];
+  readonly outbox: {
+    readonly to: string;
+    readonly message: RingMessage;
+    readonly count: number;
+    /** See `bystandersOf`. */
+    readonly mayWait: boolean;
+  }[];
 }
 
 /** A voter's part of a read lease: it sends no vote before `endsAt`. See `read-lease.ts`. */
@@ -367,10 +373,17 @@ export function sendToEach(
   { ring }: RingStep,
   names: readonly string[],
   body: Body<RingMessage>,
+  bystanders?: ReadonlySet<string>,
 ): void {
   if (names.length === 0) return;
   const message = { ring: ring.name, term: ring.term, ...body } as RingMessage;
-  for (const to of names) ring.outbox.push({ to, message, count: ring.disk.count });
+  for (const to of names)
+    ring.outbox.push({
+      to,
+      message,
+      count: ring.disk.count,
+      mayWait: bystanders?.has(to) === true,
+    });
 }
 
 /** Marks the state as changed. Messages from now on wait until the disk has it. */
