@@ -88,6 +88,11 @@ export class RangeAnswer<E> {
     return this.#putOff !== undefined || asked.some((part) => part.length > 0);
   }
 
+  /** Whether it has put a range off, and has no room for another sum. */
+  get isFull(): boolean {
+    return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
+  }
+
   sumOf({ from, last }: Range): Sum {
     return this.#store.tree.sum(from, last + 1);
   }

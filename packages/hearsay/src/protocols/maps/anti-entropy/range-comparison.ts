@@ -27,7 +27,7 @@ import {
   readVersions,
   versionKey,
 } from "./range-wire.ts";
-import type { Range, RangeVersions, RangeMessage } from "./range-wire.ts";
+import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
 
 export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;
@@ -124,10 +124,14 @@ export class RangeComparison<E> {
     if (heard.wants) this.#returnWhatTheyLack(heard, answer);
     for (const asked of heard.ask) this.#give(asked, answer);
     for (const listed of heard.have) this.#compareVersions(listed, heard, answer);
-    const different = heard.sums.filter((said) => !sameFingerprint(said, answer.sumOf(said)));
+    const differs = (said: RangeSum): boolean => !sameFingerprint(said, answer.sumOf(said));
     if (strategy === "merkle" || strategy === "ranges") {
-      for (const range of different) this.#split(range, strategy, answer);
-    } else this.#shipOrWait([...different, ...heard.rest], heard, answer);
+      for (const said of heard.sums) {
+        // If many ranges differ, the answer has room for the parts of only a few.
+        if (answer.isFull) answer.putOff(said);
+        else if (differs(said)) this.#split(said, strategy, answer);
+      }
+    } else this.#shipOrWait([...heard.sums.filter(differs), ...heard.rest], heard, answer);
     const reply = answer.words();
     const words = reply === undefined ? undefined : writeTagged(RANGE_TAG, this.#field, reply);
     const isComplete = heard.gives && !answer.isOpen;

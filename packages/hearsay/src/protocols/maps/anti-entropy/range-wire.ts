@@ -83,9 +83,11 @@ const SUMS: Field<readonly RangeSum[]> = {
     const raw = new Uint8Array(sums.length * SUM_BYTES);
     const view = new DataView(raw.buffer);
     for (const [i, { from, last, high, low }] of sums.entries()) {
-      for (const [j, word] of [from, last, high, low].entries()) {
-        view.setUint32(i * SUM_BYTES + 4 * j, word);
-      }
+      const at = i * SUM_BYTES;
+      view.setUint32(at, from);
+      view.setUint32(at + 4, last);
+      view.setUint32(at + 8, high);
+      view.setUint32(at + 12, low);
     }
     RAW.write(writer, raw);
   },
