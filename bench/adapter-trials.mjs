@@ -9,7 +9,7 @@
  *   perhaps `close`.
  * - `exchange(from, to, number)`, in the leader. It does something at one instance, looks at another one, and returns `"ok"` or a word
  *   for what it saw. An instance is a function that calls one of the instance's: `from("set", "key", 1)`.
- * - `hasFloor`, if `open` also accepts `floor`, the store of `write-floor.mjs`.
+ * - `hasFloor`, if `open` also accepts `floor`, a store of `write-floor.mjs`: on bare sockets, and on requests.
  * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
  *
  * Latency is that of an exchange in steady state. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
@@ -30,6 +30,10 @@ import { Fleet } from "./trial-fleet.mjs";
 const FOLDER = join(import.meta.dirname, "trials");
 const WARM_UP = 1000;
 const FIGURES = ["p50", "p99", "cpu"];
+const FLOORS = new Map([
+  ["floor", "sockets"],
+  ["floor on requests", "requests"],
+]);
 const PAUSE_MS = 3000;
 /** Long enough for the others to declare an instance dead. */
 const ABSENCE_MS = 12_000;
@@ -104,7 +108,7 @@ function summary({ outcomes, times }) {
 async function measure(file, side, isWithFaults) {
   const trial = await import(pathToFileURL(file).href);
   const redis = side === "Redis" ? await startRedis() : undefined;
-  const fleet = new Fleet(file, { redisPort: redis?.port, isFloor: side === "floor" });
+  const fleet = new Fleet(file, { redisPort: redis?.port, floor: FLOORS.get(side) });
   try {
     for (let count = 0; count < 3; count++) await fleet.add();
     const traffic = new Traffic(trial, fleet);
@@ -136,10 +140,14 @@ try {
   for (const name of args.length > 0 ? args : all) {
     const file = join(project, `${name}.mjs`);
     const { hasFloor } = await import(pathToFileURL(file).href);
-    const sides = { hearsay: [], Redis: [], ...(hasFloor && { floor: [] }) };
+    const sides = {
+      hearsay: [],
+      Redis: [],
+      ...(hasFloor && { floor: [], "floor on requests": [] }),
+    };
     for (let round = 0; round < rounds; round++) {
       for (const [side, figures] of Object.entries(sides)) {
-        figures.push(await measure(file, side, hasFaults && round === 0 && side !== "floor"));
+        figures.push(await measure(file, side, hasFaults && round === 0 && !FLOORS.has(side)));
       }
     }
     const rows = Object.entries(sides).map(([side, figures]) => {
@@ -156,7 +164,8 @@ try {
       rows.push([`ratio to ${side}`].concat(ratios));
     }
     for (const [key, what] of Object.entries({ p50: "p50", cpu: "CPU" })) {
-      const goal = { peer: "Redis", theirs: median("Redis", key), times: 1 };
+      const floor = hasFloor ? median("floor", key) : undefined;
+      const goal = { peer: "Redis", theirs: median("Redis", key), times: 1, floor };
       reportGoal(`${name}, ${what}, ms`, median("hearsay", key), goal);
     }
     const faults = hasFaults ? [...Object.keys(FAULTS), "lost"] : [];

@@ -101,7 +101,12 @@ async function measure() {
   console.log(
     `floor: ${spread(floor)} ms; a command takes ${digits(ours / floorMs)} times as long`,
   );
-  reportGoal("a CLI command, ms", ours, { peer: "`node -e 0`", theirs, times: 1.7 });
+  reportGoal("a CLI command, ms", ours, {
+    peer: "`node -e 0`",
+    theirs,
+    times: 1.7,
+    floor: floorMs,
+  });
 }
 
 async function runOnce(args) {

@@ -95,18 +95,25 @@ async function compare() {
         return [title].concat(systems.map(([, , runs]) => shown(runs.flatMap(pick))));
       }),
     );
-    if (size === 100) reportGoals(systems[0][2], go === undefined ? [] : systems[1][2]);
+    if (size === 100) reportGoals(new Map(systems.map(([name, , runs]) => [name, runs])));
   }
 }
 
-function reportGoals(ours, theirs) {
+function reportGoals(runsByName) {
   for (const [title, field, times] of [
     ["CPU per node, µs/s", "cpuUs", 0.7],
     ["heap per node, KB", "heapKb", 1.3],
   ]) {
-    const [own, other] = [ours, theirs].map((runs) => median(runs.map((run) => run[field])).median);
+    const [own, other, floor] = ["hearsay", "memberlist", "floor"].map(
+      (name) => median((runsByName.get(name) ?? []).map((run) => run[field])).median,
+    );
     if (own === undefined) continue;
-    reportGoal(`100 idle nodes: ${title}`, own, { peer: "memberlist", theirs: other, times });
+    reportGoal(`100 idle nodes: ${title}`, own, {
+      peer: "memberlist",
+      theirs: other,
+      times,
+      floor,
+    });
   }
 }
 

@@ -44,7 +44,7 @@ async function lead(args) {
     reportGoal(`bytes per key, ${bytes}-byte values`, copied.memory / keys, goal);
     const longestMs = Math.max(copied.longestMs, served.longestMs);
     const floorMs = await longestBlockOfFloor(copied.ms);
-    const blockGoal = { peer: "floor", theirs: floorMs, atMost: 20 };
+    const blockGoal = { floor: floorMs, atMost: 20 };
     reportGoal(`longest block in a first copy of ${keys} keys, ms`, longestMs, blockGoal);
     const memory = (name, { memory: used, estimate }) => {
       return [

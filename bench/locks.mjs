@@ -134,8 +134,14 @@ async function compareRates(rounds) {
     ]);
     table(["", ...kinds, "ratio to Redis", "ratio to floor"], rows);
     for (const [workload, times] of Object.entries({ "one name": 0.5, "30 names": 1 })) {
-      const [ours, theirs] = rates.map((one) => quantile(one[workload].perSecond, 0.5));
-      reportGoal(`locks/s, ${workload}`, ours, { peer: "Redis", theirs, times, atLeast: true });
+      const [ours, theirs, floor] = rates.map((one) => quantile(one[workload].perSecond, 0.5));
+      reportGoal(`locks/s, ${workload}`, ours, {
+        peer: "Redis",
+        theirs,
+        times,
+        atLeast: true,
+        floor,
+      });
     }
   } finally {
     await redis.end();

@@ -17,13 +17,14 @@ import { GOALS_FILE, printGoals } from "./goals.mjs";
 
 const asked = process.argv.slice(2);
 const go = asked.includes("--go") ? asked.splice(asked.indexOf("--go"), 2) : [];
+const idleFloor = ["--peer", `floor=${join(import.meta.dirname, "idle-floor.mjs")}`];
 
 const COMPARISONS = {
   sessions: ["sessions.mjs"],
   keyv: ["adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
   locks: ["locks.mjs", "rates", "3", "--ms", "1000"],
   topics: ["topics-brokers.mjs", "10000", "4", "--rounds", "3", "--systems", "hearsay,nats"],
-  idle: ["cluster.mjs", "100", "1", "--rest-only", "--memory", "--together", ...go],
+  idle: ["cluster.mjs", "100", "1", "--rest-only", "--memory", "--together", ...idleFloor, ...go],
   "large-maps": ["large-maps.mjs"],
   snapshots: ["snapshots.mjs"],
   cli: ["cli.mjs", "15", "members", "kv get"],

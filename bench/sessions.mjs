@@ -76,11 +76,16 @@ try {
   const results = [];
   for (const side of sides) results.push(await measure(project, side));
   for (const [k, figure] of ["p50", "CPU"].entries()) {
-    const [ours, theirs] = ["hearsay", "Redis"].map(
+    const [ours, theirs, floor] = ["hearsay", "Redis", "floor"].map(
       (side) => results[sides.indexOf(side)]?.exchange[k],
     );
     if (ours !== undefined)
-      reportGoal(`express-session, ${figure}, ms`, ours, { peer: "Redis", theirs, times: 1 });
+      reportGoal(`express-session, ${figure}, ms`, ours, {
+        peer: "Redis",
+        theirs,
+        times: 1,
+        floor,
+      });
   }
   const rows = Object.keys(WORK).flatMap((name) => {
     return sides.map((side, i) => {

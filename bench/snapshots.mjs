@@ -76,7 +76,7 @@ async function lead(args) {
     reportGoal(`loading a snapshot of ${keys} keys, ms`, load.ms, { atMost: GOALS.loadMs });
     const floorMs = await longestBlockOfFloor(load.ms + save.ms + reload.ms);
     console.log(`Longest block of the floor, ms: ${floorMs.toFixed(0)}`);
-    const blockGoal = { peer: "floor", theirs: floorMs, atMost: GOALS.blockMs };
+    const blockGoal = { floor: floorMs, atMost: GOALS.blockMs };
     reportGoal("longest step of loading or saving it, ms", longestMs, blockGoal);
   } finally {
     await peer.stop();

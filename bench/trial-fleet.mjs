@@ -8,7 +8,7 @@ import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { isChild } from "./children.mjs";
-import { minimalStore } from "./write-floor.mjs";
+import { minimalStore, storeOnRequests } from "./write-floor.mjs";
 
 class Instance {
   /** Exchanges under way. */
@@ -43,7 +43,7 @@ export class Fleet {
   #serving = [];
   #all = [];
 
-  /** @param backend `{ redisPort }`, `{ isFloor: true }`, or nothing for hearsay */
+  /** @param backend `{ redisPort }`, `{ floor: "sockets" }`, `{ floor: "requests" }`, or nothing for hearsay */
   constructor(file, backend = {}) {
     this.file = file;
     this.backend = backend;
@@ -108,15 +108,19 @@ export class Fleet {
 function serveTrial() {
   const functions = {
     $cpu: () => process.cpuUsage(),
-    async $open(file, name, seeds, { redisPort, isFloor }) {
+    async $open(file, name, seeds, { redisPort, floor: carrier }) {
       const { createNode } = createRequire(file)("hearsay");
-      const floor = isFloor ? await minimalStore(seeds) : undefined;
+      const floor = carrier === "sockets" ? await minimalStore(seeds) : undefined;
       const node =
         redisPort || floor ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
       await node?.start();
       await node?.ready();
       const { open } = await import(pathToFileURL(file).href);
-      const opened = await open({ node, redisPort, floor, name });
+      const opened = await open(
+        carrier === "requests"
+          ? { floor: storeOnRequests(node), name }
+          : { node, redisPort, floor, name },
+      );
       Object.assign(functions, opened, {
         async $close() {
           await opened.close?.();

@@ -13,12 +13,11 @@ export async function minimalStore(seeds) {
   const peers = [];
   const waiting = new Map();
   let count = 0;
-  const apply = (key, value) => (value === undefined ? values.delete(key) : values.set(key, value));
   const add = (socket) => {
     peers.push(socket);
     eachLine(socket, ([id, key, value]) => {
       if (key !== undefined) {
-        apply(key, value);
+        apply(values, key, value);
         socket.write(`[${id}]\n`);
       } else if (--waiting.get(id).missing === 0) {
         waiting.get(id).resolve(true);
@@ -28,7 +27,7 @@ export async function minimalStore(seeds) {
   };
   const write = (...change) =>
     new Promise((resolve) => {
-      apply(...change);
+      apply(values, ...change);
       waiting.set(++count, { missing: peers.length, resolve });
       const line = `${JSON.stringify([count, ...change])}\n`;
       for (const socket of peers) socket.write(line);
@@ -40,8 +39,29 @@ export async function minimalStore(seeds) {
     await once(socket, "connect");
     add(socket);
   }
+  return { address: server.address().port, ...storeOf(values, write) };
+}
+
+/** The same store on a node's requests. It shows what the transport costs without any protocol of maps. */
+export function storeOnRequests(node) {
+  const values = new Map();
+  let peers;
+  node.handle("write", (change) => void apply(values, ...change));
+  return storeOf(values, async (...change) => {
+    apply(values, ...change);
+    peers ??= node.members().filter(({ name }) => name !== node.name);
+    await Promise.all(peers.map(({ name }) => node.requestTo(name, "write", change)));
+    return true;
+  });
+}
+
+function apply(values, key, value) {
+  if (value === undefined) values.delete(key);
+  else values.set(key, value);
+}
+
+function storeOf(values, write) {
   return {
-    address: server.address().port,
     get: async (key) => values.get(key),
     set: (key, value) => write(key, value),
     delete: (key) => write(key),
