@@ -32,6 +32,27 @@ test.each([4, 5])("among %i members, the next holder waits for the commit", asyn
   expect(await delaysOfHandOver(["a", "b", "c", "d", "e"].slice(0, count))).toBe(4);
 });
 
+test("a passing lock reaches the third member 5 ms later, so a paused next holder stops no other lock", () => {
+  const cluster = new VirtualCluster();
+  return cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c"]);
+    for (const node of nodes) await node.lock("x", () => {}, OPTIONS);
+    cluster.links.setLatency(LATENCY_MS);
+    await cluster.sleep("3s");
+    const name = nodes[0].openRings.find("hearsay.locks")!.group.coordinator!;
+    const [leader, waiter] = [cluster.node(name), nodes.find((node) => node.name !== name)!];
+    const first = await leader.acquireLock("x", OPTIONS);
+    const waiting = waiter.lock("x", ({ token }) => token, OPTIONS);
+    await cluster.sleep(300);
+    cluster.pause(waiter.name, "1s");
+    const releasedAt = cluster.now();
+    await first.release();
+    const grantedAt = await leader.lock("y", () => cluster.now(), OPTIONS);
+    expect(Math.round(grantedAt - releasedAt)).toBe(4 * LATENCY_MS + 5);
+    expect(await waiting).toBeGreaterThan(first.token);
+  });
+});
+
 test("a signal that is first read after the lock was lost is aborted", async () => {
   const cluster = new VirtualCluster();
   await cluster.run(async () => {

@@ -73,3 +73,13 @@ test("of whole packets, however small, 1,024 wait at most, each as a copy", () =
   }
   expect(turns().slice(0, 2)).toEqual(["0 1 2", "3"]);
 });
+
+test("a whole chunk is copied only if it must wait", () => {
+  const { pacer, note, turns } = pacerOf(2);
+  const buffer = Uint8Array.of(1);
+  for (const byte of [2, 3]) {
+    pacer.whole("a", buffer, (bytes) => note(`${bytes[0]}:${bytes === buffer ? "same" : "copy"}`));
+    buffer[0] = byte;
+  }
+  expect(turns()).toEqual(["1:same", "2:copy"]);
+});

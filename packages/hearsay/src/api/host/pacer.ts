@@ -59,14 +59,13 @@ export class Pacer {
    */
   whole(stream: unknown, bytes: Uint8Array, take: (bytes: Uint8Array) => void): void {
     const weight = Math.max(bytes.length, PLAIN_PIECE_BYTES);
-    const waiting = { bytes, isTaken: false };
+    const isNext = this.#queues.size === 0 && this.#spentMs < SLICE_MS;
+    const kept = isNext ? bytes : new Uint8Array(bytes);
     this.#waitingBytes += weight;
     this.run(stream, () => {
       this.#waitingBytes -= weight;
-      waiting.isTaken = true;
-      take(waiting.bytes);
+      take(kept);
     });
-    if (!waiting.isTaken) waiting.bytes = new Uint8Array(bytes);
   }
 
   /** Returns a function that takes the decrypted chunks of a stream, and gives them to `take` in pieces. */
