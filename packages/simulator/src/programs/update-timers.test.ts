@@ -40,3 +40,24 @@ test.each([
 ])("a loop of updates lets the event loop run although $why", async ({ names, value }) => {
   expect((await waitsOf(names, () => value)).iterations).toBeGreaterThanOrEqual(UPDATES - 1);
 });
+
+test.each([{}, { policy: "majority" } as const])(
+  "a leader that polls lets its event loop run, with %j",
+  (options) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    return cluster.run(async () => {
+      const [node] = await cluster.form(["a"]);
+      const map = node.map<number>("m", options);
+      await map.add("n");
+      await map.latest("n");
+      await cluster.sleep(10);
+      const refuse = () => map.update("n", () => Promise.reject(new Error("no"))).catch(() => {});
+      for (const poll of [() => map.latest("n"), refuse]) {
+        const iteration = vi.fn<() => void>();
+        (node.openRings as Rings).clock.afterIo(iteration, () => 0);
+        for (let i = 0; i < 100; i++) await poll();
+        expect(iteration).toHaveBeenCalled();
+      }
+    });
+  },
+);
