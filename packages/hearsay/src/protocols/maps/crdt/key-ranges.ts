@@ -176,10 +176,7 @@ function append(leaf: Leaf, code: number, slot: number): void {
 
 /** A greater key never has a smaller code. */
 function codeOf(key: string, stem: string): number {
-  // On Node.js 20, this loop is faster than `startsWith`.
-  let common = 0;
-  while (common < stem.length && key.charCodeAt(common) === stem.charCodeAt(common)) common++;
-  if (common < stem.length) return key < stem ? BEFORE_STEM : AFTER_STEM;
+  if (!key.startsWith(stem)) return key < stem ? BEFORE_STEM : AFTER_STEM;
   let code = 0;
   for (let i = stem.length, digit = 0; i < stem.length + DIGITS; i++) {
     if (digit !== INEXACT) digit = i < key.length ? Math.min(key.charCodeAt(i) + 1, INEXACT) : 0;
