@@ -6,6 +6,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isNightly } from "../../scripts/gate.mjs";
 import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { checkAdapters } from "./adapters.mjs";
@@ -44,10 +45,12 @@ const parts = {
 const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"]);
 
 /** @type {(part: string, version: string) => boolean} */
-const applies = (part, version) =>
-  BASELINES.indexOf(version) >= BASELINES.indexOf(PREVIOUS)
-    ? part !== "members"
-    : !COOPERATION.has(part);
+const applies = (part, version) => {
+  if (BASELINES.indexOf(version) < BASELINES.indexOf(PREVIOUS)) return !COOPERATION.has(part);
+  // The gate has time for the mixed clusters of two versions.
+  if (COOPERATION.has(part)) return isNightly || BASELINES.slice(-2).includes(version);
+  return part !== "members";
+};
 
 const chosen = process.argv.slice(2);
 const names = [...Object.keys(parts), "recordings"];
