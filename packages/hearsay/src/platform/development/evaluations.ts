@@ -6,9 +6,9 @@
  * @see docs/decisions/0080-a-reload-keeps-the-node.md
  * @module
  */
-import type { AsyncLocalStorage } from "node:async_hooks";
-import { asyncHooks, fs } from "../builtins.ts";
+import { fs } from "../builtins.ts";
 import type { CallSite, Frame } from "./call-site.ts";
+import { ModuleContext } from "./module-context.ts";
 
 /** A job, handler, subscriber or listener that a module has added to a node. */
 export interface Registration {
@@ -25,8 +25,8 @@ export class Evaluation {
   readonly hash: string;
   readonly editedAt: number;
   readonly calls: Set<string> = new Set();
-  /** How often it has called `createNode`. */
-  nodes = 0;
+  /** The cluster of each node that it has created. */
+  readonly clusters: string[] = [];
   isReplaced = false;
   #own: Registration[] = [];
   /** Registrations of earlier evaluations that stay until this one repeats them. */
@@ -57,17 +57,16 @@ export class Evaluations {
   /** For each module, the evaluation of each layer. */
   readonly #modules = new Map<string, Map<string, Evaluation>>();
   /** The evaluations that have led to the running code, the latest last. */
-  readonly #context: AsyncLocalStorage<readonly Evaluation[]> =
-    new (asyncHooks().AsyncLocalStorage)();
+  readonly #context = new ModuleContext<readonly Evaluation[]>();
 
   /**
    * The evaluation that makes a call; none for a call by a request's handler.
-   * @param call the method and its name argument
+   * @param call the node's cluster, the method and its name argument
    */
   of({ frames }: CallSite, call: string): Evaluation | undefined {
     const outermost = frames.at(-1);
     if (outermost?.isTopLevel === true) return this.#enter(outermost.file, outermost, call);
-    const latest = outermost && this.#context.getStore()?.at(-1);
+    const latest = outermost && this.#context.value?.at(-1);
     return latest?.isReplaced === false ? latest : undefined;
   }
 
@@ -78,13 +77,13 @@ export class Evaluations {
 
   /** The node's sockets and timers must not inherit the context of a module. */
   outside<T>(act: () => T): T {
-    return this.#context.run([], act);
+    return this.#context.exit(act);
   }
 
   #enter(module: string, frame: Frame, call: string): Evaluation {
     const layers = this.#modules.get(module) ?? new Map<string, Evaluation>();
     this.#modules.set(module, layers);
-    const context = this.#context.getStore() ?? [];
+    const context = this.#context.value ?? [];
     // The context of an awaited function does not reach the loop around it, so only its arguments tell its calls apart.
     const key = frame.isAsync ? `${frame.position} ${call}` : frame.position;
     let current = layers.get(frame.layer);
@@ -99,30 +98,20 @@ export class Evaluations {
     }
     current.calls.add(key);
     const others = context.filter((one) => one !== current && !one.isReplaced);
-    this.#context.enterWith([...others, current]);
-    this.#preventLeak();
+    this.#context.enter([...others, current]);
     return current;
-  }
-
-  /**
-   * Before Node.js 24, a context is stored on the running resource. Promises that are older than the first context have no
-   * resource of their own, so the server's code would share the module's context.
-   */
-  #preventLeak(): void {
-    const { kResourceStore } = this.#context as { kResourceStore?: symbol };
-    const resource = asyncHooks().executionAsyncResource();
-    if (kResourceStore === undefined || resource instanceof Promise) return;
-    queueMicrotask(() => Reflect.set(resource, kResourceStore, []));
   }
 }
 
-/** A package may cache anything, and the application's own code caches across reloads in the global object. */
+/** A package may cache anything. */
 export function mayBeCached({ frames, library }: CallSite): boolean {
-  return (
-    library !== undefined ||
-    frames.some(({ file }) => {
-      const source = fs().existsSync(file) ? fs().readFileSync(file, "utf8") : "";
-      return /\bglobalThis\b|\bglobal(?:\.\w|\[| as )|\bhot\??\.data\b/u.test(source);
-    })
-  );
+  return library !== undefined || usesGlobals(frames);
+}
+
+/** The application's own code caches across reloads in the global object. */
+export function usesGlobals(frames: readonly Frame[]): boolean {
+  return frames.some(({ file }) => {
+    const source = fs().existsSync(file) ? fs().readFileSync(file, "utf8") : "";
+    return /\bglobalThis\b|\bglobal(?:\.\w|\[| as )|\bhot\??\.data\b/u.test(source);
+  });
 }

@@ -38,13 +38,16 @@ interface Tenancy {
 
 export class Registrations {
   readonly #evaluations: Evaluations;
+  readonly #cluster: string;
   readonly #tenancies = new Map<string, Tenancy>();
   readonly #watched = new WeakSet<object>();
   readonly #options = new LatestOptions();
   /** The node's methods call each other. */
   #isInCall = false;
 
-  constructor(evaluations: Evaluations) {
+  /** @param cluster tells calls on this node from equal calls on the nodes of other clusters */
+  constructor(evaluations: Evaluations, cluster: string) {
+    this.#cluster = cluster;
     this.#evaluations = evaluations;
   }
 
@@ -84,7 +87,9 @@ export class Registrations {
           if (typeof result === "function") result();
           else void (result.untrack ?? result.return).call(result);
         };
-        const key = [call, nameOf(args), site.library, site.frames[0]?.file].join("\n");
+        const key = [this.#cluster, call, nameOf(args), site.library, site.frames[0]?.file].join(
+          "\n",
+        );
         owner?.add({ key, mayBeCached: mayBeCached(site), undo });
         return result;
       });
@@ -99,7 +104,7 @@ export class Registrations {
     site: CallSite,
     owner: Evaluation | undefined,
   ): unknown {
-    const key = `${method} ${nameOf(args)}`;
+    const key = `${this.#cluster} ${method} ${nameOf(args)}`;
     const known = this.#tenancies.get(key);
     const isKept = known !== undefined && !mayReplace(known.owner, owner, site);
     // The node refuses the name as it does in production, unless the program has freed it.
@@ -135,7 +140,7 @@ export class Registrations {
       const wrapper = (...args: unknown[]): unknown => {
         if (this.#isInCall) return original(...args);
         const site = callSiteOf(wrapper);
-        const owner = this.#evaluations.of(site, `${call} ${nameOf(args)}`);
+        const owner = this.#evaluations.of(site, `${this.#cluster} ${call} ${nameOf(args)}`);
         this.#isInCall = true;
         try {
           return this.#evaluations.outside(() => act(original, args, site, owner));

@@ -55,6 +55,8 @@ test("a reloaded module gets its node with its maps, and may start it again", as
 
 test.each([
   ["in production", "NODE_ENV", "production"],
+  ["with HEARSAY_HOT_RELOAD=false", "HEARSAY_HOT_RELOAD", "false"],
+  ["with HEARSAY_HOT_RELOAD=0", "HEARSAY_HOT_RELOAD", "0"],
   ["under a test runner", "VITEST_POOL_ID", "1"],
 ])("%s, each evaluation gets a new node", async (_, variable, value) => {
   vi.stubEnv(variable, value);
@@ -106,4 +108,65 @@ test("a reloaded module that only calls sharedNode() loses its handler", async (
   expect(await server.load("route.js", "return sharedNode();")).toBe(node);
   expect(() => node.handle("version", () => 2)).not.toThrow();
   expect(await node.request("version", "key", null)).toBe(2);
+});
+
+test("another value of HEARSAY_HOT_RELOAD is refused", async () => {
+  vi.stubEnv("HEARSAY_HOT_RELOAD", "never");
+  await expect(loadNode()).rejects.toMatchObject({
+    code: "ERR_OPTION",
+    option: "HEARSAY_HOT_RELOAD",
+  });
+});
+
+/** It awaits first, so its caller does not get the context of `createNode`. */
+function connect(option = "cluster"): string {
+  return `
+    async function connect(id) {
+      await null;
+      const node = createNode({ name: "web", ${option}: id + "-Zq8vN2xK7pLw4Rt9bYc3Hs6Jd1Fg5Ma0" });
+      node.onClose("the test", () => log(id + " closed"));
+      await node.start();
+      return node;
+    }`;
+}
+
+test.each(["cluster", "secret"])(
+  "nodes that differ in %s stay separate with their handlers, in any order",
+  async (option) => {
+    const load = (ids: string): Promise<HearsayNode[]> => {
+      const source = `${connect(option)}
+        async function serve(node, id) {
+          await null;
+          node.handle("id", () => id);
+          return node;
+        }
+        const nodes = [];
+        for (const id of "${ids}") nodes.push(await serve(await connect(id), id));
+        return nodes;`;
+      return server.load("nodes.js", source);
+    };
+    for (const ids of ["abc", "abc", "cab"]) {
+      const answers = (await load(ids)).map((node) => node.requestTo("web", "id", null));
+      expect((await Promise.all(answers)).join("")).toBe(ids);
+    }
+    expect(nodes.size).toBe(3);
+  },
+);
+
+test("a function that requests call for several clusters closes no node", async () => {
+  const call = await server.load<(id: string) => unknown>(
+    "nodes.js",
+    `${connect()} return connect;`,
+  );
+  for (const id of "abccd") await call(id);
+  expect(server.logged).toEqual([]);
+});
+
+test.each([
+  ["closes the old node", "", ["a closed"]],
+  ["keeps a node that the module may have cached", "globalThis;", []],
+])("an edit of the cluster %s", async (_, code, logged) => {
+  for (const id of "ab")
+    await server.load("node.js", `${connect()} ${code} await connect("${id}");`);
+  expect(server.logged).toEqual(logged);
 });

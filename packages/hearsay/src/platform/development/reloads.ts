@@ -4,10 +4,13 @@
  * @module
  */
 import type { HearsayNode, NodeOptions } from "../../api/index.ts";
+import { optionError } from "../../core/kernel/index.ts";
 import { testRunName } from "../auto/test-run.ts";
 import { intercept } from "../intercept.ts";
 import { callSiteOf } from "./call-site.ts";
-import { Evaluations } from "./evaluations.ts";
+import type { CallSite } from "./call-site.ts";
+import { Evaluations, usesGlobals } from "./evaluations.ts";
+import type { Evaluation } from "./evaluations.ts";
 import { Registrations } from "./registrations.ts";
 
 /** The state of the process on the global object, because Next.js also reloads this library. On a node, a mark for adapters. */
@@ -20,13 +23,24 @@ interface KeptNode {
   readonly options: string;
   /** Calls of `start()` that are expected: one for each evaluation that got the node. */
   starts: number;
+  /** The latest evaluation that got the node, and how many nodes that evaluation had created before. */
+  owner: Evaluation;
+  position: number;
 }
 
-/** `undefined` outside of development, where no stack is ever read. Vite and Next.js set `NODE_ENV`. */
+/**
+ * `undefined` outside of development and with `HEARSAY_HOT_RELOAD=false`: no stack is read then. Vite and Next.js set `NODE_ENV`.
+ * @throws HearsayError `ERR_OPTION`
+ */
 export function reloads(): Reloads | undefined {
   // Bundlers replace the literal `process.env.NODE_ENV`.
   const { env, argv } = process;
   if (env["NODE_ENV"] !== "development") return undefined;
+  const setting = env["HEARSAY_HOT_RELOAD"] || "true";
+  if (setting === "false" || setting === "0") return undefined;
+  if (setting !== "true" && setting !== "1") {
+    throw optionError("HEARSAY_HOT_RELOAD", "true or false", setting);
+  }
   // Vitest evaluates modules as Vite does, and a test resets them in order to get another node.
   if (testRunName({ env, script: argv[1], cwd: "" }) !== "") return undefined;
   return ((globalThis as { [RELOADS]?: Reloads })[RELOADS] ??= new Reloads());
@@ -34,7 +48,7 @@ export function reloads(): Reloads | undefined {
 
 export class Reloads {
   readonly #evaluations = new Evaluations();
-  /** By the module that has created the node, and the number of the call. */
+  /** By the module that has created the node, the cluster, and the number of the call for that cluster. */
   readonly #kept = new Map<string, KeptNode>();
 
   /** @param create gets the node that it replaces, because the options have changed */
@@ -45,17 +59,20 @@ export class Reloads {
     const site = callSiteOf(this.node);
     const [caller] = site.frames;
     if (caller === undefined) return create();
-    const call = `createNode ${options.name}`;
+    const cluster = clusterOf(options);
+    const call = `${cluster} createNode ${options.name}`;
     const owner = this.#evaluations.of(site, call) ?? this.#evaluations.ofFunction(caller, call);
-    const key = `${owner.file} ${owner.nodes++}`;
+    const key = `${owner.file} ${cluster} ${owner.clusters.filter((one) => one === cluster).length}`;
+    const position = owner.clusters.push(cluster) - 1;
     const [known, described] = [this.#kept.get(key), describe(options, OPTION_DEPTH)];
     if (known?.options === described) {
-      known.starts++;
+      Object.assign(known, { starts: known.starts + 1, owner, position });
       return known.node;
     }
-    const node = this.#evaluations.outside(() => create(known?.node));
-    this.#keep(key, { node, options: described, starts: 1 }, known?.node.close());
-    this.#watch(node);
+    const replaced = (known ?? this.#abandoned(owner, position, site))?.node;
+    const node = this.#evaluations.outside(() => create(replaced));
+    this.#keep(key, { node, options: described, starts: 1, owner, position }, replaced?.close());
+    this.#watch(node, cluster);
     return node;
   }
 
@@ -64,7 +81,7 @@ export class Reloads {
     const site = callSiteOf(this.shared);
     if (site.frames.length === 0) return;
     this.#evaluations.of(site, "sharedNode");
-    this.#watch(node);
+    this.#watch(node, clusterOf({}));
   }
 
   /** Runs code that belongs to no module. */
@@ -72,10 +89,24 @@ export class Reloads {
     return this.#evaluations.outside(act);
   }
 
-  #watch(node: HearsayNode): void {
+  /**
+   * The node that the module created at this position before an edit changed the cluster. A function that is called again can
+   * look like a reload, and a cached node is still in use, so neither case closes a node of another cluster.
+   */
+  #abandoned(owner: Evaluation, position: number, { frames }: CallSite): KeptNode | undefined {
+    const old = [...this.#kept.values()].find(
+      (kept) =>
+        kept.owner.isReplaced && kept.owner.file === owner.file && kept.position === position,
+    );
+    if (old === undefined || usesGlobals(frames)) return undefined;
+    const isDirect = frames.some(({ isTopLevel, isAsync }) => isTopLevel && !isAsync);
+    return isDirect || old.owner.hash !== owner.hash ? old : undefined;
+  }
+
+  #watch(node: HearsayNode, cluster: string): void {
     if (RELOADS in node) return;
     Object.defineProperty(node, RELOADS, { value: true });
-    new Registrations(this.#evaluations).watch(node);
+    new Registrations(this.#evaluations, cluster).watch(node);
   }
 
   /** @param closed the close of the replaced node, which may have the same port */
@@ -109,6 +140,19 @@ export class Reloads {
       );
     }
   }
+}
+
+/** Describes the options that decide which cluster a node joins. */
+function clusterOf(options: Partial<NodeOptions>): string {
+  const {
+    cluster = process.env["HEARSAY_CLUSTER"],
+    label,
+    secret,
+    encryption,
+    seeds,
+    discovery,
+  } = options;
+  return describe([cluster, label, secret, encryption, seeds, discovery], OPTION_DEPTH);
 }
 
 /** Equal for options that two evaluations of the same code have made, although their functions and pools are new objects. */

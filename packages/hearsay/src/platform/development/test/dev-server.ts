@@ -2,11 +2,12 @@
  * Plays a development server in the test's process: it evaluates modules with the stack frames that Vite's have.
  * @module
  */
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { AsyncResource } from "node:async_hooks";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
+import { asyncHooks } from "../../builtins.ts";
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 
@@ -17,7 +18,7 @@ export class DevServer {
   readonly #imports: Record<string, unknown>;
   /** One resource for all evaluations, so a context that a module leaves on it would reach the next. */
   readonly #resource = new AsyncResource("DevServer");
-  readonly #entered = vi.spyOn(AsyncLocalStorage.prototype, "enterWith");
+  readonly #createHook = vi.spyOn(asyncHooks(), "createHook");
 
   /** @param imports the variables of each module, besides `log` */
   constructor(imports: Record<string, unknown>) {
@@ -36,11 +37,9 @@ export class DevServer {
   }
 
   close(): void {
-    // An enabled storage would slow down the promises of all later test files.
-    for (const storage of this.#entered.mock.contexts as AsyncLocalStorage<unknown>[]) {
-      storage.disable();
-    }
-    this.#entered.mockRestore();
+    // An enabled hook would slow down the promises of all later test files.
+    for (const { value } of this.#createHook.mock.results) value.disable();
+    this.#createHook.mockRestore();
     rmSync(this.folder, { recursive: true });
   }
 }

@@ -1,0 +1,49 @@
+/**
+ * A value that follows the asynchronous work of a module, from the middle of its top level.
+ *
+ * `AsyncLocalStorage.enterWith` cannot do that before Node.js 24. It leaves the value on the running resource, and all promises
+ * that are older than the first context share one resource, so the server and its requests would inherit the value.
+ * @see https://nodejs.org/api/async_hooks.html#async_hooksexecutionasyncresource
+ * @module
+ */
+import type { AsyncHook } from "node:async_hooks";
+import { asyncHooks } from "../builtins.ts";
+
+export class ModuleContext<T> {
+  readonly #values = new WeakMap<object, T>();
+  /** A hook slows promises down, so it is enabled only once a development server was recognized. */
+  #hook: AsyncHook | undefined;
+
+  get value(): T | undefined {
+    return this.#hook && this.#values.get(asyncHooks().executionAsyncResource());
+  }
+
+  /** Sets the value for the running code, and for the asynchronous work that it starts. */
+  enter(value: T): void {
+    const { createHook, executionAsyncResource } = asyncHooks();
+    this.#hook ??= createHook({
+      init: (_id, _type, _trigger, created) => this.#set(created, this.value),
+    }).enable();
+    const resource = executionAsyncResource();
+    this.#set(resource, value);
+    // A promise runs one callback. Any other resource may run unrelated code later.
+    if (!(resource instanceof Promise)) queueMicrotask(() => this.#values.delete(resource));
+  }
+
+  /** Runs a function without the value. */
+  exit<Result>(act: () => Result): Result {
+    const { value } = this;
+    if (value === undefined) return act();
+    const resource = asyncHooks().executionAsyncResource();
+    this.#values.delete(resource);
+    try {
+      return act();
+    } finally {
+      this.#set(resource, value);
+    }
+  }
+
+  #set(resource: object, value: T | undefined): void {
+    if (value !== undefined) this.#values.set(resource, value);
+  }
+}
