@@ -1,4 +1,4 @@
-/** The lines of docs/postgres.md, each with its real driver, behind PgBouncer and without it. */
+/** The lines of docs/postgres.md, each with its real driver, behind PgBouncer, in a transaction and with a read replica. */
 import { execFile } from "node:child_process";
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -27,6 +27,7 @@ test("the manual shows the grants that postgresSchema prints", () => {
 
 describe.skipIf(lacksPgBouncer())("drivers", () => {
   let server: PostgresServer;
+  let standby: PostgresServer;
   let bouncer: PgBouncer;
   let project: string;
   const node = (...flags: string[]) =>
@@ -38,11 +39,12 @@ describe.skipIf(lacksPgBouncer())("drivers", () => {
   beforeAll(async () => {
     project = await makeProject("drivers", fileURLToPath(new URL("test/drivers", import.meta.url)));
     await node(join(project, "../node_modules/prisma/build/index.js"), "generate");
-    server = await PostgresServer.create();
+    server = await PostgresServer.create({ synchronous_commit: "remote_apply" });
+    standby = await server.synchronousStandby();
     bouncer = await PgBouncer.create(server);
   });
   afterAll(async () => {
-    await Promise.all([bouncer?.remove(), server?.remove()]);
+    await Promise.all([bouncer?.remove(), server?.remove(), standby?.remove()]);
     if (project !== undefined) rmSync(project, { recursive: true, force: true });
   });
 
@@ -50,10 +52,10 @@ describe.skipIf(lacksPgBouncer())("drivers", () => {
     const row = page.split("\n").find((each) => each.startsWith(`| ${driver} `));
     const database = `driver_${DRIVERS.indexOf(driver)}`;
     await server.query(`CREATE DATABASE ${database}`);
-    const [directUrl, bouncerUrl] = [server, bouncer].map(
+    const [directUrl, bouncerUrl, replicaUrl] = [server, bouncer, standby].map(
       ({ connection }) => `postgres://postgres@127.0.0.1:${connection.port}/${database}`,
     );
-    const settings = { driver, line: row?.split("`")[1], directUrl, bouncerUrl };
+    const settings = { driver, line: row?.split("`")[1], directUrl, bouncerUrl, replicaUrl };
     const { stdout } = await node("program.mjs", JSON.stringify(settings));
     expect(stdout).toContain("all checks have passed");
   });

@@ -4,36 +4,70 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { postgres, postgresSchema } from "hearsay/postgres";
 import { Pool } from "pg";
 
-const { driver, line, directUrl, bouncerUrl } = JSON.parse(process.argv[2]);
+const { driver, line, directUrl, bouncerUrl, replicaUrl } = JSON.parse(process.argv[2]);
 
 const poolOf = (connectionString) => new Pool({ connectionString }).on("error", () => {});
 
-/** Each resolves with the variable that the documented line uses. */
+/**
+ * Each resolves with the variable that the documented line uses, and with `transact`, which runs a
+ * function in a transaction. A driver that supports read replicas uses `replica` if it is given.
+ */
 const DRIVERS = {
-  pg: async (url) => ({ pool: poolOf(url) }),
-  "postgres.js": async (url) => ({ sql: (await import("postgres")).default(url) }),
+  async pg(url) {
+    const pool = poolOf(url);
+    const transact = async (act) => {
+      const client = await pool.connect();
+      await client.query("BEGIN");
+      await act().finally(() => client.query("ROLLBACK"));
+    };
+    return { pool, transact };
+  },
+  async "postgres.js"(url, replica) {
+    const hosts = replica ? url.replace("@", `@${new URL(replica).host},`) : url;
+    const sql = (await import("postgres")).default(
+      hosts,
+      replica && { target_session_attrs: "primary" },
+    );
+    return { sql, transact: (act) => sql.begin(act) };
+  },
   async Kysely(url) {
     const { Kysely, PostgresDialect, sql } = await import("kysely");
     const pool = poolOf(url);
-    await sql`SELECT 1`.execute(new Kysely({ dialect: new PostgresDialect({ pool }) }));
-    return { pool };
+    const db = new Kysely({ dialect: new PostgresDialect({ pool }) });
+    await sql`SELECT 1`.execute(db);
+    return { pool, transact: (act) => db.transaction().execute(act) };
   },
-  async Drizzle(url) {
-    return { db: (await import("drizzle-orm/node-postgres")).drizzle(poolOf(url)) };
+  async Drizzle(url, replica) {
+    const { drizzle } = await import("drizzle-orm/node-postgres");
+    const { withReplicas } = await import("drizzle-orm/pg-core");
+    const primary = drizzle(poolOf(url));
+    const db = replica ? withReplicas(primary, [drizzle(poolOf(replica))]) : primary;
+    return { db, transact: (act) => db.transaction(act) };
   },
   async Knex(url) {
-    return { knex: (await import("knex")).default({ client: "pg", connection: url }) };
+    const knex = (await import("knex")).default({ client: "pg", connection: url });
+    return { knex, transact: (act) => knex.transaction(act) };
   },
-  async Sequelize(url) {
-    return { sequelize: new (await import("sequelize")).Sequelize(url, { logging: false }) };
+  async Sequelize(url, replica) {
+    const { Sequelize } = await import("sequelize");
+    Sequelize.useCLS(namespace());
+    const replication = replica ? { write: {}, read: [{ port: new URL(replica).port }] } : false;
+    const sequelize = new Sequelize(url, { logging: false, replication });
+    return { sequelize, transact: (act) => sequelize.transaction(act) };
   },
-  async Prisma(url) {
+  async Prisma(url, replica) {
     const { PrismaPg } = await import("@prisma/adapter-pg");
+    const { readReplicas } = await import("@prisma/extension-read-replicas");
     const { PrismaClient } = await import("./client/index.js");
-    return { prisma: new PrismaClient({ adapter: new PrismaPg({ connectionString: url }) }) };
+    const at = (connectionString) =>
+      new PrismaClient({ adapter: new PrismaPg({ connectionString }) });
+    const prisma = replica ? at(url).$extends(readReplicas({ replicas: [at(replica)] })) : at(url);
+    const patient = { maxWait: 300_000, timeout: 300_000 };
+    return { prisma, transact: (act) => prisma.$transaction(act, patient) };
   },
 };
 
@@ -44,11 +78,16 @@ const put = (key) => ({ map: "m", key, writer: key, value });
 const admin = poolOf(directUrl);
 
 await useAllServices(await connect(bouncerUrl));
+await avoidsTransactionAndReplica();
+await failsOnReplica();
 await survivesDemotion();
 process.stdout.write("all checks have passed\n", () => process.exit(0));
 
 async function connect(url, adapter = postgres) {
-  const scope = { postgres: adapter, ...(await DRIVERS[driver](url)) };
+  return servicesOf({ postgres: adapter, ...(await DRIVERS[driver](url)) });
+}
+
+function servicesOf(scope) {
   // oxlint-disable-next-line no-new-func -- the line of the manual is what is under test
   return new Function(...Object.keys(scope), `return ${line}`)(...Object.values(scope)).connect(
     "shop",
@@ -81,6 +120,41 @@ async function useAllServices({ arbiter, claimTick, discovery, findMistake, rows
   const refusal = { code: "ERR_DATABASE", mayHaveRun: false, message: /upgrade this node/u };
   await assert.rejects(rows.write([put("a")]), refusal);
   await admin.query(postgresSchema());
+}
+
+/** Without a node, the line runs in the transaction's async context, so the line alone must stay outside. */
+async function avoidsTransactionAndReplica() {
+  const { transact, ...client } = await DRIVERS[driver](directUrl, replicaUrl);
+  const { rows } = servicesOf({ postgres, ...client });
+  const rolledBack = transact(async () => {
+    await rows.write([put("committed")]);
+    throw new Error("roll back");
+  });
+  await assert.rejects(rolledBack, /roll back/u);
+  assert.equal((await admin.query("SELECT FROM hearsay.rows WHERE key = 'committed'")).rowCount, 1);
+  assert.equal((await rows.read([put("committed")])).items[0].writer, "committed");
+}
+
+async function failsOnReplica() {
+  for (const read of [
+    ({ arbiter }) => arbiter.read("a"),
+    ({ rows }) => rows.read([put("a")]),
+    ({ rows }) => rows.load("m", undefined, 1),
+    ({ rows }) => rows.changes(undefined, 1),
+  ]) {
+    await assert.rejects(read(await connect(replicaUrl)), { message: /read replica/u });
+  }
+}
+
+/** The methods of a cls-hooked namespace that Sequelize requires. */
+function namespace() {
+  const storage = new AsyncLocalStorage();
+  return {
+    run: (act) => storage.run(new Map(), act),
+    bind: (act) => AsyncLocalStorage.bind(act),
+    get: (key) => storage.getStore()?.get(key),
+    set: (key, stored) => storage.getStore()?.set(key, stored),
+  };
 }
 
 /** Connections that were made while the database was read-only stay so, like those to a demoted primary. */

@@ -19,9 +19,9 @@ import {
 import type { PostgresObjects } from "./postgres-errors.ts";
 
 /**
- * Runs one SQL statement with the parameters `$1`, `$2`, … outside any transaction. It resolves
- * with `{ rows }`, as `pg` does, or with an array of rows. Its errors must have PostgreSQL's
- * SQLSTATE as their `code`, or wrap such an error as ORMs do.
+ * Runs one SQL statement with the parameters `$1`, `$2`, … on the primary server, outside any
+ * transaction. It resolves with `{ rows }`, as `pg` does, or with an array of rows. Its errors must
+ * have PostgreSQL's SQLSTATE as their `code`, or wrap such an error as ORMs do.
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 

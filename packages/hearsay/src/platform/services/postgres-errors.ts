@@ -46,7 +46,8 @@ const NOT_RUN =
 const WRAPPERS = ["cause", "parent", "meta", "driverAdapterError"];
 const WRAPPER_DEPTH = 4;
 
-const USE_THE_PRIMARY = "connect to the primary server, with transactions that may write";
+const USE_THE_PRIMARY =
+  "connect to the primary server, with transactions that may write. An ORM must not send hearsay's SELECT statements to a read replica: in Sequelize, pass useMaster: true";
 
 /** @param table quoted */
 export function tableObjects(table: string, columns: string): PostgresObjects {
