@@ -17,6 +17,7 @@ import {
 import type { Emitter } from "./emitter.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
+import { GuardedLogger } from "../options/logger.ts";
 import type { HearsayEvent } from "./node-events.ts";
 
 /** Kinds of `trouble` events that a node reports in one minute. Further kinds are not reported. */
@@ -42,6 +43,9 @@ export class Troubles {
     this.#emitter = emitter;
     this.#logger = logger;
     this.#ports = ports;
+    if (logger instanceof GuardedLogger) {
+      logger.onFailure = (error, message) => this.#loggerFailed(error, message);
+    }
   }
 
   get #hasListener(): boolean {
@@ -85,6 +89,13 @@ export class Troubles {
     const said = describeThrown(error).message;
     const message = `a listener of trouble threw: ${said}`;
     this.#giveToHost(new HearsayError("ERR_HANDLER", message, { cause: error }));
+  }
+
+  /** Not a `trouble` event, because its listener would probably call the same logger. */
+  #loggerFailed(cause: unknown, entry: string): void {
+    if (!this.#throttle.passes("logger", this.#ports.clock.now())) return;
+    const message = `the logger failed to log "${entry}": ${describeThrown(cause).message}`;
+    this.#ports.warn?.(new HearsayError("ERR_HANDLER", message, { cause }));
   }
 
   #giveToHost(error: HearsayError): void {

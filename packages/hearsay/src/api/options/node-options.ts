@@ -187,7 +187,11 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * @default UDP and TCP on `bind`, or only TCP with `tcpOnly`
    */
   readonly transport?: Transport;
-  /** The logger that receives the node's log messages, such as a pino instance. @default silent */
+  /**
+   * Receives the node's log messages: a pino or winston logger, or any object whose methods take
+   * `(details, message)`.
+   * @default silent
+   */
   readonly logger?: Logger;
   /**
    * The OpenTelemetry API module. With this option, a request handler runs in the trace of its

@@ -37,6 +37,8 @@ import type { RecordingOptions } from "../../core/recording/index.ts";
 import type { AggregatesOptions } from "../aggregates/aggregates.ts";
 import { checkTopics } from "../topics/delivery-options.ts";
 import type { TopicsOptions } from "../topics/delivery-options.ts";
+import { SILENT } from "../host/clock.ts";
+import { GuardedLogger } from "./logger.ts";
 import type { Logger } from "../host/clock.ts";
 import { EVENT_BUFFER_OPTIONS } from "../events/emitter.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -156,7 +158,7 @@ export function checkNodeOptions<Metadata = unknown>(
     tenants: options.tenants,
     tcpOnly,
     transport,
-    logger: options.logger,
+    logger: options.logger === SILENT ? SILENT : new GuardedLogger(options.logger),
     tracing: checkTracing(options.tracing),
     admit: options.admit,
     admitMerge: options.admitMerge,

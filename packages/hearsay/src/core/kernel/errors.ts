@@ -6,6 +6,7 @@
  * - A bug of hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
+import { describeThrown } from "./thrown.ts";
 
 /** Every code that the library throws or rejects with. Codes are stable; messages are not. */
 export type ErrorCode =
@@ -215,6 +216,8 @@ export class HearsayError extends Error {
       withoutPasswords(message),
       details.cause === undefined ? undefined : { cause: details.cause },
     );
+    // Loggers such as winston copy only the enumerable fields of an error.
+    Object.defineProperty(this, "message", { enumerable: true });
     this.code = code;
     this.option = details.option;
     this.expected = details.expected;
@@ -224,6 +227,63 @@ export class HearsayError extends Error {
     if (code === "ERR_OPTION" && typeof received === "object" && received !== null) {
       Object.defineProperty(this, "received", { enumerable: false });
     }
+  }
+
+  /**
+   * The error for `JSON.stringify`: its name, message, code and other fields, and the name, message
+   * and code of each cause. The stack is left out, because the result may be sent to a client.
+   */
+  toJSON(): Record<string, unknown> {
+    return errorAsJson(this, false);
+  }
+}
+
+/** Levels of causes that are serialized. The limit also ends a cycle. */
+const CAUSE_DEPTH = 5;
+
+/**
+ * Any thrown value as plain data. Never throws. The other fields of a foreign error are left out,
+ * because database and HTTP clients attach their credentials there.
+ * @internal
+ */
+export function errorAsJson(error: unknown, hasStack: boolean, depth = 0): Record<string, unknown> {
+  const { name, message, code } = describeThrown(error);
+  const json: Record<string, unknown> = { name, message: withoutPasswords(message), code };
+  try {
+    if (error instanceof HearsayError) {
+      for (const key of Object.keys(error)) {
+        if (key !== "cause") json[key] ??= fieldAsJson(error, key);
+      }
+    }
+    const { stack, cause } = (error ?? {}) as Partial<Error>;
+    if (hasStack && typeof stack === "string") json["stack"] = withoutPasswords(stack);
+    if (cause !== undefined && depth < CAUSE_DEPTH) {
+      json["cause"] = errorAsJson(cause, hasStack, depth + 1);
+    }
+  } catch {
+    json["cause"] = UNSERIALIZABLE;
+  }
+  return json;
+}
+
+const UNSERIALIZABLE = "[unserializable]";
+
+/** Errors whose fields are being serialized. `JSON.stringify` finds no cycle through `toJSON`. */
+const serializing = new Set<HearsayError>();
+
+function fieldAsJson(error: HearsayError, key: string): unknown {
+  if (serializing.has(error)) return undefined;
+  serializing.add(error);
+  try {
+    const text = JSON.stringify(Reflect.get(error, key), (_, value: unknown) => {
+      if (typeof value === "bigint") return String(value);
+      return typeof value === "string" ? withoutPasswords(value) : value;
+    }) as string | undefined;
+    return text === undefined ? undefined : JSON.parse(text);
+  } catch {
+    return UNSERIALIZABLE;
+  } finally {
+    serializing.delete(error);
   }
 }
 
