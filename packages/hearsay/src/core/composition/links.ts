@@ -13,6 +13,7 @@
  * may be a late simultaneous dial, so it becomes a spare, too.
  *
  * A link lives while a tenant on either side holds it; it is closed by the side that dialed.
+ * `LinkWatchdog` finds links that have gone silent.
  *
  * Back-pressure: a link is congested from the high-water mark until it has drained, and senders wait
  * for it. A paused or slow peer must not block all others, so they wait at most
@@ -29,6 +30,7 @@ import type { CompositionConfig } from "./config.ts";
 import { frame, frameOf, FrameReader, HEADER_BYTES } from "./frames.ts";
 import { readHello, writeHello } from "./hello.ts";
 import type { Hello } from "./hello.ts";
+import { LinkWatchdog } from "./link-watchdog.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { Outgoing } from "./packet.ts";
 import { LINK_OPENER } from "./streams.ts";
@@ -82,11 +84,14 @@ const HIGH_WATER_BYTES: number = 256 << 10;
  */
 const SLOW_LINK_TIMEOUT_MS = RESPONSE_MS;
 
+/** The holder id of a link that replaces a silent link, until the new link is up. */
+const REPLACEMENT = -3;
+
 interface Link {
   readonly stream: StreamId;
   readonly dialed: boolean;
   readonly frames: FrameReader;
-  /** Indexes of tenants, `TCP_FALLBACK` and `SESSIONS`. */
+  /** Indexes of tenants, `TCP_FALLBACK`, `SESSIONS` and `REPLACEMENT`. */
   readonly holders: Set<number>;
   /** Holders that wait for `linkFree`. */
   readonly awaiting: Set<number>;
@@ -106,6 +111,7 @@ interface Link {
 export class Links implements StreamOwner {
   /** Unsent bytes of all links. */
   backlogBytes = 0;
+  readonly watchdog: LinkWatchdog;
   readonly #config: CompositionConfig;
   readonly #highWaterBytes: number;
   readonly #self: LinksSelf;
@@ -138,6 +144,10 @@ export class Links implements StreamOwner {
     this.#streams = streams;
     this.#call = call;
     this.#events = events;
+    this.watchdog = new LinkWatchdog(peers, streams, call, {
+      send: (peer, framed) => this.sendFramed(peer, framed, false, true),
+      replace: (peer) => this.#replace(peer),
+    });
   }
 
   /** Links that are up or being opened. */
@@ -227,6 +237,11 @@ export class Links implements StreamOwner {
     this.#end(link, "timedOut");
   }
 
+  /** For a caller that has reached the peer in another way. A link that is only slow stays. */
+  dropIfSilent(peer: PeerId): void {
+    if (!this.watchdog.hears(peer)) this.drop(peer);
+  }
+
   /** An accepted stream has opened as a link; its hello follows. */
   accept(stream: StreamId): void {
     if (this.isFull) this.#events.makeRoom();
@@ -265,13 +280,16 @@ export class Links implements StreamOwner {
       const bytes = frameOf(size, (target, at) => void outgoing.encodeInto(target, at));
       this.#framed = { outgoing, bytes };
     }
+    this.watchdog.sent(peer, false);
     this.#streams.write(link.stream, this.#framed.bytes);
   }
 
-  /** The same for a complete frame, with its length prefix. */
-  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean): void {
+  /** The same for a complete frame, with its length prefix. `isAnswer`: the peer waits for it. */
+  sendFramed(peer: PeerId, framed: Uint8Array, isPaced: boolean, isAnswer = false): void {
     const link = this.#roomFor(peer, framed.length - HEADER_BYTES, isPaced);
-    if (link !== undefined) this.#streams.write(link.stream, framed);
+    if (link === undefined) return;
+    this.watchdog.sent(peer, isAnswer);
+    this.#streams.write(link.stream, framed);
   }
 
   /** Sends `linkFree` to `tenant` when the link has drained. */
@@ -288,9 +306,11 @@ export class Links implements StreamOwner {
 
   chunk(stream: StreamId, bytes: Uint8Array): void {
     const link = this.byStream.get(stream);
+    if (link?.up === true) this.watchdog.received(link.peer as PeerId, bytes.length);
     link?.frames.push(bytes, (body) => {
-      if (link.up) this.#events.message(link.peer as PeerId, body);
-      else this.#onHello(link, readHello(body));
+      const peer = link.peer as PeerId;
+      if (!link.up) this.#onHello(link, readHello(body));
+      else if (!this.watchdog.takes(peer, body)) this.#events.message(peer, body);
       return this.byStream.get(stream) === link;
     });
   }
@@ -406,7 +426,16 @@ export class Links implements StreamOwner {
     link.upAt = this.#call.now;
     this.#streams.keep(link.stream);
     this.#peers.setChannels(peer, link.channels);
+    if (link.hasSessions) this.watchdog.watch(peer);
     this.#events.up(peer);
+    this.release(REPLACEMENT, peer);
+  }
+
+  /** Dials even if no holder does, because only a new hello tells the peer that its link is gone. */
+  #replace(peer: PeerId): void {
+    this.#call.drop("silentLink");
+    this.drop(peer);
+    if (!this.byPeer.has(peer) && !this.isFull) this.hold(REPLACEMENT, peer);
   }
 
   /** Aborts a link without an event. */
@@ -425,6 +454,7 @@ export class Links implements StreamOwner {
     if (link.up) this.#events.down(peer, reason);
     if (spare !== undefined) return this.#promote(spare, link, peer);
     if (link.up) return;
+    link.holders.delete(REPLACEMENT);
     for (const holder of link.holders) {
       this.#events.notifyHolder(holder, { type: "linkDown", peer, reason });
     }
@@ -444,6 +474,7 @@ export class Links implements StreamOwner {
     this.#setBacklog(link, 0);
     const peer = link.peer;
     if (peer === undefined) return;
+    if (link.up) this.watchdog.forget(peer);
     if (this.byPeer.get(peer) === link) this.byPeer.delete(peer);
     if (this.spares.get(peer) === link) this.spares.delete(peer);
     this.#peers.release(peer);

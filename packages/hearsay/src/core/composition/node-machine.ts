@@ -141,7 +141,8 @@ export class NodeMachine {
   /** When the host must next deliver `timeout`; read again after every `handle`. */
   get deadline(): Instant {
     const shared = earlier(this.streams.deadline, this.fallback.deadline);
-    return earlier(earlier(shared, this.sessions.deadline), this.#call.deadline);
+    const linked = earlier(this.links.watchdog.deadline, this.sessions.deadline);
+    return earlier(earlier(shared, linked), this.#call.deadline);
   }
 
   /** Counters since the start. */
@@ -214,8 +215,8 @@ export class NodeMachine {
   /**
    * Handles one input, in this order:
    *
-   * 1. The input goes to its tenant. A `timeout` goes to streams, TCP fallback, sessions, and then
-   *    the tenants that are due.
+   * 1. The input goes to its tenant. A `timeout` goes to streams, links, TCP fallback, sessions,
+   *    and then the tenants that are due.
    * 2. A tenant's effects reach the host at once. Inputs that they cause are queued, and delivered
    *    when the tenant has returned.
    * 3. Sessions send what was posted.
@@ -310,6 +311,7 @@ export class NodeMachine {
 
   #onTimeout(): void {
     if (this.streams.deadline <= this.#call.now) this.streams.timeout();
+    if (this.links.watchdog.deadline <= this.#call.now) this.links.watchdog.timeout();
     if (this.fallback.deadline <= this.#call.now) this.fallback.timeout();
     if (this.sessions.deadline <= this.#call.now) this.sessions.timeout();
     for (let i = 0; i < this.#tenants.length; i++) {

@@ -16,7 +16,7 @@
  * used one is released.
  *
  * A dead connection accepts packets and delivers none. So `peerDown`, or a second `packetsLost`,
- * drops the link, and the next packet dials again.
+ * drops a silent link, and the next packet dials again.
  * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
  * @module
  */
@@ -106,7 +106,7 @@ export class TcpFallback {
     const { type, peer } = signal;
     switch (type) {
       case "packetsLost":
-        if (this.#isStreamsOnly(peer) || this.#isBlocked(peer)) this.#links.drop(peer);
+        if (this.#isStreamsOnly(peer) || this.#isBlocked(peer)) this.#links.dropIfSilent(peer);
         else if (this.#peers.channelsOf(peer) !== NO_CHANNELS) this.#markBlocked(peer);
         return;
       case "packetsPass":
@@ -184,7 +184,7 @@ export class TcpFallback {
     if (!isUp && link.waiting.length >= MAX_WAITING) return this.#call.drop("ferryFull");
     if (!isUp) link.waiting.push(frame);
     if (known === undefined || !isUp) this.#hold(peer);
-    if (isUp) this.#links.sendFramed(peer, frame, false);
+    if (isUp) this.#links.sendFramed(peer, frame, false, peer === this.#requester);
   }
 
   #hold(peer: PeerId): void {

@@ -135,7 +135,8 @@ export class LinkPool {
       writeFrame(header, pieces, target, at + start);
     });
     this.touch(route, relayed !== undefined);
-    this.#links.sendFramed(route, framed, pieces.length > 0);
+    const hasData = pieces.length > 0;
+    this.#links.sendFramed(route, framed, hasData, !hasData && header.kind !== SESSION_PING);
   }
 
   linkUp(peer: PeerId): void {

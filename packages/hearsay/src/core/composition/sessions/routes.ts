@@ -325,9 +325,10 @@ export class Routes {
     if (counts && ++session.relayedChecks === BROKEN_AFTER_CHECKS) {
       const event: LinkBrokenEvent = { type: "linkBroken", ...this.#brokenLink(session) };
       this.#call.host.notify(event);
-      // TCP would take minutes to give up the connection, or to notice a repair.
-      if (this.#links.isUp(session.peer)) this.#links.drop(session.peer);
     }
+    // The watchdog keeps a link while new connections fail too, but the relay shows that the peer runs.
+    const isBroken = counts && session.relayedChecks >= BROKEN_AFTER_CHECKS;
+    if (isBroken && this.#links.isUp(session.peer)) this.#links.dropIfSilent(session.peer);
     session.hasRelayedPong = false;
     this.#reach(session, session.peer);
     this.#ping(session, session.route);

@@ -1,0 +1,246 @@
+/**
+ * Finds links that have gone silent, for example because a firewall has forgotten the connection.
+ * TCP would need a quarter of an hour to give up.
+ *
+ *     data is sent ──2 s──▶ ping on the link ──2 s──▶ test connection ──the peer closes it──▶ 3 s ──▶ replace the link
+ *
+ * Any byte from the peer ends this sequence, and an idle link never starts it. On a slow link, the
+ * ping waits behind the data, so a node that only receives data sends a pong each second unasked.
+ *
+ * The test connection is a link that ends before its hello. Only a running process closes the other
+ * direction, so a link to a paused or partitioned peer stays, together with the data that it holds.
+ * @see docs/protocols/sessions.md, Silent links
+ * @module
+ */
+import { Deadlines, later, LazyMap, OUTAGE_MS, RESPONSE_MS } from "../kernel/index.ts";
+import type { Instant, PeerId, Peers, StreamFailure, StreamId } from "../kernel/index.ts";
+import { frameOf } from "./frames.ts";
+import type { NodeCall } from "./node-call.ts";
+import { readHeader, RESET, SESSION_FRAME, SESSION_HEADER_BYTES } from "./sessions/wire.ts";
+import { SESSION_PING, writeFrame } from "./sessions/wire.ts";
+import { LINK_OPENER } from "./streams.ts";
+import type { StreamOwner, Streams } from "./streams.ts";
+
+/** The wait before the ping, and before each test connection. It covers one TCP retransmission. */
+const SILENCE_MS = 2 * RESPONSE_MS;
+/** The time that a link gets to catch up after the peer has answered a test connection. */
+const GRACE_MS = 3 * RESPONSE_MS;
+/** Acknowledgements and heartbeats are smaller, so they cause no unasked pong. */
+const PONG_AFTER_BYTES = 1024;
+
+/**
+ * The ping names this id for both ends of a session. The pong is the `reset` with which every node
+ * answers an unknown session, so nodes without a watchdog answer too.
+ */
+const NO_SESSION = 0xffff_ffff;
+
+/** What the watchdog asks of the links. */
+interface WatchedLinks {
+  send(peer: PeerId, framed: Uint8Array): void;
+  replace(peer: PeerId): void;
+}
+
+interface Watch {
+  readonly peer: PeerId;
+  phase: "idle" | "sent" | "pinged" | "reached";
+  /** When the phase ends. The timer may be earlier, because it is not moved for each frame. */
+  dueAt: Instant;
+  hasTimer: boolean;
+  test: StreamId | undefined;
+  heardAt: Instant;
+  sentAt: Instant;
+  /** Bytes that have arrived since `sentAt`. */
+  unansweredBytes: number;
+}
+
+export class LinkWatchdog implements StreamOwner {
+  readonly #peers: Peers;
+  readonly #streams: Streams;
+  readonly #call: NodeCall;
+  readonly #links: WatchedLinks;
+  private readonly watches = new LazyMap<PeerId, Watch>();
+  private readonly tests = new LazyMap<StreamId, Watch>();
+  private readonly timers = new Deadlines<PeerId>();
+  /**
+   * Longer grace periods for peers whose link was just replaced. A link can be too slow to show its
+   * progress in time, and must not be replaced again and again.
+   */
+  private readonly backoffs = new LazyMap<PeerId, { graceMs: number; until: Instant }>();
+
+  constructor(peers: Peers, streams: Streams, call: NodeCall, links: WatchedLinks) {
+    this.#peers = peers;
+    this.#streams = streams;
+    this.#call = call;
+    this.#links = links;
+  }
+
+  get deadline(): Instant {
+    return this.timers.next;
+  }
+
+  watch(peer: PeerId): void {
+    const { now } = this.#call;
+    this.watches.set(peer, {
+      peer,
+      phase: "idle",
+      dueAt: now,
+      hasTimer: false,
+      test: undefined,
+      heardAt: now,
+      sentAt: now,
+      unansweredBytes: 0,
+    });
+  }
+
+  forget(peer: PeerId): void {
+    const watch = this.watches.get(peer);
+    if (watch === undefined) return;
+    this.#endTest(watch);
+    this.watches.delete(peer);
+    this.timers.delete(peer);
+  }
+
+  /** Whether bytes have arrived recently. */
+  hears(peer: PeerId): boolean {
+    const watch = this.watches.get(peer);
+    return watch !== undefined && this.#call.now < later(watch.heardAt, SILENCE_MS);
+  }
+
+  /** Nothing is expected after an answer: if the answer is lost, the peer notices the silence. */
+  sent(peer: PeerId, isAnswer: boolean): void {
+    const watch = this.watches.get(peer);
+    if (watch === undefined) return;
+    watch.sentAt = this.#call.now;
+    watch.unansweredBytes = 0;
+    if (!isAnswer && watch.phase === "idle") this.#enter(watch, "sent", SILENCE_MS);
+  }
+
+  /** Bytes have arrived, which may be only a part of a frame. */
+  received(peer: PeerId, bytes: number): void {
+    const watch = this.watches.get(peer);
+    if (watch === undefined) return;
+    if (watch.phase === "reached") {
+      // The end of the grace period may be later than the next deadline.
+      this.timers.delete(peer);
+      watch.hasTimer = false;
+    }
+    this.#endTest(watch);
+    watch.phase = "idle";
+    watch.heardAt = this.#call.now;
+    watch.unansweredBytes += bytes;
+    const isDue = later(watch.sentAt, RESPONSE_MS) <= this.#call.now;
+    if (isDue && watch.unansweredBytes >= PONG_AFTER_BYTES) this.#write(watch, RESET);
+  }
+
+  /**
+   * Handles a ping or a pong, and returns false for any other frame.
+   * @throws DecodeError
+   */
+  takes(peer: PeerId, frame: Uint8Array): boolean {
+    if (frame[0] !== SESSION_FRAME || frame.length !== SESSION_HEADER_BYTES) return false;
+    const { kind, from, to } = readHeader(frame);
+    const watch = from === NO_SESSION && to === NO_SESSION ? this.watches.get(peer) : undefined;
+    if (watch !== undefined && kind === SESSION_PING) this.#write(watch, RESET);
+    return watch !== undefined;
+  }
+
+  timeout(): void {
+    const { now } = this.#call;
+    for (let peer; (peer = this.timers.takeDue(now)) !== undefined;) {
+      const watch = this.watches.get(peer) as Watch;
+      watch.hasTimer = false;
+      if (watch.phase === "idle") continue;
+      if (now < watch.dueAt) this.#setTimer(watch);
+      else if (watch.phase === "sent") this.#ping(watch);
+      else if (watch.phase === "pinged") this.#beginTest(watch);
+      else this.#giveUp(peer);
+    }
+  }
+
+  // Events of test connections.
+
+  opened(stream: StreamId): void {
+    this.#streams.write(stream, Uint8Array.of(LINK_OPENER));
+    this.#streams.finish(stream);
+  }
+
+  chunk(): void {
+    // A node sends nothing before it has read a hello.
+  }
+
+  writable(): void {
+    // Everything is written when the connection opens.
+  }
+
+  ended(): void {
+    // This side has finished already, so `closed` follows.
+  }
+
+  closed(stream: StreamId): void {
+    this.#onTested(stream, true);
+  }
+
+  /** A peer that has reached `maxLinks` resets the connection. */
+  failed(stream: StreamId, reason: StreamFailure): void {
+    this.#onTested(stream, reason === "reset");
+  }
+
+  #ping(watch: Watch): void {
+    this.#write(watch, SESSION_PING);
+    this.#enter(watch, "pinged", SILENCE_MS);
+  }
+
+  #beginTest(watch: Watch): void {
+    watch.test = this.#streams.dial(this, this.#peers.addressOf(watch.peer), false);
+    this.tests.set(watch.test, watch);
+  }
+
+  #onTested(stream: StreamId, hasAnswered: boolean): void {
+    const watch = this.tests.get(stream);
+    if (watch === undefined) return;
+    this.#endTest(watch);
+    if (hasAnswered) this.#enter(watch, "reached", this.#graceMs(watch.peer));
+    else this.#enter(watch, "pinged", SILENCE_MS);
+  }
+
+  #endTest(watch: Watch): void {
+    if (watch.test === undefined) return;
+    this.#streams.abort(watch.test);
+    this.tests.delete(watch.test);
+    watch.test = undefined;
+  }
+
+  #giveUp(peer: PeerId): void {
+    const { now } = this.#call;
+    for (const [other, { until }] of this.backoffs) if (until <= now) this.backoffs.delete(other);
+    // The factor keeps a second replacement within 10 s.
+    const graceMs = Math.min(1.75 * this.#graceMs(peer), OUTAGE_MS);
+    this.backoffs.set(peer, { graceMs, until: later(now, 4 * graceMs) });
+    this.#links.replace(peer);
+  }
+
+  #graceMs(peer: PeerId): number {
+    const backoff = this.backoffs.get(peer);
+    return backoff !== undefined && this.#call.now < backoff.until ? backoff.graceMs : GRACE_MS;
+  }
+
+  /** Each phase starts now, so a pause of this process skips no phase. */
+  #enter(watch: Watch, phase: Watch["phase"], ms: number): void {
+    watch.phase = phase;
+    watch.dueAt = later(this.#call.now, ms);
+    if (!watch.hasTimer) this.#setTimer(watch);
+  }
+
+  #setTimer(watch: Watch): void {
+    watch.hasTimer = true;
+    this.timers.set(watch.peer, watch.dueAt);
+  }
+
+  #write(watch: Watch, kind: number): void {
+    const header = { kind, from: NO_SESSION, to: NO_SESSION, received: 0, count: 0 };
+    const framed = frameOf(SESSION_HEADER_BYTES, (target, at) =>
+      writeFrame(header, [], target, at),
+    );
+    this.#links.send(watch.peer, framed);
+  }
+}
