@@ -167,7 +167,7 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_STATE`; `ERR_TENANT` if two protocols of the node have the same name or channel id
    */
   start(): Promise<void> {
-    return this.#life.start();
+    return this.#life.calls.run(() => this.#life.start());
   }
 
   /**
@@ -179,10 +179,12 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_JOIN` if no member answered, `ERR_STATE`
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       this.#life.need();
       const texts = typeof targets === "string" ? [targets] : targets;
-      const { addresses, unresolved } = await resolveAll(texts, this.#resolver);
+      const { addresses, unresolved } = await this.#life.calls.detached(() =>
+        resolveAll(texts, this.#resolver),
+      );
       const result = await this.#life.joinAddresses(addresses);
       const failed = [...unresolved, ...result.failed];
       if (result.contacted.length > 0) return { contacted: result.contacted, failed };
@@ -203,10 +205,15 @@ export class HearsayNode<Metadata = unknown> {
    *   but the node still closes
    * @throws HearsayError `ERR_OPTION`
    */
-  async close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
-    const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options);
-    NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
-    await abortable(() => this.#life.shutdown.close(timeoutMs), options);
+  close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
+    return this.#life.calls.run(async () => {
+      const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options);
+      NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
+      await abortable(
+        () => this.#life.calls.detached(() => this.#life.shutdown.close(timeoutMs)),
+        options,
+      );
+    }, options);
   }
 
   /**
@@ -219,7 +226,9 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
    */
   onClose(name: string, end: () => unknown): Unsubscribe {
-    return this.#life.shutdown.onClose(name, end);
+    const { calls, shutdown } = this.#life;
+    if (typeof end !== "function") throw optionError("end", "a function", end);
+    return shutdown.onClose(name, () => calls.detached(end));
   }
 
   /**
@@ -230,7 +239,10 @@ export class HearsayNode<Metadata = unknown> {
    * @param options a `signal` cancels the wait, but the node still leaves
    */
   leave(options: AbortOptions = {}): Promise<boolean> {
-    return abortable(() => this.#life.shutdown.leave(), options);
+    return this.#life.calls.abortable(
+      () => this.#life.calls.detached(() => this.#life.shutdown.leave()),
+      options,
+    );
   }
 
   /**
@@ -241,7 +253,10 @@ export class HearsayNode<Metadata = unknown> {
    *   stops
    */
   stop(options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#life.shutdown.stop(), options);
+    return this.#life.calls.abortable(
+      () => this.#life.calls.detached(() => this.#life.shutdown.stop()),
+      options,
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -279,7 +294,7 @@ export class HearsayNode<Metadata = unknown> {
    * @advanced
    */
   forceLeave(name: string, options: AbortOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       const groups = this.#life.subsystems.need("groups");
       try {
         await this.#life.request("membership", (id) => ({ type: "forceLeave", id, name }));
@@ -329,7 +344,7 @@ export class HearsayNode<Metadata = unknown> {
    * @advanced
    */
   ping(name: string, options: AbortOptions = {}): Promise<PingResult> {
-    return abortable(() => {
+    return this.#life.calls.abortable(() => {
       return this.#life.request<PingResult>("membership", (id) => ({ type: "ping", id, name }));
     }, options);
   }
@@ -342,14 +357,16 @@ export class HearsayNode<Metadata = unknown> {
    * @advanced
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       const { membership, driver } = this.#life.need();
       const member = membership.member(name);
       if (member === undefined) {
         throw new HearsayError("ERR_UNKNOWN_MEMBER", `no member is named ${JSON.stringify(name)}`);
       }
       if (name !== membership.local.name) {
-        return driver.memberLists.read(member, resolveMembershipConfig(this.#options.membership));
+        return this.#life.calls.detached(() =>
+          driver.memberLists.read(member, resolveMembershipConfig(this.#options.membership)),
+        );
       }
       return membership.aliveNames();
     }, options);
@@ -384,7 +401,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setTags(tags: Readonly<Record<string, string>>, options: AbortOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       const kept = this.local.tags.get(METADATA_TAG);
       await this.#setAllTags({ ...tags, ...(kept !== undefined && { [METADATA_TAG]: kept }) });
     }, options);
@@ -396,7 +413,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_META_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   setMetadata(value: Metadata, options: AbortOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       const text = encodeMetadata(this.#options.metadataCodec, value);
       await this.#setAllTags({ ...Object.fromEntries(this.local.tags), [METADATA_TAG]: text });
     }, options);
@@ -417,7 +434,7 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_QUEUE_FULL`, `ERR_SEND`, `ERR_STATE`
    */
   send(to: string, payload: Uint8Array, options: SendOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#life.calls.abortable(async () => {
       const reliable = options.reliable ?? false;
       const { messaging } = this.#life.need();
       const limit = messaging.maxSendBytes(reliable);
@@ -454,7 +471,7 @@ export class HearsayNode<Metadata = unknown> {
    *   aborts
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
-    return this.#life.subsystems.readiness.ready(options);
+    return this.#life.calls.run(() => this.#life.subsystems.readiness.ready(options), options);
   }
 
   /**
@@ -500,11 +517,13 @@ export class HearsayNode<Metadata = unknown> {
    * @advanced
    */
   examine(options: AbortOptions = {}): Promise<NodeReport> {
-    return abortable(() => {
+    return this.#life.calls.abortable(() => {
       // Callers share a running examination: many at once would take the streams that probes need.
-      this.#examining ??= examine(this.#life, this.#clock, this.#options.membership).finally(() => {
-        this.#examining = undefined;
-      });
+      this.#examining ??= this.#life.calls
+        .detached(() => examine(this.#life, this.#clock, this.#options.membership))
+        .finally(() => {
+          this.#examining = undefined;
+        });
       return this.#examining;
     }, options);
   }
@@ -517,7 +536,7 @@ export class HearsayNode<Metadata = unknown> {
    * @advanced
    */
   halts(options: AbortOptions = {}): Promise<ReportedHalt[]> {
-    return abortable(() => this.#life.subsystems.need("halts").gather(), options);
+    return this.#life.calls.abortable(() => this.#life.subsystems.need("halts").gather(), options);
   }
 
   /**
@@ -659,9 +678,11 @@ export class HearsayNode<Metadata = unknown> {
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.subsystems.need("requests");
-    return this.#defined.request(name, value, options, (text, sent) =>
-      requests.request(text, key, sent, options),
-    );
+    const call = (): Promise<Answer> =>
+      this.#defined.request(name, value, options, (text, sent) =>
+        requests.request(text, key, sent, options),
+      );
+    return this.#life.calls.run(call, options);
   }
 
   /**
@@ -677,9 +698,10 @@ export class HearsayNode<Metadata = unknown> {
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
-    return this.#defined.stream(name, value, options, (text, sent) =>
+    const parts = this.#defined.stream(name, value, options, (text, sent) =>
       requests.stream(text, key, sent, options),
     );
+    return this.#life.calls.stream(parts, options);
   }
 
   /**
@@ -699,9 +721,11 @@ export class HearsayNode<Metadata = unknown> {
     options: RequestOptions = {},
   ): Promise<Answer> {
     const requests = this.#life.subsystems.need("requests");
-    return this.#defined.request(name, value, options, (text, sent) =>
-      requests.requestTo(member, text, sent, options),
-    );
+    const call = (): Promise<Answer> =>
+      this.#defined.request(name, value, options, (text, sent) =>
+        requests.requestTo(member, text, sent, options),
+      );
+    return this.#life.calls.run(call, options);
   }
 
   /**
@@ -718,9 +742,10 @@ export class HearsayNode<Metadata = unknown> {
     options: RequestOptions = {},
   ): AsyncIterableIterator<Part> {
     const requests = this.#life.subsystems.need("requests");
-    return this.#defined.stream(name, value, options, (text, sent) =>
+    const parts = this.#defined.stream(name, value, options, (text, sent) =>
       requests.streamFrom(member, text, sent, options),
     );
+    return this.#life.calls.stream(parts, options);
   }
 
   /**
@@ -888,7 +913,10 @@ export class HearsayNode<Metadata = unknown> {
     fn: (run: SingleRun) => Result | Promise<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
-    return this.#life.subsystems.need("locks").run(name, fn, options);
+    return this.#life.calls.run(
+      () => this.#life.subsystems.need("locks").run(name, fn, options),
+      options,
+    );
   }
 
   /**
@@ -897,7 +925,10 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError as `lock` does
    */
   acquireLock(name: string, options: LockOptions = {}): Promise<HeldLock> {
-    return this.#life.subsystems.need("locks").acquire(name, options);
+    return this.#life.calls.run(
+      () => this.#life.subsystems.need("locks").acquire(name, options),
+      options,
+    );
   }
 
   /**
@@ -934,8 +965,10 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. */
-  async handOverMaps(limitMs: number): Promise<readonly string[]> {
-    return (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [];
+  handOverMaps(limitMs: number): Promise<readonly string[]> {
+    return this.#life.calls.run(
+      async () => (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [],
+    );
   }
 
   /** @internal Lets the agent make the views one by one, because each view lists all replicas. */
@@ -949,8 +982,10 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_STATE` if the node is not running
    * @advanced
    */
-  async hasMap(name: string): Promise<boolean> {
-    this.#life.need();
-    return this.#life.subsystems.need("maps").has(name);
+  hasMap(name: string): Promise<boolean> {
+    return this.#life.calls.run(async () => {
+      this.#life.need();
+      return this.#life.subsystems.need("maps").has(name);
+    });
   }
 }

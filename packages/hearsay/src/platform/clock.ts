@@ -4,6 +4,8 @@
  */
 import type { Instant } from "../core/kernel/index.ts";
 import type { Clock } from "../api/index.ts";
+import { realTime } from "./real-time.ts";
+import { inLoadContext } from "./load-context.ts";
 
 /** Longest delay of `setTimeout`, which treats a longer one as 1 ms. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
@@ -29,34 +31,34 @@ const QUIET_TURNS = 2;
  */
 export class NodeClock implements Clock {
   now(): Instant {
-    return performance.now() as Instant;
+    return realTime.now() as Instant;
   }
 
   epochSeconds(): number {
-    return Math.floor(Date.now() / 1_000);
+    return Math.floor(realTime.wallMs() / 1_000);
   }
 
   wallMs(): number {
-    return Date.now();
+    return realTime.wallMs();
   }
 
   wake(at: Instant, callback: () => void): () => void {
     let timer: NodeJS.Timeout | undefined;
     const arm = (): void => {
-      const delay = Math.ceil(at - performance.now());
-      timer = setTimeout(fire, Math.min(Math.max(delay, 0), MAX_DELAY_MS));
+      const delay = Math.ceil(at - realTime.now());
+      timer = realTime.setTimeout(fire, Math.min(Math.max(delay, 0), MAX_DELAY_MS));
     };
     const fire = (): void => {
       // Node rounds the loop's time to milliseconds and may fire up to 1 ms early.
-      if (performance.now() < at) arm();
+      if (realTime.now() < at) arm();
       else callback();
     };
-    if (at < Infinity) arm();
-    return () => clearTimeout(timer);
+    if (at < Infinity) inLoadContext(arm);
+    return () => realTime.clearTimeout(timer);
   }
 
   soon(callback: () => void): void {
-    process.nextTick(callback);
+    inLoadContext(() => realTime.nextTick(callback));
   }
 
   afterIo(callback: () => void, received?: () => number): void {
@@ -69,8 +71,12 @@ export class NodeClock implements Clock {
       quiet = now !== undefined && now - (before ?? 0) < TURN_DATAGRAMS ? quiet + 1 : 0;
       before = now;
       if (turns === 0 || quiet === QUIET_TURNS) callback();
-      else setImmediate(turn);
+      else realTime.setImmediate(turn);
     };
-    setImmediate(turn);
+    inLoadContext(() => realTime.setImmediate(turn));
+  }
+
+  detached<T>(task: () => T): T {
+    return inLoadContext(task);
   }
 }

@@ -14,7 +14,8 @@ import type { Server } from "node:net";
 import { join, resolve as resolvePath } from "node:path";
 import { RESPONSE_MS } from "../core/kernel/index.ts";
 import { noop } from "../api/index.ts";
-import { crypto, disk, fs, net, os, timers } from "./builtins.ts";
+import { crypto, disk, fs, net, os } from "./builtins.ts";
+import { realTime } from "./real-time.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
 export type LockOutcome = "held" | "taken" | "unguarded";
@@ -122,7 +123,7 @@ export class DirectoryLock {
       const state = await this.#ask(other);
       if (state === "gone") return false;
       if (state === "held" || (state === "choosing" && other < this.#name)) return true;
-      await timers().setTimeout(RETRY_MS);
+      await new Promise((resolve) => realTime.setTimeout(resolve, RETRY_MS));
     }
     return true;
   }

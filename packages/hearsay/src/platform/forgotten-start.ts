@@ -4,6 +4,7 @@
  */
 import type { HearsayNode } from "../api/index.ts";
 import { intercept } from "./intercept.ts";
+import { realTime } from "./real-time.ts";
 
 /** The time from the first use of a node to the warning. */
 const START_MS = 5000;
@@ -36,15 +37,14 @@ export function watchForStart(node: HearsayNode): void {
   const expect = (use: string): void => {
     if (firstUse !== undefined) return;
     firstUse = use;
-    timer = setTimeout(warn, START_MS);
-    // Under jsdom, a timer is a number.
-    timer.unref?.();
+    timer = realTime.setTimeout(warn, START_MS);
+    timer.unref();
     if (pending.size === 0) process.on("beforeExit", warnOfAll);
     pending.add(warn);
   };
   const end = (): void => {
     firstUse ??= "";
-    clearTimeout(timer);
+    realTime.clearTimeout(timer);
     if (pending.delete(warn) && pending.size === 0) process.off("beforeExit", warnOfAll);
     expectations.delete(node);
     // Deleting any but the last property would turn the node into a slow dictionary.

@@ -8,6 +8,7 @@ import { IO_TURNS, NodeClock } from "./clock.ts";
 import { nativeCrc32 } from "./crc32.ts";
 import { entropyRng } from "./entropy.ts";
 import { DnsResolver } from "./resolver.ts";
+import { followFakeTime } from "./test/fake-time.ts";
 
 const clock = new NodeClock();
 
@@ -61,6 +62,7 @@ describe("NodeClock", () => {
   });
 
   test("a wake beyond setTimeout's range waits all the time", () => {
+    followFakeTime();
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     const rung = vi.fn<() => void>();
     clock.wake((clock.now() + 2 ** 31 + 5_000) as Instant, rung);
@@ -79,6 +81,7 @@ describe("NodeClock", () => {
   });
 
   test("a cancelled wake that was armed again stays cancelled", () => {
+    followFakeTime();
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     const rung = vi.fn<() => void>();
     const cancel = clock.wake((clock.now() + 2 ** 32) as Instant, rung);

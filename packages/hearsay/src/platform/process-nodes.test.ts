@@ -9,6 +9,7 @@ import * as deferred from "../entry/loading/deferred.ts";
 import { addressPort } from "../core/kernel/index.ts";
 import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
 import { makeProcessNode } from "./process-nodes.ts";
+import { followFakeTime } from "./test/fake-time.ts";
 
 let top: string;
 let nodes: HearsayNode[];
@@ -57,6 +58,7 @@ test("a shared node that is closed while it starts leaves no unhandled rejection
 });
 
 test("the program's first node is shared, with one warning if it is never started", () => {
+  followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   const [first] = [
     kept(whole.createNode({ name: "a", discovery: "auto" })),
@@ -79,6 +81,7 @@ test.each([
   ["map", (node: HearsayNode) => node.map("flags")],
   ["ready", (node: HearsayNode) => node.ready().catch(() => {})],
 ])("%s() without start() causes one warning after 5 s", (method, use) => {
+  followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   const node = kept(whole.createNode({ ...LOOPBACK, name: "a" }));
   vi.advanceTimersByTime(60_000);

@@ -21,6 +21,7 @@ import { DirectoryLock } from "./directory-lock.ts";
 import { escapeCapitals } from "./snapshot-names-0.2.ts";
 import { PipeLock } from "./pipe-lock.ts";
 import { fileOf, mapOfFile, previousOf } from "./snapshot-names.ts";
+import { realTime } from "./real-time.ts";
 
 const OWNER_ONLY = 0o600;
 /** Without a lock, a newer temporary file may be another process's. No write takes an hour. */
@@ -166,7 +167,7 @@ export class SnapshotFiles implements SnapshotStore {
       throw new HearsayError("ERR_SNAPSHOT", message, { received: "taken" });
     }
     this.#isReady = outcome === "held";
-    const oldest = outcome === "held" ? Infinity : Date.now() - ABANDONED_MS;
+    const oldest = outcome === "held" ? Infinity : realTime.wallMs() - ABANDONED_MS;
     for (const file of await disk().readdir(this.directory)) {
       const path = join(this.directory, file);
       if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)

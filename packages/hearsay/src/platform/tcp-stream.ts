@@ -14,6 +14,7 @@ import { DEAF_LISTENER } from "../api/index.ts";
 import type { StreamFailure } from "../core/kernel/index.ts";
 import type { StreamListener, TransportStream } from "../api/index.ts";
 import { systemCode } from "./socket-error.ts";
+import { realTime } from "./real-time.ts";
 
 export interface TcpStreamLimits {
   readonly maxUnsentBytes: number;
@@ -107,11 +108,11 @@ export class TcpStream implements TransportStream {
     if (unsentBytes + bytes.length > this.#owner.limits.maxUnsentBytes) {
       this.#failure = "overLimit";
       this.#reset();
-      process.nextTick(() => this.#fail("overLimit"));
+      realTime.nextTick(() => this.#fail("overLimit"));
       return;
     }
     if (this.#writesInTurn++ === 0 && TcpStream.#written.push(this) === 1) {
-      process.nextTick(TcpStream.#flushAll);
+      realTime.nextTick(TcpStream.#flushAll);
     }
     if (bytes.length <= SMALL_BYTES) {
       this.#small.push(bytes);

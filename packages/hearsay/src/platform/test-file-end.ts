@@ -24,7 +24,5 @@ export function stopAfterTestFile(node: HearsayNode): void {
 }
 
 async function stopAll(): Promise<void> {
-  // A file may end with `jest.useFakeTimers()` in effect, and a shutdown needs timers.
-  (setTimeout as { clock?: { uninstall?(): void } }).clock?.uninstall?.();
   await Promise.allSettled(Array.from(nodes, (node) => node.stop()));
 }

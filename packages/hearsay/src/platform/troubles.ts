@@ -7,6 +7,7 @@
  */
 import { HearsayError, LazyMap } from "../core/kernel/index.ts";
 import type { ErrorCode } from "../core/kernel/index.ts";
+import { realTime } from "./real-time.ts";
 
 // A flood of errors must not flood the log.
 /** At most one report of a kind in this time. */
@@ -41,7 +42,7 @@ export class SocketTroubles {
       this.#kinds.set(kind, row);
     }
     row.count++;
-    const now = performance.now();
+    const now = realTime.now();
     if (now - row.reportedAt < TROUBLE_INTERVAL_MS) {
       row.suppressed++;
       return;
@@ -53,6 +54,6 @@ export class SocketTroubles {
     row.suppressed = 0;
     row.reportedAt = now;
     const error = new HearsayError(code, `${describe()}${more}`, { cause });
-    process.nextTick(() => this.#report(error));
+    realTime.nextTick(() => this.#report(error));
   }
 }

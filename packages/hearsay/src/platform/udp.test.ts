@@ -5,6 +5,7 @@ import type { Address } from "../core/kernel/index.ts";
 import type { DatagramListener } from "../api/index.ts";
 import { UdpDatagrams } from "./udp.ts";
 import type { UdpOptions } from "./udp.ts";
+import { followFakeTime } from "./test/fake-time.ts";
 
 const FREE = "127.0.0.1:0";
 
@@ -52,6 +53,7 @@ describe("what cannot be sent", () => {
 
   test("a second report of a kind says how many were not reported", async () => {
     const { transport, heard } = await bound();
+    followFakeTime();
     vi.useFakeTimers({ toFake: ["performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const elsewhere = parseAddress("[::1]:9");

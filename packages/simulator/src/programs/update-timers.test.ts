@@ -2,6 +2,7 @@
 import { expect, test, vi } from "vitest";
 import type { Rings } from "../../../hearsay/src/api/rings/rings.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
+import { SLICE_CALLS } from "../../../hearsay/src/api/calls/time-slice.ts";
 
 const UPDATES = 20;
 
@@ -22,7 +23,9 @@ function waitsOf(names: string[], change: () => number | undefined | Promise<num
       await map.update("k", change, { optimistic: true, timeoutMs: 600_000 });
     }
     const timeouts = wake.mock.calls.filter(([at]) => at > clock.now() + 500_000).length;
-    return { timeouts, iterations: afterIo.mock.calls.length };
+    // The time slice only watches the event loop; no update waits for it here.
+    const waits = afterIo.mock.calls.filter(([callback]) => callback.name !== "renew");
+    return { timeouts, iterations: waits.length };
   });
 }
 
@@ -55,7 +58,7 @@ test.each([{}, { policy: "majority" } as const])(
       for (const poll of [() => map.latest("n"), refuse]) {
         const iteration = vi.fn<() => void>();
         (node.openRings as Rings).clock.afterIo(iteration, () => 0);
-        for (let i = 0; i < 100; i++) await poll();
+        for (let i = 0; i < SLICE_CALLS; i++) await poll();
         expect(iteration).toHaveBeenCalled();
       }
     });

@@ -14,6 +14,7 @@ import { resolveTopicOptions } from "../../../hearsay/src/api/topics/topic-optio
 import { Topic } from "../../../hearsay/src/api/topics/topic.ts";
 import { Crowd } from "../crowd/crowd.ts";
 import type { TopicStage } from "./topic-story.ts";
+import { Calls } from "../../../hearsay/src/api/calls/calls.ts";
 
 const CONFIG = {
   trees: "each",
@@ -80,6 +81,10 @@ export class TopicCrowd implements TopicStage {
         },
       },
       clock: { now: () => this.crowd.now },
+      calls: new Calls({
+        now: () => this.crowd.now,
+        afterIo: (next) => void Promise.resolve().then(next),
+      }),
       after: () => fail(new Error("these topics have no asynchronous schema")),
       host: { trouble: fail, threw: (_what, error) => fail(error) },
       buffer: { maxEvents: 1, maxBytes: 1 },

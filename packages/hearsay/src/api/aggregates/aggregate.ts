@@ -14,9 +14,12 @@ import { checkOptions, Waiters } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** What an aggregate needs of its node. */
 export interface AggregatePorts {
+  /** @internal */
+  readonly calls: Calls;
   /** The machine's result; `undefined` while the node does not run. */
   result(inProgress: boolean): AggregateResult | undefined;
   withdraw(): void;
@@ -40,7 +43,7 @@ export class Aggregate {
   constructor(name: string, ports: AggregatePorts) {
     this.name = name;
     this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError);
+    this.#emitter = new Emitter(ports.onError, undefined, ports.calls);
   }
 
   /**
@@ -107,9 +110,11 @@ export class Aggregate {
    * @throws HearsayError `ERR_STATE` if the aggregate is closed or the node stops first
    */
   next(options: AbortOptions = {}): Promise<AggregateResult> {
-    if (this.#ended !== undefined) return Promise.reject(this.#ended);
-    this.#ports.want();
-    return this.#waiting.wait(options);
+    return this.#ports.calls.run(() => {
+      if (this.#ended !== undefined) return Promise.reject(this.#ended);
+      this.#ports.want();
+      return this.#waiting.wait(options);
+    }, options);
   }
 
   /** Calls `handler` with every future result, until you call the returned function. */

@@ -26,6 +26,8 @@ import type { NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Calls } from "../calls/calls.ts";
+import { asPromise } from "../calls/listener.ts";
 
 /** Options that apply to all aggregates of a node. Use the same options on every node. */
 export type AggregatesOptions = Partial<AveragingConfig>;
@@ -65,6 +67,8 @@ export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<
 export type AggregateValue = () => number | undefined;
 
 export interface AggregatesPorts {
+  /** @internal */
+  readonly calls: Calls;
   /** Ignored while the node does not run. */
   command(command: AveragingCommand): void;
   result(aggregate: string, inProgress: boolean): AggregateResult | undefined;
@@ -103,6 +107,7 @@ export class Aggregates implements Subsystem {
       );
     }
     const aggregate = new Aggregate(name, {
+      calls: this.#ports.calls,
       result: (inProgress) => this.#ports.result(name, inProgress),
       withdraw: () => this.#withdraw(name),
       want: () => this.#ports.command({ type: "want", aggregate: name }),
@@ -166,7 +171,8 @@ export class Aggregates implements Subsystem {
    */
   #valueOf(name: string, valueOf: AggregateValue): number | undefined {
     try {
-      const value = valueOf();
+      const value = this.#ports.calls.detached(valueOf);
+      asPromise(value)?.catch(this.#ports.onError);
       if (value === undefined || isValue(value)) return value;
       const expected = "a number from -10^100 to 10^100, or undefined";
       throw optionError(`value of aggregate ${name}`, expected, value);

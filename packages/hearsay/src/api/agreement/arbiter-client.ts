@@ -11,6 +11,7 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Arbiter, ArbiterRecord } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { detached } from "../host/clock.ts";
 
 interface ArbiterCall {
   readonly version: string | undefined;
@@ -79,7 +80,8 @@ export class ArbiterClient {
       done({ record, hasFailed: failure !== undefined });
     };
     const deadline = { clock, at: later(calledAt, limitMs), onTimeout };
-    within(this.#invoke(request, signal), { signal, deadline }).then(settle, (error: unknown) =>
+    const answer = detached(clock, () => this.#invoke(request, signal));
+    within(answer, { signal, deadline }).then(settle, (error: unknown) =>
       settle(undefined, { error }),
     );
   }

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import type { ChannelsCommand } from "../../protocols/messages/channels/index.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
+import { Calls } from "../calls/calls.ts";
 
 test("those for a member that goes down are lost, and never reach its next process", async () => {
   const commands: ChannelsCommand[] = [];
@@ -12,6 +13,7 @@ test("those for a member that goes down are lost, and never reach its next proce
     "jobs",
     {},
     {
+      calls: new Calls({ now: () => expect.unreachable(), afterIo: () => expect.unreachable() }),
       self: () => "a",
       machine: () => machine as never,
       isReady: () => isReady,

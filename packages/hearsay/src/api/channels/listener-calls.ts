@@ -9,6 +9,7 @@ import type {
 } from "../../protocols/messages/channels/index.ts";
 import type { ChannelValueEvent } from "../../protocols/messages/channels/index.ts";
 import { decodeValue } from "../requests/request-value.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /**
  * The callbacks of a channel. If a callback throws, the node emits `trouble` with `ERR_HANDLER`,
@@ -31,6 +32,8 @@ export interface ChannelListener<T = unknown> {
 }
 
 export interface ListenerPorts {
+  /** @internal */
+  readonly calls: Calls;
   /** Does nothing while the node does not run. */
   command(command: ChannelsCommand): void;
   threw(what: string, error: unknown): void;
@@ -92,7 +95,7 @@ export class ListenerCalls<T> {
       this.#ports.threw(`the listener of channel ${call.name}`, error);
     };
     try {
-      const result = this.#call(call);
+      const result = this.#ports.calls.detached(() => this.#call(call));
       if (typeof (result as PromiseLike<unknown> | undefined)?.then === "function") {
         return Promise.resolve(result)
           .catch(threw)

@@ -87,6 +87,7 @@ export class NodeChannels implements Subsystem {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     const channel = new ReliableChannel<T>(name, listener, {
+      calls: host.calls,
       self: () => host.running?.machine.name,
       machine: () => host.running?.channels,
       command: (command) => {

@@ -12,7 +12,7 @@ import type {
   Channels,
 } from "../../protocols/messages/channels/index.ts";
 import type { ChannelsEvent, ChannelValue } from "../../protocols/messages/channels/index.ts";
-import { abortable, HearsayError, later, optionError, SECOND_MS } from "../../core/kernel/index.ts";
+import { HearsayError, later, optionError, SECOND_MS } from "../../core/kernel/index.ts";
 import { waitFor, within } from "../../core/kernel/index.ts";
 import type { AbortOptions, ErrorCode, Waiter } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
@@ -104,10 +104,13 @@ export class ReliableChannel<T = unknown> {
    *   aborts
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return abortable(async () => {
-      await this.#until(() => this.#isNodeReady());
-      await this.#until(() => this.#conversations().every(({ otherNumber }) => otherNumber !== 0));
-    }, options);
+    return this.#ports.calls.abortable(() => this.whenReady(), options);
+  }
+
+  /** `ready` for the node itself, which is not a call of the program. @internal */
+  async whenReady(): Promise<void> {
+    await this.#until(() => this.#isNodeReady());
+    await this.#until(() => this.#conversations().every(({ otherNumber }) => otherNumber !== 0));
   }
 
   /**
@@ -118,8 +121,10 @@ export class ReliableChannel<T = unknown> {
    *   `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
   send(member: string, value: T): Promise<void> {
-    if (typeof member === "string") return this.#post(member, value);
-    return Promise.reject(optionError("member", "the name of a member", member));
+    return this.#ports.calls.run(() => {
+      if (typeof member === "string") return this.post(member, value);
+      return Promise.reject(optionError("member", "the name of a member", member));
+    });
   }
 
   /**
@@ -128,7 +133,7 @@ export class ReliableChannel<T = unknown> {
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_OPTION`, `ERR_STATE`
    */
   publish(value: T): Promise<void> {
-    return this.#post(undefined, value);
+    return this.#ports.calls.run(() => this.post(undefined, value));
   }
 
   /**
@@ -139,7 +144,7 @@ export class ReliableChannel<T = unknown> {
    *   signal's reason if the signal aborts
    */
   flush(member?: string, options: AbortOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#ports.calls.abortable(async () => {
       if (member !== undefined && typeof member !== "string") {
         throw optionError("member", "the name of a member, or undefined for all", member);
       }
@@ -157,7 +162,7 @@ export class ReliableChannel<T = unknown> {
    * and you can call `close` more than once.
    */
   close(): Promise<void> {
-    return (this.#closing ??= this.#close());
+    return this.#ports.calls.run(() => (this.#closing ??= this.#close()));
   }
 
   /** @internal */
@@ -202,7 +207,8 @@ export class ReliableChannel<T = unknown> {
     for (const waiter of this.#waits.keys()) waiter.reject(error);
   }
 
-  async #post(to: string | undefined, value: T): Promise<void> {
+  /** `send` or `publish` for the node itself, which is not a call of the program. @internal */
+  async post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
     if (this.#buffered === undefined && (this.#isNodeReady() || this.#isUp(to)))

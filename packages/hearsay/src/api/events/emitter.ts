@@ -5,6 +5,8 @@
 import { LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
+import type { Calls } from "../calls/calls.ts";
+import { callListener } from "../calls/listener.ts";
 
 /** Removes the listener. You can call it more than once. */
 export type Unsubscribe = () => void;
@@ -71,17 +73,20 @@ export class Emitter<E extends Typed> {
   readonly #iterators = new LazySet<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
+  readonly #calls: Pick<Calls, "notify">;
   #missed = 0;
   #observers = 0;
   #isClosed = false;
 
-  /** `onError` gets exceptions of listeners, so that one listener cannot stop the others. */
+  /** `onError` gets the exceptions and rejections of listeners, so that one listener cannot stop the others. */
   constructor(
     onError: (error: unknown, event: E) => void,
     bytesOf: (event: E) => number = () => 0,
+    calls: Pick<Calls, "notify"> = { notify: callListener },
   ) {
     this.#onError = onError;
     this.#bytesOf = bytesOf;
+    this.#calls = calls;
   }
 
   /** Events that lagging readers have missed. */
@@ -104,7 +109,7 @@ export class Emitter<E extends Typed> {
   ): Unsubscribe {
     const off = this.#add(type, listener, (event: Extract<E, { type: T }>) => {
       off();
-      listener(event);
+      return listener(event);
     });
     return off;
   }
@@ -151,11 +156,7 @@ export class Emitter<E extends Typed> {
       const present = this.#listeners.get(event.type);
       if (this.#isClosed !== wasClosed) return;
       if (present !== listeners && present?.get(given) !== called) continue;
-      try {
-        (called as (event: E) => void)(event);
-      } catch (error) {
-        this.#onError(error, event);
-      }
+      this.#calls.notify(called as (event: E) => unknown, event, this.#onError);
     }
   }
 

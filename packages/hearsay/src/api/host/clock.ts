@@ -39,6 +39,16 @@ export interface Clock {
    * datagrams so far, it may call back earlier.
    */
   afterIo(callback: () => void, received?: () => number): void;
+  /**
+   * Runs `task` at once, outside the async context of the caller.
+   * @default it runs in the caller's context
+   */
+  detached?<T>(task: () => T): T;
+}
+
+/** Runs `task` outside the async context of the caller, if the platform has such contexts. */
+export function detached<T>(clock: Pick<Clock, "detached">, task: () => T): T {
+  return clock.detached === undefined ? task() : clock.detached(task);
 }
 
 /** Resolves seeds such as `node1.example:7946` into addresses. */

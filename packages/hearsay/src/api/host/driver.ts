@@ -40,6 +40,7 @@ import { MemberLists } from "./member-lists.ts";
 import { mayWait, Pacer } from "./pacer.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
+import { detached } from "./clock.ts";
 
 // Timers of Node and of browsers ring about 1 ms late anyway.
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
@@ -167,7 +168,7 @@ export class Driver implements TransportListener {
 
   /** Gives a command to a protocol of the node. */
   command(tenant: string, command: Command): void {
-    this.#handle({ type: "command", tenant, command });
+    detached(this.#options.clock, () => this.#handle({ type: "command", tenant, command }));
   }
 
   /**
@@ -179,7 +180,7 @@ export class Driver implements TransportListener {
     if (clock.soon === undefined) return this.command(tenant, command);
     if (this.#burst++ === 0) clock.soon(this.#endBurst);
     const isOneOfMany = this.#burst % BURST_COMMANDS !== 0;
-    this.#handle({ type: "command", tenant, command, isOneOfMany });
+    detached(clock, () => this.#handle({ type: "command", tenant, command, isOneOfMany }));
   }
 
   readonly #endBurst = (): void => {

@@ -32,12 +32,14 @@ import type { JoinResult } from "./seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
 import type { ShutdownNode } from "./shutdown.ts";
+import { Calls } from "../calls/calls.ts";
 
 type State = "new" | "starting" | "running" | "stopped";
 
 type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 
 export class Lifecycle implements ShutdownNode {
+  readonly calls: Calls;
   readonly wire: NodeWire;
   readonly emitter: Emitter<HearsayEvent>;
   readonly subsystems: Subsystems;
@@ -60,13 +62,18 @@ export class Lifecycle implements ShutdownNode {
   constructor(options: Options, ports: Ports) {
     this.#options = options;
     this.#ports = ports;
+    this.calls = new Calls(ports.clock);
     this.wire = composeWire(options.wire, ports);
     // Checks the rules between options.
     configsOf(blueprintOf(options, this.wire));
-    this.emitter = new Emitter<HearsayEvent>((error, { type }) => {
-      if (type === "trouble") this.#troubles.listenerThrew(error);
-      else this.threw(`a listener of ${type}`, error);
-    }, payloadBytes);
+    this.emitter = new Emitter<HearsayEvent>(
+      (error, { type }) => {
+        if (type === "trouble") this.#troubles.listenerThrew(error);
+        else this.threw(`a listener of ${type}`, error);
+      },
+      payloadBytes,
+      this.calls,
+    );
     this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
     this.subsystems = new Subsystems(options, ports, this);
     this.shutdown = new Shutdown(this, ports.clock);
@@ -94,7 +101,7 @@ export class Lifecycle implements ShutdownNode {
       );
     }
     this.#state = "starting";
-    this.#starting = this.#start();
+    this.#starting = this.calls.detached(() => this.#start());
     return this.#starting;
   }
 
@@ -111,6 +118,7 @@ export class Lifecycle implements ShutdownNode {
   finish(): void {
     this.#commands.rejectAll(stopped());
     this.emitter.close();
+    this.calls.flush();
     this.#removeSignalHandlers?.();
     const { name, logger } = this.#options;
     if (this.#hasRun) logger.info({ name }, "node stopped");
@@ -173,11 +181,11 @@ export class Lifecycle implements ShutdownNode {
   }
 
   trouble(error: Error): void {
-    this.#troubles.report(error);
+    this.calls.detached(() => this.#troubles.report(error));
   }
 
   warn(error: HearsayError): void {
-    this.#troubles.report(error);
+    this.trouble(error);
     this.#troubles.warnIfUnheard(() => error, error.code);
   }
 

@@ -40,6 +40,8 @@ import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "../rings/readiness.ts";
 import { knowsOthers, noSeedAnswered, Seeds } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
+import { detached } from "../host/clock.ts";
+import { asPromise } from "../calls/listener.ts";
 
 export interface RunningNode {
   /** Seconds since 1970 at boot. */
@@ -84,12 +86,16 @@ export interface NodeHost {
 
 type Options = Omit<CheckedNodeOptions, "metadataCodec">;
 
-function hooksOf({ admit, admitMerge, wire, serf }: Options, host: NodeHost): NodeHooks {
+function hooksOf(
+  { admit, admitMerge, wire, serf }: Options,
+  host: NodeHost,
+  clock: Ports["clock"],
+): NodeHooks {
   return {
-    admit: guarded("admit", admit, host),
-    admitMerge: guarded("admitMerge", admitMerge, host),
+    admit: guarded("admit", admit, host, clock),
+    admitMerge: guarded("admitMerge", admitMerge, host, clock),
     allows: wire.allows,
-    matchPattern: guarded("serf.matchPattern", serf.matchPattern, host),
+    matchPattern: guarded("serf.matchPattern", serf.matchPattern, host, clock),
   };
 }
 
@@ -98,13 +104,17 @@ function guarded<Args extends readonly unknown[]>(
   name: string,
   hook: ((...args: Args) => boolean | undefined) | undefined,
   host: NodeHost,
+  clock: Ports["clock"],
 ): ((...args: Args) => boolean) | undefined {
   if (hook === undefined) return undefined;
+  const threw = (error: unknown): void => host.troubles.threw(`the hook ${name}`, error);
   return (...args) => {
     try {
-      return hook(...args) ?? false;
+      const verdict = detached(clock, () => hook(...args));
+      asPromise(verdict)?.catch(threw);
+      return verdict ?? false;
     } catch (error) {
-      host.troubles.threw(`the hook ${name}`, error);
+      threw(error);
       return false;
     }
   };
@@ -123,7 +133,7 @@ export function compose(
 ): RunningNode {
   const { clock } = ports;
   const address = advertisedAddress(options.advertise, bound, ports.advertisable);
-  const hooks = hooksOf(options, host);
+  const hooks = hooksOf(options, host, clock);
   const epoch = Math.min(Math.max(1, clock.epochSeconds()), LARGEST_EPOCH);
   const boot = { address, epoch, now: clock.now() };
   const blueprint = { ...boot, ...blueprintOf(options, wire) };

@@ -33,7 +33,7 @@ export class JobCall {
       this.#end = wait.resolve;
       // Listen before the call, because the function may close the node at once.
       signal.addEventListener("abort", onAbort);
-      void this.#call(fn, run);
+      void this.#rings.host.calls.detached(() => this.#call(fn, run));
       return () => signal.removeEventListener("abort", onAbort);
     });
   }

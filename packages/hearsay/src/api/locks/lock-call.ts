@@ -9,6 +9,7 @@ import type { Rings } from "../rings/rings.ts";
 import { overdueError } from "./job-call.ts";
 import { STOP_WITHIN_MS } from "./single-options.ts";
 import type { SingleRun } from "./single-options.ts";
+import { callOwn } from "../calls/caller-frames.ts";
 
 const SIGNAL_OF: unique symbol = Symbol("signalOf");
 /** All runs share one getter: V8 allocates a new getter in the old generation, where it keeps the whole call alive. */
@@ -66,7 +67,7 @@ export class LockCall {
     return new Promise((resolve, reject) => {
       this.reject = reject;
       // `resolve` with a promise would disable `reject`.
-      Promise.resolve(fn(run)).then(resolve, reject);
+      Promise.resolve(callOwn(fn, run)).then(resolve, reject);
     });
   }
 

@@ -143,12 +143,13 @@ export class Locks implements Subsystem {
       const hold = (run: SingleRun): Promise<void> =>
         new Promise((end) => {
           let isReleased = false;
-          const release = async (): Promise<void> => {
-            if (isReleased) return;
-            isReleased = true;
-            end();
-            await held;
-          };
+          const release = (): Promise<void> =>
+            this.#rings.host.calls.run(async () => {
+              if (isReleased) return;
+              isReleased = true;
+              end();
+              await held;
+            });
           resolve({ ...run, release, [Symbol.asyncDispose]: release });
         });
       const held = this.run(name, hold, options);

@@ -19,6 +19,7 @@ import type { Work } from "../lifecycle/work.ts";
 import { noop } from "../noop.ts";
 import { claimInRing, isTaken, tickKey } from "./ticks.ts";
 import type { Tick } from "./ticks.ts";
+import { detached } from "../host/clock.ts";
 
 /** The timeout of the first attempt. It doubles after each timeout, so that a slow database still answers. */
 const FIRST_TIMEOUT_MS = 2 * RESPONSE_MS;
@@ -188,7 +189,8 @@ export class RowTicks {
       };
       const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
       try {
-        const result = await within(attempt({ signal: own.signal }), { signal, deadline });
+        const answer = detached(clock, () => attempt({ signal: own.signal }));
+        const result = await within(answer, { signal, deadline });
         call.failure = undefined;
         return result;
       } catch (error) {

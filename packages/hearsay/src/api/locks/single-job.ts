@@ -100,7 +100,7 @@ export class SingleJob {
     this.#options = options;
     this.#ports = ports;
     this.#idle = new HaltWatch(ports.rings.clock, IDLE_MS, () => this.#reportIdle());
-    this.#ended = this.#run();
+    this.#ended = ports.rings.host.calls.detached(() => this.#run());
   }
 
   /** Whether the job is running on this node, or has finished on this node. */
@@ -121,9 +121,12 @@ export class SingleJob {
    * function, call `stop` without `await`, and then return.
    * @param options a `signal` cancels the wait, but the job still stops on this node
    */
-  async stop(options: AbortOptions = {}): Promise<void> {
-    checkOptions(options);
-    await untilAborted(this.endAsWork().ended, options);
+  stop(options: AbortOptions = {}): Promise<void> {
+    const { calls } = this.#ports.rings.host;
+    return calls.run(async () => {
+      checkOptions(options);
+      await untilAborted(calls.detached(() => this.endAsWork()).ended, options);
+    }, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

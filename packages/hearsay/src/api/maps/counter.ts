@@ -54,9 +54,11 @@ export class ReplicatedCounter extends SharedValue<CounterChange> {
    *   own sum would overflow
    */
   add(amount?: number, options?: WriteOptions): Promise<void>;
-  async add(amount = 1, options?: WriteOptions): Promise<WriteResult | void> {
-    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    return this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
+  add(amount = 1, options?: WriteOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(() => {
+      checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+      return this.write({ type: "add", amount }, WRITE_OPTIONS.resolve(options));
+    }, options);
   }
 
   protected tell(row: MapRowChange, isLocal: boolean): void {

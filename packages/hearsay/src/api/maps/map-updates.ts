@@ -39,9 +39,6 @@ interface OpenCall {
   reject(error: Error): void;
 }
 
-/** Of this many reads that a leader makes itself, one waits for the next event-loop iteration. They take a few ms. */
-const READS_AT_ONCE = 100;
-
 export class MapUpdates {
   readonly #node: UpdatingNode;
   readonly #host: NodeMapHost;
@@ -49,7 +46,6 @@ export class MapUpdates {
   readonly #entries = new LazyMap<string, Entry>();
   readonly #calls = new LazyMap<number, OpenCall>();
   #count = 0;
-  #ownReads = 0;
   #options: ResolvedRingOptions = resolveRingOptions({});
 
   constructor(node: UpdatingNode, host: NodeMapHost, hosted: HostedMaps) {
@@ -233,8 +229,7 @@ export class MapUpdates {
       if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
     };
     return new Promise((resolve, reject) => {
-      const later = (answer: unknown): void => this.#host.nextTurn(() => resolve(answer));
-      this.#calls.set(id, { resolve: this.#mustYield(asked, request) ? later : resolve, reject });
+      this.#calls.set(id, { resolve, reject });
       this.#command({
         type: "call",
         store,
@@ -242,12 +237,6 @@ export class MapUpdates {
         time: this.#time,
       });
     });
-  }
-
-  /** A leader answers its own reads without I/O, so a program that polls would block the node for ever. */
-  #mustYield(asked: AskedUpdate, { from }: CancellableRequest): boolean {
-    const isRead = "turn" in asked && asked.turn !== "pass";
-    return isRead && from === this.#node.rings.self && ++this.#ownReads % READS_AT_ONCE === 0;
   }
 
   #readOptions(): void {

@@ -6,8 +6,7 @@
  *                 too few within timeoutMs                    ERR_TIMEOUT; the value stays set on this node
  *
  * A write that is the only one in its turn of the event loop is sent at once. When a program writes more in a turn, all is sent
- * together at the end of the turn. After many writes, the next one waits for the next turn: a program that awaits one write after the
- * other would otherwise never let the node answer.
+ * together at the end of the turn.
  *
  * @module
  */
@@ -43,11 +42,6 @@ export type WritingHost = MapHost &
   Required<Pick<MapHost, "nextTurn">> &
   Pick<NodeMapHost, "replicasOf">;
 
-/**
- * Writes in one turn of the event loop, after which a program waits for the next turn. They take
- * about a millisecond, and share packets.
- */
-const WRITES_IN_TURN = 100;
 /** After a pause of this length, a write is a lone one. */
 const LONE_MS = 50;
 
@@ -71,9 +65,6 @@ export class MapWrites {
   #inTurn = 0;
   /** Writes in the turn before. */
   #inLastTurn = 0;
-  /** Resolves with the next turn. Made when a program has to wait for it. */
-  #turn: Promise<void> | undefined;
-  #endTurn: () => void = noop;
   /** Stores whose writes were gathered in this turn. */
   readonly #gathered = new LazySet<string>();
   /** When the next time limit may end. */
@@ -105,9 +96,7 @@ export class MapWrites {
     // The caller waits for the network, so the event loop goes on anyway.
     if (isOnlyOne && this.#awaited.size > 0) return isDone;
     if (this.#inTurn++ === 0) this.#host.nextTurn(this.#onTurn);
-    if (this.#inTurn < WRITES_IN_TURN) return isDone;
-    this.#turn ??= new Promise((resolve) => (this.#endTurn = resolve));
-    return isDone === undefined ? this.#turn : both(isDone, this.#turn);
+    return isDone;
   }
 
   /** The last hand-over begins, so no later write could reach another replica. */
@@ -138,8 +127,6 @@ export class MapWrites {
     this.spread();
     this.#inLastTurn = this.#inTurn;
     this.#inTurn = 0;
-    this.#turn = undefined;
-    this.#endTurn();
   };
 
   /** Enough nodes have confirmed the write. */
@@ -263,8 +250,4 @@ function writeOf(
     default:
       return assertNever(asked);
   }
-}
-
-async function both(write: PendingWrite, turn: Promise<void>): PendingWrite {
-  return (await Promise.all([write, turn]))[0];
 }

@@ -29,6 +29,7 @@ import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import { copyOf } from "../methods/payload.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
+import { callOwn } from "../calls/caller-frames.ts";
 
 /** A change of a map: a key was set or deleted. */
 export type MapChange<V> =
@@ -123,12 +124,14 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`, `ERR_TIMEOUT`; `ERR_NO_OWNER` if the policy
    *   does not let this side of a partition continue
    */
-  async latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
-    checkText("key", key);
-    const checked = READ_OPTIONS.resolve(options);
-    const all = await this.#inOrder(checked, () => this.ports.updates().read(key, checked));
-    const outcomes = valueOf(await this.#changes.inTime(this.#decodeAll(all)));
-    return this.#settled(this.#readable(key, outcomes), key);
+  latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    return this.ports.calls.run(async () => {
+      checkText("key", key);
+      const checked = READ_OPTIONS.resolve(options);
+      const all = await this.#inOrder(checked, () => this.ports.updates().read(key, checked));
+      const outcomes = valueOf(await this.#changes.inTime(this.#decodeAll(all)));
+      return this.#settled(this.#readable(key, outcomes), key);
+    }, options);
   }
 
   /** Whether the key has a value on this node. */
@@ -157,27 +160,24 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    *   with `mayHaveRun`, if a durable write does not commit in time
    */
   set(key: string, value: Written<V, Input>, asked?: SetOptions): Promise<void>;
-  async set(key: string, value: unknown, asked?: SetOptions): Promise<WriteResult | void> {
-    checkText("key", key);
-    const options = SET_OPTIONS.resolve(asked);
-    const { ttlMs } = options;
-    const schema = this.#schema;
-    if (schema === undefined) {
-      const pending = this.write(
-        { type: "set", key, value: this.#encode(value as V), ttlMs },
-        options,
-      );
-      // Returning the promise itself would take two more microtasks.
-      return pending && (await pending);
-    }
-    return abortable(async () => {
-      const result = await this.#calls.add(schema.write(value), (outcome) =>
-        this.write({ type: "set", key, value: valueOf(outcome).bytes, ttlMs }, options),
-      );
-      // As with a synchronous schema, the watchers have the change when the call resolves.
-      await this.#changes.pending;
-      return result;
-    }, options);
+  set(key: string, value: unknown, asked?: SetOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(() => {
+      checkText("key", key);
+      const options = SET_OPTIONS.resolve(asked);
+      const { ttlMs } = options;
+      const schema = this.#schema;
+      if (schema === undefined) {
+        return this.write({ type: "set", key, value: this.#encode(value as V), ttlMs }, options);
+      }
+      return abortable(async () => {
+        const result = await this.#calls.add(schema.write(value), (outcome) =>
+          this.write({ type: "set", key, value: valueOf(outcome).bytes, ttlMs }, options),
+        );
+        // As with a synchronous schema, the watchers have the change when the call resolves.
+        await this.#changes.pending;
+        return result;
+      }, options);
+    }, asked);
   }
 
   /**
@@ -195,10 +195,12 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * @throws HearsayError as `set` does
    */
   delete(key: string, options?: WriteOptions): Promise<void>;
-  async delete(key: string, options?: WriteOptions): Promise<WriteResult | void> {
-    checkText("key", key);
-    const checked = WRITE_OPTIONS.resolve(options);
-    return this.#inOrder(checked, () => this.write({ type: "delete", key }, checked));
+  delete(key: string, options?: WriteOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(async () => {
+      checkText("key", key);
+      const checked = WRITE_OPTIONS.resolve(options);
+      return this.#inOrder(checked, () => this.write({ type: "delete", key }, checked));
+    }, options);
   }
 
   /**
@@ -213,15 +215,17 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    *   side of a partition. After a `RequestError` with `mayHaveRun`, the update may have been
    *   applied
    */
-  async update(
+  update(
     key: string,
     fn: (
       value: V | undefined,
     ) => Written<V, Input> | undefined | Promise<Written<V, Input> | undefined>,
     options: UpdateOptions = {},
   ): Promise<V | undefined> {
-    checkText("key", key);
-    return this.#update(key, fn, UPDATE_OPTIONS.resolve(options));
+    return this.ports.calls.run(() => {
+      checkText("key", key);
+      return this.#update(key, fn, UPDATE_OPTIONS.resolve(options));
+    }, options);
   }
 
   async #update(
@@ -246,7 +250,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
         // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
         const values = valueOf(decoded).map(valueOf);
         const { merge } = this.#form;
-        return andThen(fn(merge && values.length > 1 ? merge(values, key) : values[0]), encode);
+        const current = merge && values.length > 1 ? merge(values, key) : values[0];
+        return andThen(callOwn(fn, current), encode);
       });
     await this.#inOrder(checked, () => this.ports.updates().update(key, change, checked));
     this.countWrite();
@@ -264,17 +269,19 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    *   `durable`. After an error with `mayHaveRun`, the key may have been deleted although no caller
    *   got the value
    */
-  async take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
-    checkText("key", key);
-    const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
-    this.checkOpen();
-    if (!this.ports.isLinearizable()) {
-      const message = `take() needs a policy or a database for map ${JSON.stringify(this.name)}, because otherwise a crash or a partition can give a value to two callers. Open the map with { policy: "majority" } or { durable: true } on every node`;
-      throw new HearsayError("ERR_OPTION", message, { option: "policy", received: "all" });
-    }
-    let taken: V | undefined;
-    await this.#update(key, (value) => void (taken = value), { timeoutMs, signal, isTake: true });
-    return taken;
+  take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
+    return this.ports.calls.run(async () => {
+      checkText("key", key);
+      const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
+      this.checkOpen();
+      if (!this.ports.isLinearizable()) {
+        const message = `take() needs a policy or a database for map ${JSON.stringify(this.name)}, because otherwise a crash or a partition can give a value to two callers. Open the map with { policy: "majority" } or { durable: true } on every node`;
+        throw new HearsayError("ERR_OPTION", message, { option: "policy", received: "all" });
+      }
+      let taken: V | undefined;
+      await this.#update(key, (value) => void (taken = value), { timeoutMs, signal, isTake: true });
+      return taken;
+    }, options);
   }
 
   /**
@@ -286,26 +293,28 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    *   `ERR_STATE`; a `RequestError` with `ERR_HANDLER` if the current value is not an integer.
    *   After an error with `mayHaveRun`, the addition may have been applied
    */
-  async add(
+  add(
     this: ReplicatedMap<number>,
     key: string,
     amount = 1,
     options: UpdateOptions = {},
   ): Promise<number> {
-    checkText("key", key);
-    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
-    const checked = UPDATE_OPTIONS.resolve(options);
-    this.checkOpen();
-    if (this.#form.encoding !== undefined) {
-      throw optionError(
-        "encoding",
-        "none, because add() works only on JSON numbers",
-        "a schema or an encoding",
-      );
-    }
-    const sum = await this.ports.updates().add(key, amount, checked);
-    this.countWrite();
-    return sum;
+    return this.ports.calls.run(async () => {
+      checkText("key", key);
+      checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+      const checked = UPDATE_OPTIONS.resolve(options);
+      this.checkOpen();
+      if (this.#form.encoding !== undefined) {
+        throw optionError(
+          "encoding",
+          "none, because add() works only on JSON numbers",
+          "a schema or an encoding",
+        );
+      }
+      const sum = await this.ports.updates().add(key, amount, checked);
+      this.countWrite();
+      return sum;
+    }, options);
   }
 
   /**
@@ -314,8 +323,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * yet, remain.
    * @throws HearsayError as `set` does; some keys may already have been deleted
    */
-  async clear(options: ClearOptions = {}): Promise<void> {
-    return this.#calls.add(NO_VALUE, (turn) => (valueOf(turn), this.deleteChosen(options)));
+  clear(options: ClearOptions = {}): Promise<void> {
+    return this.ports.calls.run(
+      async () => this.#calls.add(NO_VALUE, (turn) => (valueOf(turn), this.deleteChosen(options))),
+      options,
+    );
   }
 
   /**
@@ -325,8 +337,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * open the map again later.
    * @throws HearsayError `ERR_OPTION`
    */
-  override async close(options: CloseOptions = {}): Promise<void> {
-    return this.#calls.add(NO_VALUE, () => super.close(options));
+  override close(options: CloseOptions = {}): Promise<void> {
+    return this.ports.calls.run(async () =>
+      this.#calls.add(NO_VALUE, () => this.closeNow(options)),
+    );
   }
 
   /**

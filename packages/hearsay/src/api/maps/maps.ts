@@ -55,8 +55,11 @@ import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
 import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
+import type { Calls } from "../calls/calls.ts";
 
 export interface MapsPorts extends ClosingPorts {
+  /** @internal */
+  readonly calls: Calls;
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
   /** The node, if it has a database. */
@@ -517,10 +520,11 @@ export class Maps implements Subsystem {
   }
 
   #portsOf(name: string, kind: KindNames, open: () => OpenMap): SharedPorts {
-    const { host, undecodable, onError, buffer } = this.#ports;
+    const { calls, host, undecodable, onError, buffer } = this.#ports;
     const store = storeNameOf(kind, name);
     const durable = (): DurableMaps | undefined => (open().isDurable ? this.#durable : undefined);
     return {
+      calls,
       kind: kind.label,
       write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
       updates: () =>

@@ -17,6 +17,7 @@ import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystem } from "../subsystems/subsystem.ts";
+import { detached } from "../host/clock.ts";
 
 export class RowCalls implements Subsystem {
   readonly #database: DatabaseServices;
@@ -42,7 +43,7 @@ export class RowCalls implements Subsystem {
     const event = given as DurableEvent;
     switch (event.type) {
       case "databaseCall":
-        void this.#perform(event.call, event.request);
+        void detached(this.#clock, () => this.#perform(event.call, event.request));
         return true;
       case "databaseCallEnded":
         this.#abort(event.call);

@@ -60,11 +60,13 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    *   time; `ERR_STATE` if the node is not running
    */
   add(element: string, asked?: SetOptions): Promise<void>;
-  async add(element: string, asked?: SetOptions): Promise<WriteResult | void> {
-    checkText("element", element);
-    const options = SET_OPTIONS.resolve(asked);
-    const { ttlMs } = options;
-    return this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
+  add(element: string, asked?: SetOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(() => {
+      checkText("element", element);
+      const options = SET_OPTIONS.resolve(asked);
+      const { ttlMs } = options;
+      return this.write({ type: "set", key: element, value: PRESENT, ttlMs }, options);
+    }, asked);
   }
 
   /**
@@ -80,9 +82,11 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * @throws HearsayError as `add` does
    */
   delete(element: string, options?: WriteOptions): Promise<void>;
-  async delete(element: string, options?: WriteOptions): Promise<WriteResult | void> {
-    checkText("element", element);
-    return this.write({ type: "delete", key: element }, WRITE_OPTIONS.resolve(options));
+  delete(element: string, options?: WriteOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(() => {
+      checkText("element", element);
+      return this.write({ type: "delete", key: element }, WRITE_OPTIONS.resolve(options));
+    }, options);
   }
 
   /**
@@ -91,7 +95,7 @@ export class ReplicatedSet extends SharedValue<SetChange> {
    * @throws HearsayError as `add` does; some elements may already have been removed
    */
   clear(options: ClearOptions = {}): Promise<void> {
-    return this.deleteChosen(options);
+    return this.ports.calls.run(() => this.deleteChosen(options), options);
   }
 
   /**

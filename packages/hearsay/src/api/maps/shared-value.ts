@@ -27,6 +27,7 @@ import { partialError } from "./map-reports.ts";
 import type { KeyUpdates } from "./own-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** The status of a map, set or counter that a node has open. */
 export interface MapView {
@@ -76,6 +77,8 @@ const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
 
 /** What a shared value needs of its node. */
 export interface SharedPorts {
+  /** @internal */
+  readonly calls: Calls;
   readonly kind: KindLabel;
   /**
    * Returns a promise if there is something to wait for.
@@ -130,7 +133,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     this.name = name;
     this.ports = ports;
     this.#types = types;
-    this.#emitter = new Emitter(ports.onError, () => this.#bytes);
+    this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
   }
 
   /**
@@ -145,8 +148,10 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    *   if the signal aborts
    */
   ready(options: ReadyOptions = {}): Promise<void> {
-    if (options?.complete === undefined) return this.ports.ready(options);
-    return this.#readyAs(options);
+    return this.ports.calls.run(() => {
+      if (options?.complete === undefined) return this.ports.ready(options);
+      return this.#readyAs(options);
+    }, options);
   }
 
   /** Calls `handler` for every future change, until you call the returned function. */
@@ -218,7 +223,12 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * data, or else the node emits `trouble`. You can open the same name again later.
    * @throws HearsayError `ERR_OPTION`
    */
-  async close(options: CloseOptions = {}): Promise<void> {
+  close(options: CloseOptions = {}): Promise<void> {
+    return this.ports.calls.run(() => this.closeNow(options));
+  }
+
+  /** @internal */
+  protected async closeNow(options: CloseOptions): Promise<void> {
     CLOSE_OPTIONS.resolve(options);
     if (this.#ended !== undefined) return;
     this.end(`${JSON.stringify(this.name)} is closed: open it again`);
@@ -296,6 +306,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       for (const key of this.#keysWith(prefix)) {
         if (written.has(key) || deletions.push(remove(key)) < CLEARED_AT_ONCE) continue;
         await Promise.all(deletions);
+        await this.ports.calls.pause(deletions.length);
         deletions = [];
       }
       await Promise.all(deletions);

@@ -32,6 +32,7 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 import { checkPayload, copyOf } from "./payload.ts";
 import { jsonEncoding } from "../topics/topic-encoding.ts";
 import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** Options of the per-member state (`node.state`). */
 export interface StateOptions extends Partial<StateConfig> {
@@ -82,6 +83,8 @@ export interface StateView {
 
 /** What the state needs of its node. */
 export interface NodeStatePorts {
+  /** @internal */
+  readonly calls: Calls;
   /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
   machine(): ThreeWayExchange;
   now(): Instant;
@@ -118,7 +121,7 @@ export class NodeState implements Subsystem {
     this.#config = resolveStateConfig(config);
     this.#encoding = encoding;
     this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError, () => this.#bytes);
+    this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
   }
 
   /**
@@ -211,9 +214,8 @@ export class NodeState implements Subsystem {
     options: StateWatchOptions = {},
   ): Unsubscribe {
     checkOptions(options);
-    const filtered = (change: StateChange<unknown>): void => {
-      if (isWatched(change, options)) handler(change as StateChange<T>);
-    };
+    const filtered = (change: StateChange<unknown>): unknown =>
+      isWatched(change, options) && handler(change as StateChange<T>);
     const offs = [this.#emitter.on("set", filtered), this.#emitter.on("delete", filtered)];
     this.#watchers++;
     let watches = true;

@@ -25,8 +25,9 @@ test.each([
   const troubles: Error[] = [];
   let listener: ChannelListener<unknown> = {};
   const refusal = Promise.reject(new HearsayError(code, "refused"));
-  const open = (_: string, given: typeof listener) => ((listener = given), { send: () => refusal });
+  const open = (_: string, given: typeof listener) => ((listener = given), { post: () => refusal });
   const host = {
+    calls: undefined as never,
     trouble: (error: Error) => void troubles.push(error),
     threw: () => expect.unreachable(),
   };

@@ -17,6 +17,7 @@ import type { Subsystem } from "../subsystems/subsystem.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** The present state of an entry of the sender. A number alone says that the entry is gone. */
 type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];
@@ -43,8 +44,9 @@ const MESSAGE_BYTES: number = 256 << 10;
 /** @internal */
 export class NodePresence implements Subsystem {
   readonly table: PresenceTable = new PresenceTable((room) => this.#watchers.has(room));
+  readonly calls: Calls;
   readonly #self: string;
-  readonly #host: Pick<SubsystemHost, "trouble" | "threw">;
+  readonly #host: Pick<SubsystemHost, "calls" | "trouble" | "threw">;
   readonly #channels: NodeChannels;
   readonly #readiness: Pick<Readiness, "hasUnreached">;
   readonly #watchers = new LazyMap<string, Set<Watcher>>();
@@ -64,12 +66,13 @@ export class NodePresence implements Subsystem {
 
   constructor(
     self: string,
-    host: Pick<SubsystemHost, "trouble" | "threw">,
+    host: Pick<SubsystemHost, "calls" | "trouble" | "threw">,
     channels: NodeChannels,
     readiness: Pick<Readiness, "hasUnreached">,
   ) {
     this.#self = self;
     this.#host = host;
+    this.calls = host.calls;
     this.#channels = channels;
     this.#readiness = readiness;
   }
@@ -84,11 +87,11 @@ export class NodePresence implements Subsystem {
   }
 
   async ready(complete: boolean): Promise<void> {
-    await this.open().ready();
+    await this.open().whenReady();
     while ([...this.#members.values()].includes(false)) {
       await this.#changed.wait();
       // A member that went down may be reconnecting.
-      if (this.#error === undefined) await this.open().ready();
+      if (this.#error === undefined) await this.open().whenReady();
     }
     if (this.#error !== undefined) throw this.#error;
     if (!this.#readiness.hasUnreached) return;
@@ -144,7 +147,7 @@ export class NodePresence implements Subsystem {
   #onUp(member: string): void {
     this.#members.set(member, false);
     for (const message of this.#messages(this.table.refsOf(this.#self), true)) {
-      this.open().send(member, message).catch(this.#report);
+      this.open().post(member, message).catch(this.#report);
     }
   }
 
@@ -196,7 +199,7 @@ export class NodePresence implements Subsystem {
     this.#unsent.clear();
     if (this.#members.size === 0 || refs.length === 0) return;
     for (const message of this.#messages(refs, false)) {
-      this.open().publish(message).catch(this.#report);
+      this.open().post(undefined, message).catch(this.#report);
     }
   }
 
@@ -224,11 +227,10 @@ export class NodePresence implements Subsystem {
 
   #notify(): void {
     for (const { room, watcher, changes } of this.#pending.splice(0)) {
-      try {
-        if (this.#watchers.get(room)?.has(watcher) === true) watcher(changes);
-      } catch (error) {
-        this.#host.threw("a watcher of presence", error);
-      }
+      if (this.#watchers.get(room)?.has(watcher) !== true) continue;
+      this.calls.notify(watcher, changes, (error) =>
+        this.#host.threw("a watcher of presence", error),
+      );
     }
   }
 

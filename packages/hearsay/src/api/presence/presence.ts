@@ -5,7 +5,7 @@
  * @see docs/presence.md
  * @module
  */
-import { abortable, HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { ReadyOptions } from "../maps/shared-value.ts";
 import { checkShortText } from "../requests/request-options.ts";
@@ -73,7 +73,7 @@ export class Presence<Meta = unknown> {
    *   instances are unreachable; `ERR_OPTION`; the signal's reason if the signal aborts
    */
   ready(options: ReadyOptions = {}): Promise<void> {
-    return abortable(async () => {
+    return this.#node.calls.abortable(async () => {
       const { complete = false } = options;
       if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
       await this.#node.ready(complete);

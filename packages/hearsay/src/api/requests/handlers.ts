@@ -21,8 +21,11 @@ import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
 import { withinTrace } from "./tracing.ts";
 import type { Tracing } from "./tracing.ts";
+import type { Calls } from "../calls/calls.ts";
 
 export interface HandlerPorts {
+  /** @internal */
+  readonly calls: Calls;
   readonly tracing?: Tracing | undefined;
   /** Calls back when what has come behind the request at hand has been read. */
   whenRead(callback: () => void): void;
@@ -101,7 +104,7 @@ export class Handlers {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
     // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
-    this.#ports.whenRead(() => void this.#run(event, running));
+    this.#ports.whenRead(() => void this.#ports.calls.detached(() => this.#run(event, running)));
   }
 
   cancel(handling: number): void {

@@ -112,7 +112,11 @@ export class Ring {
     this.#leased =
       group && options.rule !== "all" ? new LeasedViewSource(group, rings.self) : undefined;
     this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
-    this.#emitter = new Emitter((error) => rings.host.threw("a watcher of a ring", error));
+    this.#emitter = new Emitter(
+      (error) => rings.host.threw("a watcher of a ring", error),
+      undefined,
+      rings.host.calls,
+    );
     group?.watch(() => {
       this.expire();
       this.refresh();
@@ -126,7 +130,7 @@ export class Ring {
    *   aborts
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#ready.wait(options);
+    return this.#rings.host.calls.run(() => this.#ready.wait(options), options);
   }
 
   /**
@@ -176,14 +180,16 @@ export class Ring {
    * and needs no leader.
    * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if the signal aborts
    */
-  async once(key: string, options: OnceOptions = {}): Promise<boolean> {
-    checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
-    const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
-    const { group } = this;
-    const { groups, clock, rowTicks } = this.#rings;
-    const tick = { name: key, ttlMs, askedAt: clock.now() };
-    if (this.options.claimsRows && rowTicks) return rowTicks.once(group, tick, { signal });
-    return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
+  once(key: string, options: OnceOptions = {}): Promise<boolean> {
+    return this.#rings.host.calls.run(async () => {
+      checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
+      const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
+      const { group } = this;
+      const { groups, clock, rowTicks } = this.#rings;
+      const tick = { name: key, ttlMs, askedAt: clock.now() };
+      if (this.options.claimsRows && rowTicks) return rowTicks.once(group, tick, { signal });
+      return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
+    }, options);
   }
 
   /** The sorted names of the members that can own keys. */
@@ -217,7 +223,7 @@ export class Ring {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
-    this.#group?.close();
+    this.#rings.host.calls.detached(() => this.#group?.close());
     this.#rings.forget(this);
   }
 

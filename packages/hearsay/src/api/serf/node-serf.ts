@@ -113,11 +113,18 @@ export class NodeSerf implements Subsystem {
   ) {
     this.#host = host;
     this.#matchPattern = matchPattern;
-    this.keys = new SerfKeys(host.wire.keyring, encryption, (name, payload, options) => {
-      return this.#ask(name, payload, options);
-    });
-    this.#emitter = new Emitter((error, { type }) =>
-      host.threw(`a listener of Serf's ${type}`, error),
+    this.keys = new SerfKeys(
+      host.calls,
+      host.wire.keyring,
+      encryption,
+      (name, payload, options) => {
+        return this.#ask(name, payload, options);
+      },
+    );
+    this.#emitter = new Emitter(
+      (error, { type }) => host.threw(`a listener of Serf's ${type}`, error),
+      undefined,
+      host.calls,
     );
   }
 
@@ -129,15 +136,17 @@ export class NodeSerf implements Subsystem {
    *   event with this name
    * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_OPTION`, `ERR_STATE`
    */
-  async event(
+  event(
     name: string,
     payload: Uint8Array | string = "",
     options: { readonly coalesce?: boolean } = {},
   ): Promise<void> {
-    checkSerfName(name);
-    const { coalesce } = SERF_EVENT_OPTIONS.resolve(options);
-    const bytes = bytesOf(payload);
-    await this.#requestOfAll((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
+    return this.#host.calls.run(async () => {
+      checkSerfName(name);
+      const { coalesce } = SERF_EVENT_OPTIONS.resolve(options);
+      const bytes = bytesOf(payload);
+      await this.#requestOfAll((id) => ({ type: "event", id, name, payload: bytes, coalesce }));
+    });
   }
 
   /**
@@ -171,8 +180,10 @@ export class NodeSerf implements Subsystem {
    * and the join.
    * @throws HearsayError `ERR_STATE`
    */
-  async replay(): Promise<void> {
-    await this.#request((id) => ({ type: "replay", id }));
+  replay(): Promise<void> {
+    return this.#host.calls.run(async () => {
+      await this.#request((id) => ({ type: "replay", id }));
+    });
   }
 
   /**
@@ -181,13 +192,15 @@ export class NodeSerf implements Subsystem {
    * has missed. Call both between `start()` and the join.
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
-  async resume({ members, events, queries }: NodeSerf["clocks"]): Promise<void> {
-    for (const [name, clock] of Object.entries({ members, events, queries })) {
-      checkInteger(`clocks.${name}`, clock, 1, MAX_LAMPORT_TIME);
-    }
-    // A clock shows the time of what comes next.
-    const last = { members: members - 1, events: events - 1, queries: queries - 1 };
-    await this.#request((id) => ({ type: "resume", id, ...last }));
+  resume({ members, events, queries }: NodeSerf["clocks"]): Promise<void> {
+    return this.#host.calls.run(async () => {
+      for (const [name, clock] of Object.entries({ members, events, queries })) {
+        checkInteger(`clocks.${name}`, clock, 1, MAX_LAMPORT_TIME);
+      }
+      // A clock shows the time of what comes next.
+      const last = { members: members - 1, events: events - 1, queries: queries - 1 };
+      await this.#request((id) => ({ type: "resume", id, ...last }));
+    });
   }
 
   /**
@@ -196,20 +209,22 @@ export class NodeSerf implements Subsystem {
    * @returns each address, with the names of the members that reported it
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
-  async locate(
+  locate(
     name: string,
     options: AbortOptions = {},
   ): Promise<ReadonlyMap<Address, readonly string[]>> {
-    checkSerfName(name);
-    const places = new Map<Address, string[]>();
-    for await (const { from, payload } of this.#ask(CONFLICT_QUERY, encodeUtf8(name), options)) {
-      const address = decodeConflictAnswer(payload);
-      if (address === undefined) continue;
-      const witnesses = places.get(address);
-      if (witnesses === undefined) places.set(address, [from]);
-      else witnesses.push(from);
-    }
-    return places;
+    return this.#host.calls.run(async () => {
+      checkSerfName(name);
+      const places = new Map<Address, string[]>();
+      for await (const { from, payload } of this.#ask(CONFLICT_QUERY, encodeUtf8(name), options)) {
+        const address = decodeConflictAnswer(payload);
+        if (address === undefined) continue;
+        const witnesses = places.get(address);
+        if (witnesses === undefined) places.set(address, [from]);
+        else witnesses.push(from);
+      }
+      return places;
+    }, options);
   }
 
   /**
@@ -218,13 +233,15 @@ export class NodeSerf implements Subsystem {
    * @param options with `prune`, members also remove the member from their lists until it rejoins
    * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
    */
-  async forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
-    checkSerfName(name);
-    const { prune } = SERF_FORCE_LEAVE_OPTIONS.resolve(options);
-    await this.#request((id) => ({ type: "announceGone", id, name, prune }));
-    const { driver, agreement } = this.#host.running ?? {};
-    const dismissal: AgreementCommand = { type: "dismiss", id: 0, name };
-    if (agreement !== undefined) driver?.command(agreement.name, dismissal);
+  forceLeave(name: string, options: { readonly prune?: boolean } = {}): Promise<void> {
+    return this.#host.calls.run(async () => {
+      checkSerfName(name);
+      const { prune } = SERF_FORCE_LEAVE_OPTIONS.resolve(options);
+      await this.#request((id) => ({ type: "announceGone", id, name, prune }));
+      const { driver, agreement } = this.#host.running ?? {};
+      const dismissal: AgreementCommand = { type: "dismiss", id: 0, name };
+      if (agreement !== undefined) driver?.command(agreement.name, dismissal);
+    });
   }
 
   /** Whether a member has announced that it is leaving, but has not left yet. */
@@ -322,11 +339,10 @@ export class NodeSerf implements Subsystem {
   }
 
   #deliverQuery(asked: SerfQueryEvent): void {
-    const question = this.#questionOf(asked);
-    if (!asked.name.startsWith(INTERNAL_PREFIX)) return this.#emitter.emit(question);
+    if (!asked.name.startsWith(INTERNAL_PREFIX)) return this.#emitter.emit(this.#questionOf(asked));
     const answer = this.keys.answer(asked.name, asked.payload);
     // A query that has ended meanwhile needs no answer.
-    if (answer !== undefined) question.respond(answer).catch(noop);
+    if (answer !== undefined) this.#respond(asked.key, answer).catch(noop);
   }
 
   #map(): NetworkMap {
@@ -339,7 +355,7 @@ export class NodeSerf implements Subsystem {
   #ask(name: string, payload: Uint8Array, options: SerfQueryOptions): SerfQuery {
     const { filter, timeoutMs = 0, acks, relayFactor } = SERF_QUERY_OPTIONS.resolve(options);
     checkFilter(filter, this.#matchPattern);
-    const query = new SerfQuery();
+    const query = new SerfQuery(this.#host, options);
     let number = 0;
     const command = (id: number): SerfCommand => {
       number = id;
@@ -368,11 +384,13 @@ export class NodeSerf implements Subsystem {
     return {
       ...asked,
       type: "query",
-      respond: async (payload) => {
-        const bytes = bytesOf(payload);
-        await this.#request((id) => ({ type: "respond", id, query: key, payload: bytes }));
-      },
+      respond: (payload) => this.#host.calls.run(() => this.#respond(key, payload)),
     };
+  }
+
+  async #respond(key: SerfQueryEvent["key"], payload: Uint8Array | string): Promise<void> {
+    const bytes = bytesOf(payload);
+    await this.#request((id) => ({ type: "respond", id, query: key, payload: bytes }));
   }
 }
 

@@ -20,6 +20,7 @@ import {
 import type { KeyAnswer } from "../../protocols/serf/index.ts";
 import { checkKeysOfSecret } from "../methods/secret-keys.ts";
 import type { SerfQuery } from "./serf-query.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** The result of changing or listing the keys of a cluster. */
 export interface ClusterKeys {
@@ -72,13 +73,15 @@ export class SerfKeys {
   readonly #keyring: Keyring | undefined;
   readonly #rules: KeyRules | undefined;
   readonly #ask: Ask;
+  readonly #calls: Calls;
   #changes: KeyChanges | undefined;
 
   /** @internal */
-  constructor(keyring: Keyring | undefined, rules: KeyRules | undefined, ask: Ask) {
+  constructor(calls: Calls, keyring: Keyring | undefined, rules: KeyRules | undefined, ask: Ask) {
     this.#keyring = keyring;
     this.#rules = rules;
     this.#ask = ask;
+    this.#calls = calls;
     this.#changes = keyring;
   }
 
@@ -87,7 +90,8 @@ export class SerfKeys {
    * @throws HearsayError `ERR_KEY`, `ERR_STATE`
    */
   install(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
-    return this.#change("install", parseKey(key), options);
+    const bytes = parseKey(key);
+    return this.#calls.run(() => this.#change("install", bytes, options), options);
   }
 
   /**
@@ -95,23 +99,26 @@ export class SerfKeys {
    * @throws HearsayError `ERR_KEY` if a live member lacks the key, because that member could not
    *   decrypt the packets
    */
-  async use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
-    const bytes = parseKey(key);
-    this.#checkSecret("use", bytes);
-    const { members, answered, keys } = await this.list(options);
-    const having = keys.get(encodeBase64(bytes)) ?? 0;
-    if (having < members) {
-      const facts = `${having} of ${members} members have the key, ${answered} have answered`;
-      throw new HearsayError("ERR_KEY", `use: ${facts}: install it on all of them first`);
-    }
-    return this.#request("_serf_use-key", bytes, options);
+  use(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
+    return this.#calls.run(async () => {
+      const bytes = parseKey(key);
+      this.#checkSecret("use", bytes);
+      const { members, answered, keys } = await this.list(options);
+      const having = keys.get(encodeBase64(bytes)) ?? 0;
+      if (having < members) {
+        const facts = `${having} of ${members} members have the key, ${answered} have answered`;
+        throw new HearsayError("ERR_KEY", `use: ${facts}: install it on all of them first`);
+      }
+      return this.#request("_serf_use-key", bytes, options);
+    }, options);
   }
 
   /**
    * Removes a key that is not in use from every member. @throws HearsayError `ERR_KEY`, `ERR_STATE`
    */
   remove(key: KeyInput, options: AbortOptions = {}): Promise<ClusterKeys> {
-    return this.#change("remove", parseKey(key), options);
+    const bytes = parseKey(key);
+    return this.#calls.run(() => this.#change("remove", bytes, options), options);
   }
 
   /**
@@ -119,7 +126,7 @@ export class SerfKeys {
    * @throws HearsayError `ERR_STATE`
    */
   list(options: AbortOptions = {}): Promise<ClusterKeys> {
-    return this.#request("_serf_list-keys", NO_KEY, options);
+    return this.#calls.run(() => this.#request("_serf_list-keys", NO_KEY, options), options);
   }
 
   /**

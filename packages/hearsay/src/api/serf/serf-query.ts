@@ -9,6 +9,8 @@
 import { decodeUtf8 } from "../../core/codec/index.ts";
 import { Waiters } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 
 /** One member's response to a query. */
 export class SerfAnswer {
@@ -38,6 +40,14 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
   readonly #readers = new Waiters();
   #onAck: (from: string) => void = noop;
   #outcome: { readonly error?: unknown } | undefined;
+  readonly #host: Pick<SubsystemHost, "calls" | "threw">;
+  readonly #options: AbortOptions;
+
+  /** @internal */
+  constructor(host: Pick<SubsystemHost, "calls" | "threw">, options: AbortOptions) {
+    this.#host = host;
+    this.#options = options;
+  }
 
   /** The members that have acknowledged the query. It requires the option `acks`. */
   get acks(): readonly string[] {
@@ -60,23 +70,31 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<SerfAnswer, void, undefined> {
     for (;;) {
-      const answer = this.#answers.shift();
-      if (answer !== undefined) yield answer;
-      else if (this.#outcome === undefined) {
-        await this.#readers.wait();
-      } else if ("error" in this.#outcome) throw this.#outcome.error;
-      else return;
+      const answer = await this.#host.calls.run(() => this.#next(), this.#options);
+      if (answer === undefined) return;
+      yield answer;
     }
+  }
+
+  async #next(): Promise<SerfAnswer | undefined> {
+    while (this.#answers.length === 0) {
+      if (this.#outcome === undefined) await this.#readers.wait();
+      else if ("error" in this.#outcome) throw this.#outcome.error;
+      else break;
+    }
+    return this.#answers.shift();
   }
 
   /**
    * Resolves with all responses when the query finishes.
    * @throws HearsayError as the iteration does
    */
-  async all(): Promise<SerfAnswer[]> {
-    const answers: SerfAnswer[] = [];
-    for await (const answer of this) answers.push(answer);
-    return answers;
+  all(): Promise<SerfAnswer[]> {
+    return this.#host.calls.run(async () => {
+      const answers: SerfAnswer[] = [];
+      for await (const answer of this) answers.push(answer);
+      return answers;
+    }, this.#options);
   }
 
   /**
@@ -84,8 +102,10 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
    * that have already done so.
    */
   onAck(listener: (from: string) => void): void {
-    for (const from of this.#acks) listener(from);
-    this.#onAck = listener;
+    const host = this.#host;
+    const threw = (error: unknown): void => host.threw("a listener of a query's acks", error);
+    this.#onAck = (from) => host.calls.notify(listener, from, threw);
+    for (const from of this.#acks) this.#onAck(from);
   }
 
   /** @internal */

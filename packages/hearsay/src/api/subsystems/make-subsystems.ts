@@ -29,6 +29,7 @@ import type { Readiness } from "../rings/readiness.ts";
 import type { Rings } from "../rings/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../topics/topics.ts";
+import { detachedStore } from "../calls/detached-store.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
@@ -62,7 +63,8 @@ export function makeSubsystems(
 ): MadeSubsystems {
   const { topics, aggregates, state, maps, requests } = options;
   const place = maps?.snapshots;
-  const store = typeof place === "string" ? ports.snapshots?.(place) : place;
+  const given = typeof place === "string" ? ports.snapshots?.(place) : place;
+  const store = given && detachedStore(given, host.calls);
   const ownership = makeOwnership(options, ports, host, store, () => nodeRequests);
   const { rings, readiness } = ownership;
   const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable, readiness);
@@ -93,6 +95,7 @@ function makeAggregates(
   host: SubsystemHost,
 ): Aggregates {
   return new Aggregates({
+    calls: host.calls,
     command: (command) => host.running?.driver.command("averaging", command),
     result: (aggregate, inProgress) => {
       return host.running?.averaging?.result(aggregate, clock.now(), inProgress);
@@ -110,6 +113,7 @@ function makeRequests(
 ): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
   return new NodeRequests({
+    calls: host.calls,
     self,
     tracing,
     now: () => clock.now(),
@@ -133,6 +137,7 @@ function makeState(
   undecodable: Undecodable,
 ): NodeState {
   return new NodeState(options, {
+    calls: host.calls,
     machine: () => host.need().exchange as ThreeWayExchange,
     now: () => clock.now(),
     command: (command) => host.need().driver.command("state", command),
@@ -159,6 +164,7 @@ function makeMaps(
 ): Maps {
   const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
   return new Maps({
+    calls: host.calls,
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
     durableNode: database && host,

@@ -6,8 +6,11 @@ import type { Command, HearsayError } from "../../core/kernel/index.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
 import type { NodeWire } from "../lifecycle/node-wire.ts";
 import type { RunningNode } from "../lifecycle/running-node.ts";
+import type { Calls } from "../calls/calls.ts";
 
 export interface SubsystemHost {
+  /** @internal */
+  readonly calls: Calls;
   readonly wire: NodeWire;
   /** While it runs. */
   readonly running: RunningNode | undefined;

@@ -7,14 +7,7 @@
  * @module
  */
 import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
-import {
-  checkOptions,
-  abortable,
-  HearsayError,
-  NEVER,
-  option,
-  optionTable,
-} from "../../core/kernel/index.ts";
+import { checkOptions, HearsayError, NEVER, option, optionTable } from "../../core/kernel/index.ts";
 import type { AbortOptions, Instant, OptionTable } from "../../core/kernel/index.ts";
 import { unpackPayloads } from "../../protocols/topics/pubsub/index.ts";
 import type { RunReceived } from "../../protocols/topics/pubsub/index.ts";
@@ -28,6 +21,7 @@ import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { decodeWith } from "./topic-encoding.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /** A message that was published on a topic by any node, including this node. */
 export interface TopicMessage<T> {
@@ -65,6 +59,8 @@ export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<Subs
 
 /** The node that has opened a topic. */
 export interface TopicOwner {
+  /** @internal */
+  readonly calls: Calls;
   readonly publications: {
     /** Sends bytes at once, or resolves when the links have taken them. */
     publish(
@@ -103,8 +99,6 @@ export interface TopicView {
   /** The number of messages that no node could retransmit, or that slow iterators have missed. */
   readonly missed: number;
 }
-
-const PUBLISHED = /* @__PURE__ */ Promise.resolve();
 
 /** The schema of a topic, and the messages that wait for it in each direction. */
 interface TopicSchema<T> {
@@ -151,6 +145,7 @@ export class Topic<T = unknown, Input = any> {
     this.#emitter = new Emitter(
       (error) => owner.host.threw("a subscriber of a topic", error),
       () => this.#bytes,
+      owner.calls,
     );
   }
 
@@ -164,8 +159,10 @@ export class Topic<T = unknown, Input = any> {
    * @throws HearsayError `ERR_OPTION` if the value cannot be encoded; `ERR_INVALID` if the schema
    *   rejects the value; `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
-  publish(value: Written<T, Input>, options: AbortOptions = {}): Promise<void> {
-    return abortable(() => this.#publish(value), options);
+  publish(value: Written<T, Input>, options?: AbortOptions): Promise<void> {
+    const { calls } = this.#owner;
+    if (options === undefined) return calls.run(() => this.#publish(value));
+    return calls.abortable(async () => this.#publish(value), options);
   }
 
   /**
@@ -175,7 +172,7 @@ export class Topic<T = unknown, Input = any> {
    * @throws HearsayError `ERR_STATE` if the node stops first
    */
   ready(options: AbortOptions = {}): Promise<void> {
-    return this.#owner.ready(this.name, options);
+    return this.#owner.calls.run(() => this.#owner.ready(this.name, options), options);
   }
 
   /**
@@ -186,11 +183,13 @@ export class Topic<T = unknown, Input = any> {
    *   gone; it never rejects
    */
   close(): Promise<void> {
-    if (this.#ended === undefined) {
-      this.end(`topic ${this.name} was closed: open it again first`);
-      this.#closed = this.#owner.closeTopic(this.name);
-    }
-    return this.#closed ?? Promise.resolve();
+    return this.#owner.calls.run(() => {
+      if (this.#ended === undefined) {
+        this.end(`topic ${this.name} was closed: open it again first`);
+        this.#closed = this.#owner.closeTopic(this.name);
+      }
+      return this.#closed;
+    });
   }
 
   /**
@@ -353,19 +352,14 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** No async function: most publications wait for nothing, and need no promise of their own. */
-  #publish(value: unknown): Promise<void> {
-    let sent: Promise<void> | undefined;
-    try {
-      if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
-      const schema = this.#schema;
-      sent = schema ? this.#sendValid(schema, value) : this.#send(this.#encode(value as T));
-    } catch (error) {
-      return Promise.reject(error as Error);
-    }
+  #publish(value: unknown): Promise<void> | undefined {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+    const schema = this.#schema;
+    const sent = schema ? this.#sendValid(schema, value) : this.#send(this.#encode(value as T));
     if (!this.#isUsed) this.#count(0);
     if (sent !== undefined) return this.#await(sent);
     this.#published++;
-    return PUBLISHED;
+    return undefined;
   }
 
   #send(payload: Uint8Array): Promise<void> | undefined {

@@ -32,6 +32,7 @@ import { Topic } from "./topic.ts";
 import type { TopicOwner, TopicView } from "./topic.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
 import type { TopicOptions } from "./topic-options.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /**
  * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. The limit allows one topic for
@@ -54,6 +55,7 @@ type Options = Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics" | "dis
 
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
+  readonly calls: Calls;
   readonly clock: Clock;
   readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
   readonly host: SubsystemHost;
@@ -88,6 +90,7 @@ export class Topics implements Subsystem, TopicOwner {
     });
     this.clock = ports.clock;
     this.host = host;
+    this.calls = host.calls;
     this.buffer = eventBuffer;
     this.undecodable = undecodable;
     this.#defaultOrder = topics?.order ?? "none";

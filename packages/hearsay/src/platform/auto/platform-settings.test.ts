@@ -6,6 +6,7 @@ import { createNode } from "../../entry/index.ts";
 import { choose } from "./choose.ts";
 import { watchSettings } from "./platform-settings.ts";
 import type { Variables } from "./platforms.ts";
+import { followFakeTime } from "../test/fake-time.ts";
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "hearsay-settings-"))));
@@ -18,6 +19,7 @@ afterEach(() => {
 
 /** Returns the list to which reports are added. */
 function watch(env: Variables, closeTimeoutMs = 8000, isNetworked = true): string[] {
+  followFakeTime();
   vi.useFakeTimers();
   const reports: string[] = [];
   watchSettings({ env, folder, isNetworked }, closeTimeoutMs, ({ message }) => {

@@ -10,6 +10,7 @@ import { join } from "node:path";
 import { HearsayError } from "../../core/kernel/index.ts";
 import { fs } from "../builtins.ts";
 import type { Variables } from "./platforms.ts";
+import { realTime } from "../real-time.ts";
 
 const CHECK_INTERVAL_MS = 1000;
 /** The time that a remedy leaves the program beside `closeTimeoutMs`, as Docker's 10 s do beside the default. */
@@ -47,9 +48,9 @@ export function watchSettings(
     // One error for all, because process warnings with the same code are throttled.
     if (problems.length > 0) report(new HearsayError("ERR_PLATFORM", problems.join(". ")));
   };
-  const timer = setInterval(run, CHECK_INTERVAL_MS).unref();
+  const timer = realTime.setInterval(run, CHECK_INTERVAL_MS).unref();
   run();
-  return () => clearInterval(timer);
+  return () => realTime.clearInterval(timer);
 }
 
 /** PM2 copies an application's settings into its variables. The defaults are those of its `constants.js`. */
@@ -152,7 +153,7 @@ function tooShort(
 function pauseMeter(): () => number {
   const idleMs = (): number => {
     const { user, system } = process.cpuUsage();
-    return Date.now() - (user + system) / 1000;
+    return realTime.wallMs() - (user + system) / 1000;
   };
   let last = idleMs();
   return () => {

@@ -10,6 +10,7 @@ import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { queryOf } from "../test/discovery-query.ts";
 import { formatPodProcess } from "./kubernetes-exits.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
+import { realTime } from "../real-time.ts";
 
 afterEach(() => {
   vi.restoreAllMocks();
@@ -93,13 +94,13 @@ test("a watch reports an exit without polling, and ends when the node withdraws"
 
 test("after a refused watch, a pod is read at most every 200 ms, and its absence proves nothing", async () => {
   const { api, provider, hasExited, watch } = await start();
-  const now = vi.spyOn(performance, "now").mockReturnValue(Math.ceil(performance.now()));
+  const now = vi.spyOn(realTime, "now").mockReturnValue(Math.ceil(performance.now()));
   await provider.find(queryOf());
   (await watch(0)).writeHead(403).end();
   await expect.poll(() => hasExited().then(() => api.reads)).toBe(1);
   const after = async (ms: number, pod: object | undefined) => {
     api.pod = pod;
-    now.mockReturnValue(performance.now() + ms);
+    now.mockReturnValue(realTime.now() + ms);
     return [await hasExited(), api.reads];
   };
   expect(await after(199, EXITED)).toEqual([false, 1]);

@@ -9,6 +9,7 @@ import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import type { Pod } from "./kubernetes-exits.ts";
+import { realTime } from "../real-time.ts";
 
 /** The fields that are read of a PodList, a Status and a WatchEvent. */
 interface ApiObject {
@@ -80,7 +81,7 @@ export class Pods {
 
   /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
   #keepWatching(labelSelector: string, resourceVersion: string): void {
-    if (this.#watch !== undefined && performance.now() < this.#watch.until) return;
+    if (this.#watch !== undefined && realTime.now() < this.#watch.until) return;
     this.stopWatching();
     const query = new URLSearchParams({ labelSelector, resourceVersion, watch: "true" });
     const stop = this.#api.watch(`${this.#path}?${query}`, {
@@ -90,7 +91,7 @@ export class Pods {
         if (status !== 403 && this.#watch === watch) this.#watch = undefined;
       },
     });
-    const watch = { until: performance.now() + WATCH_MS, isOpen: true, stop };
+    const watch = { until: realTime.now() + WATCH_MS, isOpen: true, stop };
     this.#watch = watch;
   }
 

@@ -19,6 +19,7 @@ import {
 } from "./kubernetes-exits.ts";
 import type { Pod } from "./kubernetes-exits.ts";
 import { Pods } from "./kubernetes-pods.ts";
+import { realTime } from "../real-time.ts";
 
 /** Options of `kubernetesDiscovery`. Inside a pod, every option has a default. */
 export interface KubernetesDiscoveryOptions extends Pick<
@@ -110,13 +111,13 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
       const isKnown = mayDescribe;
       mayDescribe = true;
       if (!isKnown || uid === undefined) return undefined;
-      const runningAt = Math.max(Date.now(), history.latestChangeOf(uid));
+      const runningAt = Math.max(realTime.wallMs(), history.latestChangeOf(uid));
       return formatPodProcess({ uid, container, runningAt });
     },
     async hasExited(description, abort) {
       const other = parsePodProcess(description);
       if (other === undefined) return false;
-      const [name, now] = [history.nameOf(other.uid), performance.now()];
+      const [name, now] = [history.nameOf(other.uid), realTime.now()];
       for (const [pod, at] of polledAt) if (now - at >= POLL_MS) polledAt.delete(pod);
       const isCurrent = pods?.isWatching === true || history.hasExited(other);
       if (!isCurrent && name !== undefined && !polledAt.has(name)) {
@@ -135,7 +136,7 @@ function hasEnded({ status }: Pod): boolean {
 
 /** `deletionTimestamp` is the end of the grace period. */
 function isOverdue({ metadata }: Pod): boolean {
-  return Date.parse(metadata?.deletionTimestamp ?? "") < Date.now();
+  return Date.parse(metadata?.deletionTimestamp ?? "") < realTime.wallMs();
 }
 
 /** For a token that names no pod. The name alone may belong to the replacement of a force-deleted pod. */

@@ -17,6 +17,7 @@ import { crypto, dgram, fs, net, os } from "../builtins.ts";
 import { hasExited, namespaceOf } from "../host-process.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
+import { realTime } from "../real-time.ts";
 
 /**
  * Other programs' entries that expired so long ago are deleted. A day, so that no paused process
@@ -111,7 +112,7 @@ function warnOfOtherSecret({ pid, address }: Entry): void {
 
 /** Opening a file that is there does not change its time, so it never seems expired meanwhile. */
 function register(path: string, ttlMs: number): void {
-  const expires = new Date(Date.now() + ttlMs);
+  const expires = new Date(realTime.wallMs() + ttlMs);
   fs().closeSync(fs().openSync(path, "a"));
   fs().utimesSync(path, expires, expires);
 }
@@ -121,7 +122,7 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
   const path = join(folder, file);
   const stats = fs().statSync(path, { throwIfNoEntry: false });
   if (group === undefined || stats === undefined) return undefined;
-  const [isOurs, ageMs] = [groups.includes(group), Date.now() - stats.mtimeMs];
+  const [isOurs, ageMs] = [groups.includes(group), realTime.wallMs() - stats.mtimeMs];
   if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
   else if (isOurs)
     return { group, pid: Number(pid), address: decodeURIComponent(address), path, ageMs };

@@ -1,0 +1,18 @@
+/**
+ * The async context in which the library was loaded. Background work and listeners run in it, so that they never see the
+ * `AsyncLocalStorage` of the request that happened to trigger them.
+ * @module
+ */
+import { AsyncResource } from "node:async_hooks";
+
+const loaded = /* @__PURE__ */ new AsyncResource("hearsay");
+
+/** Runs `task` at once. What it changes with `enterWith` reaches neither its caller nor other tasks. */
+export function inLoadContext<T>(task: () => T): T {
+  return loaded.runInAsyncScope(inOwnResource<T>, undefined, task);
+}
+
+/** Before Node.js 24, `enterWith` writes to the current resource, so tasks cannot share one. */
+function inOwnResource<T>(task: () => T): T {
+  return new AsyncResource("hearsay").runInAsyncScope(task);
+}
