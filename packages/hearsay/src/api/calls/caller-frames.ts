@@ -24,15 +24,16 @@ export function callOwn<A, R>(fn: (argument: A) => R, argument: A): R {
 
 /** Call it after an `await`, where the engine lists the awaiting functions. Further callers that share the error get copies. */
 export function withCallerFrames(error: unknown): unknown {
-  if (!(error instanceof HearsayError) || thrownByProgram.delete(error)) return error;
+  if (!(error instanceof HearsayError) || thrownByProgram.has(error)) return error;
   const original = originalStacks.get(error) ?? error.stack;
   const current = new Error().stack;
   if (typeof original !== "string" || typeof current !== "string") return error;
   const own = originalStacks.has(error) ? copyOf(error) : error;
   originalStacks.set(own, original);
+  // The first lines are the heading, this function and the boundary.
   const frames = current
     .split("\n")
-    .slice(1)
+    .slice(3)
     .filter((frame) => !original.includes(frame));
   Reflect.set(own, "stack", [original, ...frames].join("\n"));
   return own;
