@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { hearsayBus, hearsayDriver } from "@hearsay/adapters/bentocache";
 import { BentoCache, bentostore } from "bentocache";
 import { memoryDriver } from "bentocache/drivers/memory";
-import { closeAll, startNodes } from "./support/nodes.mjs";
-import { nextRejection, runSuite, shows } from "./support/stored.mjs";
+import { closeAll, nextListenerError, startNodes } from "./support/nodes.mjs";
+import { runSuite, shows } from "./support/stored.mjs";
 
 const nodes = await startNodes(["a", "b"]);
 const inMemory = () => bentostore().useL1Layer(memoryDriver({}));
@@ -43,9 +43,9 @@ const heard = [];
 const [sender, receiver] = nodes.map((node) => hearsayBus(node, { name: "plain" }).factory());
 await receiver.subscribe("news", (number) => assert.notEqual(number, 1));
 await receiver.subscribe("news", (number) => heard.push(number));
-const rejection = nextRejection();
+const reported = nextListenerError(nodes[1]);
 for (const number of [1, 2]) await sender.publish("news", number);
-assert.equal((await rejection).code, "ERR_ASSERTION");
+assert.equal((await reported).code, "ERR_ASSERTION");
 await shows(() => [...new Set(heard)], [1, 2]);
 
 // No cache uses this bus.

@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { createProvider } from "@hearsay/adapters/cacheable";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
 import { Cacheable } from "cacheable";
-import { closeAll, startNodes } from "./support/nodes.mjs";
-import { nextRejection, shows } from "./support/stored.mjs";
+import { closeAll, nextListenerError, startNodes } from "./support/nodes.mjs";
+import { shows } from "./support/stored.mjs";
 
 const nodes = await startNodes(["a", "b"]);
 const providers = nodes.map((node) => createProvider(node));
@@ -33,9 +33,9 @@ for (const options of [{}, { namespace: "users" }]) {
 const heard = [];
 await providers[1].subscribe("news", { handler: ({ data }) => assert.notEqual(data, 1) });
 await providers[1].subscribe("news", { handler: ({ data }) => heard.push(data) });
-const rejection = nextRejection();
+const reported = nextListenerError(nodes[1]);
 for (const data of [1, 2]) await providers[0].publish("news", { id: `${data}`, data });
-assert.equal((await rejection).code, "ERR_ASSERTION");
+assert.equal((await reported).code, "ERR_ASSERTION");
 await shows(() => heard, [1, 2]);
 
 await Promise.all(providers.map((provider) => provider.close()));

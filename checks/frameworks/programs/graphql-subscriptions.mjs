@@ -3,11 +3,10 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { createPubSub } from "@hearsay/adapters/graphql-subscriptions";
 import { buildSchema, parse, subscribe } from "graphql";
 import { withFilter } from "graphql-subscriptions";
-import { startNodes } from "./support/nodes.mjs";
+import { nextListenerError, startNodes } from "./support/nodes.mjs";
 
 const schema = buildSchema(`
   type Query { unused: Int }
@@ -33,13 +32,13 @@ await engines[0].publish("SAID", { room: "coffee", said: "elsewhere" });
 await engines[0].publish("SAID", { room: "tea", said: "hello" });
 assert.deepEqual(await Promise.all(firsts), ["hello", "hello", "hello"]);
 
-// An exception of a listener is uncaught, and the subscriptions beside it go on.
+// An exception of a listener is reported, and the other subscriptions continue.
 const id = await engines[1].subscribe("SAID", () => {
   throw new Error("a mistake of the application");
 });
-const uncaught = once(process, "uncaughtException");
+const reported = nextListenerError(nodes[1]);
 await engines[2].publish("SAID", { room: "tea", said: "again" });
-assert.equal((await uncaught)[0].message, "a mistake of the application");
+assert.equal((await reported).message, "a mistake of the application");
 for (const stream of streams) assert.equal(await said(stream), "again");
 engines[1].unsubscribe(id);
 

@@ -6,6 +6,7 @@ import { createAdapter } from "@hearsay/adapters/socket.io";
 import { createNode } from "hearsay";
 import { Server } from "socket.io";
 import { io as connect } from "socket.io-client";
+import { nextListenerError } from "./support/nodes.mjs";
 
 const PATIENCE_MS = 600_000;
 
@@ -44,13 +45,13 @@ const value = { at: "1970-01-01T00:00:00.000Z", bytes: Buffer.from([2]) };
 assert.deepEqual([a.got.splice(0), b.got.splice(0)], [[value], [1, value, 3]]);
 
 const mistake = new Error("a mistake of the application");
-b.io.on("settings", () => {
+a.io.on("settings", async () => {
   throw mistake;
 });
-const rejected = once(process, "unhandledRejection");
-a.io.serverSideEmit("settings");
+const reported = nextListenerError(seed);
+b.io.serverSideEmit("settings");
 a.io.emit("news", 4);
-assert.equal((await rejected)[0], mistake);
+assert.equal(await reported, mistake);
 await askClients(a);
 assert.deepEqual(b.got.splice(0), [4]);
 

@@ -5,8 +5,8 @@
 import assert from "node:assert/strict";
 import { createDriver } from "@hearsay/adapters/unstorage";
 import { createStorage } from "unstorage";
-import { closeAll, startNodes } from "./support/nodes.mjs";
-import { nextRejection, shows } from "./support/stored.mjs";
+import { closeAll, nextListenerError, startNodes } from "./support/nodes.mjs";
+import { shows } from "./support/stored.mjs";
 
 const nodes = await startNodes(["a", "b"]);
 const drivers = nodes.map((node) => createDriver(node));
@@ -18,9 +18,9 @@ await b.watch((event, key) => {
   if (key === "data:wrong") throw new Error("a mistake of the application");
   events.push(`${event} ${key}`);
 });
-const rejection = nextRejection();
+const reported = nextListenerError(nodes[1]);
 await Promise.all([a.setItem("data:wrong", 1), a.setItem("data:users:ann", { age: 30 })]);
-assert.equal((await rejection).message, "a mistake of the application");
+assert.equal((await reported).message, "a mistake of the application");
 await shows(() => b.getItem("data/users/ann"), { age: 30 });
 
 await a.setItem("data:short", 1, { ttl: 0.05 });

@@ -26,3 +26,10 @@ export async function until(condition) {
 export function closeAll(nodes) {
   return Promise.all(nodes.map((node) => node.close()));
 }
+
+/** Resolves with the next exception of a listener that a node reports. */
+export function nextListenerError(node) {
+  return new Promise((resolve) => {
+    node.on("trouble", ({ error }) => error.code === "ERR_HANDLER" && resolve(error.cause));
+  });
+}

@@ -4,7 +4,6 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 
@@ -16,12 +15,6 @@ export async function shows(read, expected) {
   const end = performance.now() + 60_000;
   while (!isDeepStrictEqual(await read(), expected) && performance.now() < end) await sleep(20);
   assert.deepEqual(await read(), expected);
-}
-
-/** Resolves with the reason of the next unhandled rejection. */
-export async function nextRejection() {
-  const [reason] = await once(process, "unhandledRejection");
-  return reason;
 }
 
 /** Runs a suite that a framework publishes. Only the set `common` has their test runners. */

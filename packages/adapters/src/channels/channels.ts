@@ -56,21 +56,6 @@ export function channelsName(options: ChannelsOptions): string {
   return CHANNELS_OPTIONS.resolve(options).name;
 }
 
-/**
- * Resolves when the call has ended. An exception is an unhandled rejection of the process, as with
- * Redis, and other subscribers are still called.
- */
-export async function callSubscriber<T>(
-  subscriber: (message: T) => unknown,
-  message: T,
-): Promise<void> {
-  try {
-    await subscriber(message);
-  } catch (error) {
-    void Promise.reject(error as Error);
-  }
-}
-
 /** Stands in for channels that were closed before their first use. */
 export function closedChannels(
   program: ProgramNode,

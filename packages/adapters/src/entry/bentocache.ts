@@ -12,9 +12,10 @@
  * ```
  * @module
  */
-import type { ReadyOptions } from "hearsay";
-import { callSubscriber, Channels, channelsName, closedChannels } from "../channels/channels.ts";
+import type { HearsayNode, ReadyOptions } from "hearsay";
+import { Channels, channelsName, closedChannels } from "../channels/channels.ts";
 import type { ChannelsOptions } from "../channels/channels.ts";
+import { callListener, pause } from "../node/calls.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions, ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -39,12 +40,14 @@ export type BusHandler = (payload: any) => void | Promise<void>;
 export class HearsayTransport {
   readonly #handlers = new Map<string, BusHandler[]>();
   readonly #returned: (() => void)[] = [];
+  readonly #node: HearsayNode;
   readonly #channels: Pick<Channels, "publish" | "close">;
 
   /** @internal */
   constructor(node: NodeOrOptions, options: ChannelsOptions, made?: ProgramNode, isClosed = false) {
     const name = channelsName(options);
     const program = made ?? programNode(node);
+    this.#node = program.node;
     if (isClosed) {
       this.#channels = closedChannels(program, name);
       return;
@@ -54,7 +57,8 @@ export class HearsayTransport {
       // bentocache only reports which copies are old, so its messages may arrive again at any time.
       dropping: (channel, payload) => [[JSON.stringify(payload), [channel, payload]]],
       returned: () => {
-        for (const callback of this.#returned) void callSubscriber(callback, undefined);
+        for (const callback of this.#returned)
+          void callListener(this.#node, "a reconnect listener of the cache bus", callback);
       },
       closed: () => unwatch(),
     });
@@ -76,6 +80,7 @@ export class HearsayTransport {
   /** Sends a message to all other instances. */
   async publish(channel: string, message: unknown): Promise<void> {
     this.#channels.publish(channel, message);
+    await pause(this.#node);
   }
 
   /** Adds a handler. */
@@ -100,7 +105,8 @@ export class HearsayTransport {
   }
 
   #deliver(channel: string, payload: unknown): void {
-    for (const handler of this.#handlers.get(channel) ?? []) void callSubscriber(handler, payload);
+    for (const handler of this.#handlers.get(channel) ?? [])
+      void callListener(this.#node, "a subscriber of the cache bus", () => handler(payload));
   }
 
   /**

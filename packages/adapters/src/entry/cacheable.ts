@@ -12,9 +12,11 @@
  * @module
  */
 import { randomUUID } from "node:crypto";
-import { callSubscriber, Channels, channelsName } from "../channels/channels.ts";
+import type { HearsayNode } from "hearsay";
+import { Channels, channelsName } from "../channels/channels.ts";
 import type { ChannelsOptions, Envelope } from "../channels/channels.ts";
 import { LatestWrites } from "../channels/latest-writes.ts";
+import { callListener, pause } from "../node/calls.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { splitKey } from "../stores/namespaces.ts";
@@ -47,6 +49,7 @@ export class HearsayProvider {
   readonly id: string = `hearsay ${randomUUID()}`;
   /** Handlers by topic. */
   subscriptions: Map<string, QifiedHandler[]> = new Map();
+  readonly #node: HearsayNode;
   readonly #channels: Channels;
   readonly #writes = new LatestWrites();
   /** The running handlers of the latest change to each key. */
@@ -59,6 +62,7 @@ export class HearsayProvider {
   constructor(node: NodeOrOptions, options: ChannelsOptions) {
     const name = channelsName(options);
     const program = programNode(node);
+    this.#node = program.node;
     this.#now = () => program.platform.wallMs();
     this.#channels = new Channels(program, name, {
       receive: (topic, message) => this.#receive(topic, message as QifiedMessage),
@@ -81,6 +85,7 @@ export class HearsayProvider {
     for (const key of keys) this.#writes.add(key, timestamp, this.id);
     this.#channels.publish(topic, keys.length === 0 ? sent : { ...sent, timestamp });
     this.#deliver(topic, sent);
+    await pause(this.#node);
   }
 
   /** Adds a handler. */
@@ -142,7 +147,11 @@ export class HearsayProvider {
   #deliver(topic: string, message: QifiedMessage): void {
     const call = (): Promise<unknown> => {
       const handlers = this.subscriptions.get(topic) ?? [];
-      return Promise.all(handlers.map(({ handler }) => callSubscriber(handler, message)));
+      return Promise.all(
+        handlers.map(({ handler }) =>
+          callListener(this.#node, "a subscriber of the cache provider", () => handler(message)),
+        ),
+      );
     };
     const [[key] = []] = dropping(topic, message);
     if (key === undefined) return void call();

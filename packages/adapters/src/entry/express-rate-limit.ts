@@ -10,7 +10,6 @@
  * ```
  * @module
  */
-import { PROCESS } from "../node/platform.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { requireVersion } from "../node/versions.ts";
 import type { SharedHits } from "../rate-limit/shared-hits.ts";
@@ -98,7 +97,7 @@ export class HearsayStore {
 }
 
 function clientHits(totalHits: number, leftMs: number): ClientHits {
-  return { totalHits, resetTime: new Date(PROCESS.wallMs() + leftMs) };
+  return { totalHits, resetTime: new Date(Date.now() + leftMs) };
 }
 
 /**

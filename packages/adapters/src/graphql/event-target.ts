@@ -103,23 +103,25 @@ export class HearsayEventTarget {
       failure ??= Promise.reject(error);
       failure.catch(() => {});
     };
-    const push = (value: unknown): void => {
+    const push = (value: unknown): unknown => {
       const event = Object.assign(new Event(type), { detail: failure ?? value });
       try {
-        if (typeof callback === "function") callback(event);
-        else callback.handleEvent(event);
+        const result =
+          typeof callback === "function" ? callback(event) : callback.handleEvent(event);
         failure = undefined;
+        return result;
       } catch (error) {
-        // A slow client is no mistake of the application, and must not end its process.
+        // A slow client is no mistake of the application.
         if ((error as Error | undefined)?.name !== "RepeaterOverflowError") throw error;
         if (failure === undefined) fail(this.#triggers.reportSlowReader(type));
+        return undefined;
       }
     };
     return {
       event: push,
       missed: (error) => {
         fail(error);
-        push(undefined);
+        return push(undefined);
       },
     };
   }

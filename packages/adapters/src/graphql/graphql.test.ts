@@ -162,19 +162,12 @@ test("after a cut, events come late; those that no log has end the subscription 
   });
 });
 
-test("an exception of a listener is thrown again, and costs no other event", async () => {
+test("an exception of a listener is reported, and costs no other event", async () => {
   await withThreeNodes(async ([a, b], cluster) => {
     const [one, two] = [createPubSub(a), createPubSub(b)];
-    const uncaught: unknown[] = [];
-    const queue = queueMicrotask;
-    vi.spyOn(globalThis, "queueMicrotask").mockImplementation((task) =>
-      queue(
-        () =>
-          void Promise.resolve()
-            .then(task)
-            .catch((error) => uncaught.push(error)),
-      ),
-    );
+    const reported: unknown[] = [];
+    vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    b.on("trouble", ({ error }) => reported.push(error.cause));
     await two.subscribe("n", (value: number) => {
       throw new Error(`bad ${value}`);
     });
@@ -182,7 +175,7 @@ test("an exception of a listener is thrown again, and costs no other event", asy
     for (const value of [1, 2]) await one.publish("n", value);
     await cluster.sleep("1s");
     expect(got).toEqual([1, 2]);
-    expect(uncaught).toEqual([new Error("bad 1"), new Error("bad 2")]);
+    expect(reported).toEqual([new Error("bad 1"), new Error("bad 2")]);
   });
 });
 

@@ -97,7 +97,7 @@ export class HearsayPubSub {
       throw refusedArgument("onMessage", "a function", onMessage);
     }
     refusePatterns(options);
-    const listener = { event: (value: unknown) => void onMessage(value) };
+    const listener = { event: (value: unknown) => onMessage(value) };
     const id = ++this.#lastId;
     this.#triggers.subscribe(name, listener);
     this.#subscriptions.set(id, [name, listener]);

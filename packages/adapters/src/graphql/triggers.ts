@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { Topic } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { callListener } from "../node/calls.ts";
 import { readyWithin } from "../node/ready-wait.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -21,9 +22,9 @@ export interface EventFormat {
 
 export interface TriggerListener {
   /** @param size the length of the event's text */
-  event(value: unknown, size: number): void;
+  event(value: unknown, size: number): unknown;
   /** Events will not come. Later ones do. */
-  missed?(error: HearsayError): void;
+  missed?(error: HearsayError): unknown;
   /** The adapter has closed. */
   closed?(): void;
 }
@@ -125,12 +126,20 @@ export class Triggers {
         listeners,
       );
     }
-    callEach(listeners, (listener) => listener.event(value, text.length));
+    this.#callEach(listeners, (listener) => listener.event(value, text.length));
+  }
+
+  /** A listener that is added meanwhile is not called. */
+  #callEach(listeners: Set<TriggerListener>, call: (one: TriggerListener) => unknown): void {
+    for (const listener of Array.from(listeners)) {
+      if (!listeners.has(listener)) continue;
+      void callListener(this.#program.node, "a GraphQL subscriber", () => call(listener));
+    }
   }
 
   #lose(error: HearsayError, listeners: Set<TriggerListener>): void {
     this.#report(error);
-    callEach(listeners, (listener) => listener.missed?.(error));
+    this.#callEach(listeners, (listener) => listener.missed?.(error));
   }
 
   #report(error: HearsayError): void {
@@ -149,7 +158,7 @@ export class Triggers {
   #end(): Promise<void> {
     this.#isClosed = true;
     for (const [trigger, { listeners }] of this.#subscribed) {
-      callEach(listeners, (listener) => {
+      this.#callEach(listeners, (listener) => {
         this.unsubscribe(trigger, listener);
         listener.closed?.();
       });
@@ -167,17 +176,4 @@ export class Triggers {
 function missedEvents(trigger: string, why: string, cause?: unknown): HearsayError {
   const message = `a subscription has missed events, because ${why}: subscribe again, and load the current data`;
   return new HearsayError("ERR_MISSED", message, { received: trigger, cause });
-}
-
-/** A listener that is added meanwhile is not called. An exception is uncaught, as with Redis, but only after all calls. */
-function callEach(listeners: Set<TriggerListener>, call: (one: TriggerListener) => void): void {
-  for (const listener of Array.from(listeners)) {
-    try {
-      if (listeners.has(listener)) call(listener);
-    } catch (error) {
-      queueMicrotask(() => {
-        throw error;
-      });
-    }
-  }
 }

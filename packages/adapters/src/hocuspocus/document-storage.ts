@@ -27,6 +27,8 @@ export interface DocumentPorts {
   failed(hook: string, document: string, error: unknown): void;
   /** Emits a `trouble` event. */
   report(error: HearsayError): void;
+  /** Runs `task` outside the async context of any call. */
+  detached(task: () => void): void;
 }
 
 interface LoadedCopy {

@@ -6,6 +6,7 @@
 import { HearsayError } from "hearsay";
 import type { RingOptions } from "hearsay";
 import { Doc } from "yjs";
+import { detached } from "../node/calls.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble, unsentReporter } from "../node/troubles.ts";
@@ -63,6 +64,7 @@ export class SharedDocuments {
       locks: this.#locks,
       remoteOrigin: remoteOriginOf(version),
       runHooks,
+      detached: (task) => detached(this.#program.node, task),
       report: (error) => reportTrouble(this.#program, error),
       failed: (what, document, cause) => {
         const message = `a hook threw while ${what} the document ${JSON.stringify(document)}: ${String(cause)}`;

@@ -171,7 +171,7 @@ export class SharedDocument {
 
   #storeOrphaned(): void {
     if (this.document.isLoading) this.#hasOrphanedEdits = true;
-    else void this.storage.storeOrphaned();
+    else this.#ports.detached(() => void this.storage.storeOrphaned());
   }
 
   #ask(members: readonly string[], isOpening = false): Promise<void> {

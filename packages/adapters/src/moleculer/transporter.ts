@@ -8,8 +8,9 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { ReliableChannel } from "hearsay";
+import type { HearsayNode, ReliableChannel } from "hearsay";
 import type { ServiceBroker, Transit } from "moleculer";
+import { detachedImmediate } from "../node/calls.ts";
 import { expectFrameworkDrain, expectFrameworkExit } from "../node/framework-exit.ts";
 import { endWithNode, programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
@@ -56,6 +57,7 @@ interface AckRequest {
 
 /** What `connect` makes. */
 interface Connection {
+  readonly node: HearsayNode;
   readonly channel: ReliableChannel<Uint8Array>;
   readonly unsent: (error: unknown) => void;
   readonly close: () => Promise<void>;
@@ -135,7 +137,7 @@ export class HearsayTransporter extends BaseTransporter {
       this.#acks.loseAll();
       if (wasConnected) for (const member of others) this.#lose(member, false);
     });
-    this.#connection = { channel, close, unsent };
+    this.#connection = { node: program.node, channel, close, unsent };
     for (const member of channel.members()) sendHandshake(member);
     // moleculer drops an event for which it knows no service, so a broker must not start before it knows the others.
     await channel.ready().catch(() => {});
@@ -171,7 +173,7 @@ export class HearsayTransporter extends BaseTransporter {
     const { type, target, payload } = packet ?? {};
     const message = framed(topic, data);
     // moleculer sends only after `connect`.
-    const { channel, unsent } = this.#connection as Connection;
+    const { node, channel, unsent } = this.#connection as Connection;
     if (target === undefined || target === null) {
       // These packets describe the broker, and `up` repeats them. They must not make its start or end wait for the cluster.
       const members = channel.members();
@@ -183,7 +185,8 @@ export class HearsayTransporter extends BaseTransporter {
     }
     const { id = "", seq = 0, success } = payload ?? {};
     if (type === "RES" && success === false) this.#readers.fail(this.transit, id);
-    if (target === this.nodeID) return void setImmediate(() => this.#receive(message, target));
+    if (target === this.nodeID)
+      return detachedImmediate(node, () => this.#receive(message, target));
     const member = this.#names.memberOf(target);
     if (!(seq > 0 && (type === "REQ" || type === "RES"))) return channel.send(member, message);
     const stream: StreamName = { type, id };

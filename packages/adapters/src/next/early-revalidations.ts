@@ -5,7 +5,6 @@
  * its own list of tags.
  * @module
  */
-import { PROCESS } from "../node/platform.ts";
 import type { TagTimes } from "./cache-handler.ts";
 import type { Revalidation } from "./shared-tags.ts";
 
@@ -16,7 +15,7 @@ const taken = new WeakSet<object>();
 export function earlyRevalidations(manifest: ReadonlyMap<string, TagTimes>): Revalidation[] {
   if (taken.has(manifest)) return [];
   taken.add(manifest);
-  const now = PROCESS.wallMs();
+  const now = Date.now();
   return Array.from(manifest, ([tag, { expired = Infinity }]) => {
     return { tags: [tag], durations: { expire: (expired - now) / 1000 } };
   });

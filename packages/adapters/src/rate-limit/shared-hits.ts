@@ -12,6 +12,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { ErrorCode } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { pause } from "../node/calls.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LONGEST_MS } from "./hit-window.ts";
@@ -132,6 +133,7 @@ export class SharedHits {
       return await result;
     } finally {
       this.#inFlight.delete(result);
+      await pause(this.#program.node);
     }
   }
 

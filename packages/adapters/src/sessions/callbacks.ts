@@ -2,6 +2,7 @@
  * Promises as the callbacks that both frameworks take.
  * @module
  */
+import { realTime } from "hearsay/node";
 
 /** Gets an error, or `null` and the result. */
 export type Callback<Result = void> = (error: unknown, result?: Result) => void;
@@ -11,7 +12,7 @@ export function callBack<Result>(result: Promise<Result>, callback?: Callback<Re
   if (callback === undefined)
     return void result.catch((error: Error) => process.emitWarning(error));
   result.then(
-    (value) => process.nextTick(callback, null, value),
-    (error: unknown) => process.nextTick(callback, error),
+    (value) => realTime.nextTick(() => callback(null, value)),
+    (error: unknown) => realTime.nextTick(() => callback(error)),
   );
 }

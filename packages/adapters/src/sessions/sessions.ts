@@ -8,7 +8,9 @@ import { HearsayError } from "hearsay";
 import type { ReadyOptions, ReplicatedMap, RequestError, RingPolicy } from "hearsay";
 import { abortable, DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
+import { pause } from "../node/calls.ts";
 import { passedOption } from "../node/option-rows.ts";
+import { fakeDateOffsetMs } from "../node/platform.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LoadedSession } from "./loaded-session.ts";
@@ -109,7 +111,7 @@ export class Sessions {
 
   async set(id: string, session: object): Promise<void> {
     const key = keyOf(id);
-    const next = storedOf(id, session, this.#nowMs, this.#ttlMs);
+    const next = this.#storedOf(id, session);
     // A framework saves objects of its own class, also at the end of a request that began before a logout.
     const isDeliberate = Object.getPrototypeOf(session) === Object.prototype;
     const loaded = LoadedSession.of(id, session);
@@ -130,7 +132,7 @@ export class Sessions {
    */
   async compareAndSet(id: string, expected: string, session: object): Promise<void> {
     const key = keyOf(id);
-    const next = storedOf(id, session, this.#nowMs, this.#ttlMs);
+    const next = this.#storedOf(id, session);
     const accepted = new Set([expected]);
     const matches = (stored?: StoredSession): boolean => {
       const current = sessionOf(stored, this.#nowMs);
@@ -153,7 +155,7 @@ export class Sessions {
 
   /** Changes the expiry of a session that exists. */
   async touch(id: string, session: { readonly cookie?: unknown }): Promise<void> {
-    const next = storedOf(id, { cookie: session.cookie }, this.#nowMs, this.#ttlMs);
+    const next = this.#storedOf(id, { cookie: session.cookie });
     await this.#renew(keyOf(id), next, LoadedSession.of(id, session)?.cookie);
   }
 
@@ -179,6 +181,10 @@ export class Sessions {
     return this.#program.platform.wallMs();
   }
 
+  #storedOf(id: string, session: object): Required<StoredSession> {
+    return storedOf(id, session, this.#nowMs, this.#ttlMs, fakeDateOffsetMs(this.#program.node));
+  }
+
   /** The local replica may be behind, so it only decides whether asking the owner may save a write. */
   async #isStored(key: string, test: (stored?: StoredSession) => boolean): Promise<boolean> {
     return test(this.#map.get(key)) && test(await this.#latest(key));
@@ -195,12 +201,13 @@ export class Sessions {
     loaded: Cookie | undefined,
     matches: (stored: StoredSession) => boolean = () => true,
   ): Promise<void> {
+    const { node } = this.#program;
     const { cookie } = next.session;
     const isChanged = loaded !== undefined && isCookieChanged(loaded, cookie);
-    if (!isChanged && endsAlike(this.#map.get(key), next, this.#nowMs)) return;
+    if (!isChanged && endsAlike(this.#map.get(key), next, this.#nowMs)) return pause(node);
     const onlyExtends = loaded !== undefined && !isChanged;
     const isExpired = next.until <= this.#nowMs;
-    if (isExpired && onlyExtends) return;
+    if (isExpired && onlyExtends) return pause(node);
     const until = isExpired ? this.#nowMs + LOGOUT_MS : next.until;
     await this.#update(key, until, (stored) => {
       if (stored?.session === undefined || !matches(stored)) return undefined;

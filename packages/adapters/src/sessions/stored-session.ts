@@ -48,19 +48,23 @@ export function generationOf(id: string, session: SessionJson): string {
   return session[METADATA]?.generation ?? id;
 }
 
-/** @param ttlMs for a cookie without an end */
+/**
+ * @param ttlMs for a cookie without an expiry
+ * @param offsetMs how far the cookie's clock is ahead of `nowMs`
+ */
 export function storedOf(
   id: string,
   given: object,
   nowMs: number,
   ttlMs: number,
+  offsetMs: number,
 ): Required<StoredSession> {
   const session = SESSION_JSON.decode(SESSION_JSON.encode(given)) as SessionJson;
   // The first generation is the id, which must not be stored. Missing metadata means the same.
   if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
   // A deep copy of a session turns this property into an empty object.
   Reflect.deleteProperty(session, LOADED);
-  const until = expiryOf(session.cookie);
+  const until = expiryOf(session.cookie) - offsetMs;
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
 }
 

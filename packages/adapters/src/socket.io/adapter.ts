@@ -3,6 +3,8 @@
  * servers as an operation.
  * @module
  */
+import { AsyncResource } from "node:async_hooks";
+import type { EventEmitter } from "node:events";
 import type { BroadcastOptions, Session } from "socket.io-adapter";
 import { BaseAdapter } from "./base-adapter.ts";
 import type { Cluster, ClusterNamespace, Operation, Selection } from "./cluster.ts";
@@ -130,7 +132,11 @@ export class HearsayAdapter extends BaseAdapter {
         end: (error, count) => void (error === undefined && countClients(count)),
       });
     }
-    super.broadcastWithAck(packet, options, countClients, ack);
+    // A local client's answer arrives in the async context of its connection.
+    const caller = new AsyncResource("hearsay");
+    super.broadcastWithAck(packet, options, countClients, (value: unknown) => {
+      this.#cluster.callApplication(() => caller.runInAsyncScope(ack, undefined, value));
+    });
     this.#counts = isLocal ? 1 : 2;
   }
 
@@ -177,7 +183,7 @@ export class HearsayAdapter extends BaseAdapter {
     const operation: Operation = { type: "serverEmitWithAck", args: packet.slice(0, -1) };
     this.#cluster.ask(this.#namespace, operation, ANSWER_MS, {
       value: (answer) => void answers.push(answer),
-      end: (error) => void ack(error ?? null, answers),
+      end: (error) => ack(error ?? null, answers),
     });
   }
 
@@ -251,9 +257,12 @@ export class HearsayAdapter extends BaseAdapter {
     return count;
   }
 
-  #emitAtServer(args: unknown[]): void {
-    // oxlint-disable-next-line no-underscore-dangle -- socket.io has this method for its adapters.
-    this.nsp._onServerSideEmit(args);
+  /** Calls the listeners one by one, because an emitter would discard the promise of an `async` listener. */
+  #emitAtServer([event, ...args]: unknown[]): void {
+    const namespace = this.nsp as EventEmitter;
+    for (const listener of namespace.rawListeners(event as string)) {
+      this.#cluster.callApplication(() => listener.apply(namespace, args));
+    }
   }
 }
 

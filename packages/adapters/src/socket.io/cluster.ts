@@ -8,7 +8,9 @@
  * @module
  */
 import type { BroadcastFlags } from "socket.io-adapter";
+import { AsyncResource } from "node:async_hooks";
 import { RESPONSE_MS } from "hearsay/kernel";
+import { callListener } from "../node/calls.ts";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { decodeMessage, encodeMessage } from "./message-encoding.ts";
@@ -153,7 +155,7 @@ export class Cluster {
       call: this.#callForRecovery.bind(this),
       release: (pid) => {
         const all = [...this.#namespaces.values()].flatMap((some) => Array.from(some.values()));
-        return all.flatMap((namespace) => callApplication(() => namespace.release(pid)) ?? []);
+        return all.flatMap((namespace) => this.callApplication(() => namespace.release(pid)) ?? []);
       },
     };
     return (this.#recovery ??= new Recovery(this.#program, ports, this.#hasDispatched));
@@ -220,13 +222,23 @@ export class Cluster {
     const id = this.#requests.nextId();
     const bytes = encodeMessage({ type: "order", nsp: from.name, order, id }, isForClients(order));
     const here = this.#hasSiblings(from) ? [HERE] : [];
+    const caller = new AsyncResource("hearsay");
     const guarded: Requester = {
-      value: (value) => callApplication(() => requester.value(value)),
-      end: (error, count) => callApplication(() => requester.end(error, count)),
+      value: (value) =>
+        this.callApplication(() => caller.runInAsyncScope(() => requester.value(value))),
+      end: (error, count) =>
+        this.callApplication(() => caller.runInAsyncScope(() => requester.end(error, count))),
     };
     if (!this.#requests.open(id, [...this.#channel.servers, ...here], timeoutMs, guarded)) return;
     this.#channel.publish(bytes);
     if (here.length > 0) this.#receive(bytes, HERE, from);
+  }
+
+  /** Runs code that calls the application's listeners. Returns `undefined` after an exception, which it reports. */
+  callApplication<T>(call: () => T): T | undefined {
+    let result: T | undefined;
+    void callListener(this.#program.node, "a listener of socket.io", () => (result = call()));
+    return result;
   }
 
   #hasSiblings(namespace: ClusterNamespace): boolean {
@@ -331,7 +343,7 @@ export class Cluster {
       }
       // Encoding a packet for the clients changes it. A listener that has thrown still owes its answer.
       const own = "packet" in order ? { ...order, packet: { ...(order.packet as object) } } : order;
-      count += callApplication(() => namespace.apply(own, answer, position)) ?? 1;
+      count += this.callApplication(() => namespace.apply(own, answer, position)) ?? 1;
     }
     if (id !== undefined) this.#send(server, { type: "count", id, count });
   }
@@ -347,14 +359,4 @@ function isReplayable(order: Operation): order is Extract<Operation, { packet: u
   if (order.type !== "emit" || order.to.flags.volatile !== undefined) return false;
   const { type, id } = order.packet as { type: number; id?: number };
   return type === EVENT && id === undefined;
-}
-
-/** An exception becomes an unhandled rejection, as with socket.io's Redis adapter. */
-function callApplication<T>(call: () => T): T | undefined {
-  try {
-    return call();
-  } catch (error) {
-    void Promise.reject(error as Error);
-    return undefined;
-  }
 }

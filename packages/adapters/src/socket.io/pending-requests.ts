@@ -17,7 +17,7 @@ const MAX_PENDING_REQUESTS = 65_536;
 export interface Requester {
   value(value: unknown): void;
   /** `count` is the number of values that the servers have promised. */
-  end(error: Error | undefined, count: number): void;
+  end(error: Error | undefined, count: number): unknown;
 }
 
 /** A part of a server's answer. */

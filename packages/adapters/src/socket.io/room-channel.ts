@@ -159,7 +159,7 @@ export class RoomChannel {
   }
 
   #announceSoon(): void {
-    if (!this.#rooms.hasChanges) queueMicrotask(() => this.#announce());
+    if (!this.#rooms.hasChanges) void Promise.resolve().then(() => this.#announce());
   }
 
   #announce(): void {

@@ -9,8 +9,9 @@
  */
 import { randomInt } from "node:crypto";
 import { HearsayError } from "hearsay";
-import type { ReadyOptions } from "hearsay";
+import type { HearsayNode, ReadyOptions } from "hearsay";
 import { optionError } from "hearsay/kernel";
+import { pause } from "../node/calls.ts";
 import type { Platform } from "../node/platform.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { inBatches } from "./batches.ts";
@@ -52,6 +53,7 @@ export class SharedStore {
   readonly maxBytes: number;
   readonly #isDurable: boolean;
   readonly #name: string;
+  readonly #node: HearsayNode;
   readonly #platform: Platform;
   readonly #rows: StoreRows;
   readonly #writer = randomInt(2 ** 32);
@@ -68,6 +70,7 @@ export class SharedStore {
     this.maxBytes = settings.maxBytes;
     this.#isDurable = settings.durable;
     this.#name = name;
+    this.#node = program.node;
     this.#platform = program.platform;
     this.#rows = new StoreRows(program, name, settings, onChange);
   }
@@ -78,7 +81,7 @@ export class SharedStore {
 
   /** Text if text was set, or else a copy of the bytes. */
   async get(key: string): Promise<string | Buffer | undefined> {
-    await this.#rows.ready;
+    await this.#rows.admit();
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
     const { isText } = rows[0];
@@ -88,7 +91,7 @@ export class SharedStore {
   }
 
   async facts(key: string): Promise<StoredFacts | undefined> {
-    await this.#rows.ready;
+    await this.#rows.admit();
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
     const [{ stamp, expiresAt }] = rows;
@@ -97,12 +100,12 @@ export class SharedStore {
   }
 
   async has(key: string): Promise<boolean> {
-    await this.#rows.ready;
+    await this.#rows.admit();
     return this.#rowsOf(key) !== undefined;
   }
 
   async keys(prefix: string): Promise<string[]> {
-    await this.#rows.ready;
+    await this.#rows.admit();
     const keys = this.#rows.withPrefix(prefix).map(({ key }) => key);
     return keys.filter((key) => this.#rowsOf(key) !== undefined);
   }
@@ -142,7 +145,7 @@ export class SharedStore {
   /** Deletes the values that are here now, but for those that are written again before their turn. */
   async clear(prefix: string): Promise<void> {
     const clear = async (): Promise<void> => {
-      await this.#rows.ready;
+      await this.#rows.admit();
       const arriving = [...this.#largeWrites.keys()].filter((key) => key.startsWith(prefix));
       const present = inBatches(this.#rows.withPrefix(prefix), async (row) => {
         if (isSameWrite(row, this.#rows.get(row.rowKey))) await this.#delete(row.rowKey);
@@ -154,7 +157,8 @@ export class SharedStore {
 
   /** Resolves when the writes that were begun have ended. */
   async settled(): Promise<void> {
-    await Promise.allSettled(this.#writes);
+    // Reads may be waiting for a pause.
+    await Promise.allSettled([...this.#writes, pause(this.#node)]);
   }
 
   close(): Promise<void> {
@@ -199,7 +203,7 @@ export class SharedStore {
   /** Writes of one key begin in the order of their calls. */
   #inOrder<T>(key: string, write: () => Promise<T>): Promise<T> {
     const inOrder = async (): Promise<T> => {
-      await this.#rows.ready;
+      await this.#rows.admit();
       while (this.#largeWrites.has(key)) await this.#largeWrites.get(key);
       return await write();
     };

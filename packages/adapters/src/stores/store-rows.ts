@@ -2,8 +2,9 @@
  * The map of a store at one instance: its rows, their weight, and their eviction.
  * @module
  */
-import type { ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
+import type { HearsayNode, ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
 import { DAY_MS } from "hearsay/kernel";
+import { pause } from "../node/calls.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { Eviction } from "./eviction.ts";
@@ -38,9 +39,10 @@ const YEAR_MS = 365 * DAY_MS;
 
 export class StoreRows {
   /** Resolves when this instance has what the others have. */
-  readonly ready: Promise<void>;
+  readonly #ready: Promise<void>;
   /** The greatest stamp that this instance has seen. */
   latestStamp = 0;
+  readonly #node: HearsayNode;
   readonly #map: ReplicatedMap<Uint8Array>;
   readonly #order = new WriteOrder();
   readonly #eviction: Eviction;
@@ -57,6 +59,7 @@ export class StoreRows {
   ) {
     const { node, platform } = program;
     const map = node.map(name, { encoding: AS_THEY_ARE, durable });
+    this.#node = node;
     this.#map = map;
     this.#onChange = onChange;
     this.#unsent = unsentReporter(program, name);
@@ -71,18 +74,26 @@ export class StoreRows {
     // A node with `holdAll` has had the map before.
     for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
     map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
-    this.ready = map.ready().then(() => {
+    this.#ready = map.ready().then(() => {
       this.#isReady = true;
       this.#eviction.grown();
     });
     // Each call of the program gets the error.
-    this.ready.catch(() => {});
+    this.#ready.catch(() => {});
   }
 
   /** Like `ready`, with the options of a map. */
   async readyWith(options?: ReadyOptions): Promise<void> {
     await this.#map.ready(options);
-    await this.ready;
+    await this.#ready;
+  }
+
+  /**
+   * Resolves when a call may start, in the order of the calls. A pause comes before a read, because a cache would keep a value
+   * that was invalidated during a pause after the read.
+   */
+  admit(): Promise<void> {
+    return (this.#isReady ? pause(this.#node) : undefined) ?? this.#ready;
   }
 
   get(rowKey: string): Row | undefined {

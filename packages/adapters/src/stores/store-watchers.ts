@@ -3,6 +3,7 @@
  * @module
  */
 import type { HearsayNode } from "hearsay";
+import { callListener } from "../node/calls.ts";
 import type { StoreChange } from "./store-rows.ts";
 
 export type StoreWatcher = (change: StoreChange) => unknown;
@@ -27,9 +28,8 @@ export function watchStore(node: HearsayNode, name: string, watcher: StoreWatche
   };
 }
 
-/** An exception is an unhandled rejection of the process, and costs no other call. */
 export function notifyWatchers(node: HearsayNode, name: string, change: StoreChange): void {
   for (const watcher of ofNode<readonly StoreWatcher[]>(node, "watchers").get(name) ?? []) {
-    void (async () => watcher(change))();
+    void callListener(node, "a watcher of a store", () => watcher(change));
   }
 }

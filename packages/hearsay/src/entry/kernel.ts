@@ -136,6 +136,7 @@ export type {
 export {
   CONVERGENCE_MS,
   DAY_MS,
+  describeThrown,
   HOUR_MS,
   MINUTE_MS,
   option,

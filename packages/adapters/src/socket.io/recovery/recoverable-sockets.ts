@@ -88,7 +88,7 @@ export class RecoverableSockets {
     this.#connections.set(id, { socket, since, first, last, lastAt: since });
     this.#byPrivateId.set(socket.pid, socket);
     // The socket was in the middlewares when the server disconnected its clients.
-    if (this.#recovery.hasReleased) queueMicrotask(() => socket.conn.close());
+    if (this.#recovery.hasReleased) void Promise.resolve().then(() => socket.conn.close());
     if (packets.length === 0) return;
     // After the confirmation: a client buffers earlier packets, and would emit them twice if the connection broke in between.
     this.#namespace.prependOnceListener("connect", () => {

@@ -37,7 +37,7 @@ export function connect(where: Server | Namespace, ...rooms: string[]): Client {
     notifyOutgoingListeners(packet: { data: unknown[]; id?: number }) {
       socket.got.push(packet.data[1]);
       const ack = acks.get(packet.id ?? -1);
-      queueMicrotask(() => ack?.(id));
+      void Promise.resolve().then(() => ack?.(id));
     },
     join: (names: string | string[]) => void adapter.addAll(id, new Set([names].flat())),
     leave: (room: string) => void adapter.del(id, room),

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Waiter } from "../../core/kernel/index.ts";
+import { realTime } from "../real-time.ts";
 import { Submittable } from "./pg-call.ts";
 import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
 import { driverError, NoConnection, SQLSTATE } from "./postgres-errors.ts";
@@ -23,9 +24,6 @@ interface Pool {
   readonly idleCount: number;
   connect(callback: (error: unknown, client: Client, release: Callback) => void): unknown;
 }
-
-/** A test that fakes timers later must not keep a connection from its pool. */
-const { setImmediate } = globalThis;
 
 /** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
 const CALLS_PER_CHECKOUT = 64;
@@ -81,7 +79,7 @@ export class PgPool {
     const isDue = this.#pool.idleCount === 0 || checkout.calls === CALLS_PER_CHECKOUT;
     if (isDue || this.#spare !== undefined) return checkout.release();
     this.#spare = checkout;
-    setImmediate(this.#releaseSpare);
+    realTime.setImmediate(this.#releaseSpare);
   }
 
   readonly #releaseSpare = (): void => {

@@ -1,0 +1,62 @@
+/**
+ * Applies the library's rules for listeners and awaited calls to work that an adapter does without its node. A virtual node is
+ * exempt from contexts and pauses, because the simulator uses the async context to find the running process.
+ * @see docs/guides/async-context.md
+ * @module
+ */
+import { HearsayError } from "hearsay";
+import type { HearsayNode } from "hearsay";
+import { describeThrown, REPORT_INTERVAL_MS } from "hearsay/kernel";
+import { asPromise, inLoadContext, NodeClock, realTime, TimeSlice } from "hearsay/node";
+import { isVirtual, platformOf } from "./platform.ts";
+
+const slice = /* @__PURE__ */ new TimeSlice(/* @__PURE__ */ new NodeClock());
+const warnedAt = /* @__PURE__ */ new WeakMap<HearsayNode, number>();
+
+/** Runs `task` at once, outside the async context of any call. */
+export function detached<T>(node: HearsayNode, task: () => T): T {
+  return isVirtual(node) ? task() : inLoadContext(task);
+}
+
+/** Runs `task` after pending I/O, outside the async context of any call. */
+export function detachedImmediate(node: HearsayNode, task: () => void): void {
+  if (isVirtual(node)) setImmediate(task);
+  else inLoadContext(() => realTime.setImmediate(task));
+}
+
+/** For a call that can finish without I/O. Returns a promise if the event loop must run first. */
+export function pause(node: HearsayNode): Promise<void> | undefined {
+  return isVirtual(node) ? undefined : slice.spend();
+}
+
+/**
+ * Calls the application outside the async context of any call, and reports an exception or a rejection.
+ * @param what names the listener in the report: `a GraphQL subscriber`
+ * @returns a promise that never rejects, unless the listener has already succeeded
+ */
+export function callListener(
+  node: HearsayNode,
+  what: string,
+  listener: () => unknown,
+): Promise<unknown> | undefined {
+  return detached(node, () => {
+    try {
+      return asPromise(listener())?.catch((error: unknown) => report(node, what, error));
+    } catch (error) {
+      return report(node, what, error);
+    }
+  });
+}
+
+async function report(node: HearsayNode, what: string, cause: unknown): Promise<void> {
+  // The report can trigger the listener again, if the program publishes its `trouble` events.
+  await pause(node);
+  const message = `${what} threw: ${describeThrown(cause).message}`;
+  const error = new HearsayError("ERR_HANDLER", message, { cause });
+  node.dispatchEvent({ type: "trouble", error });
+  const now = platformOf(node).now();
+  if (now - (warnedAt.get(node) ?? -Infinity) < REPORT_INTERVAL_MS) return;
+  warnedAt.set(node, now);
+  const detail = cause instanceof Error ? cause.stack : undefined;
+  process.emitWarning(message, { type: "HearsayWarning", code: error.code, detail });
+}
