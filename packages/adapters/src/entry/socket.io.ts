@@ -39,7 +39,7 @@ export interface AdapterFactory {
   (namespace: Namespace): HearsayAdapter;
   /**
    * Flushes the last events and disconnects from the other servers. Also closes the node if the adapter created it.
-   * `io.close()` does the same, after the HTTP server has finished its requests.
+   * `io.close()` does the same if the adapter created the node. Otherwise it only flushes, and the server can still emit.
    */
   close(): Promise<void>;
 }
@@ -61,7 +61,7 @@ const ADAPTER_OPTIONS: OptionTable<Required<AdapterOptions>> = optionTable<
 export function createAdapter(node?: NodeOrOptions, options: AdapterOptions = {}): AdapterFactory {
   const { key } = ADAPTER_OPTIONS.resolve(options);
   const program = programNode(node);
-  const cluster = new Cluster(program, key);
+  const cluster = Cluster.open(program, key);
   // socket.io calls it with `new`, which an arrow function does not allow.
   function adapter(namespace: Namespace): HearsayAdapter {
     closeWithServer(namespace, cluster, program);

@@ -54,7 +54,9 @@ export class Triggers {
     this.#key = key;
     this.#format = format;
     this.#publisher = new EventPublisher(program);
-    this.close = endWithNode(program, `GraphQL events ${key}`, () => this.#end());
+    this.close = endWithNode(program, `GraphQL events ${key}`, () => this.#end(), {
+      hasClients: () => this.#subscribed.size > 0,
+    });
   }
 
   /**

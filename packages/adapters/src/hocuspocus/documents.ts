@@ -45,7 +45,11 @@ export class SharedDocuments {
       lost: (document, member) => this.#documents.get(document)?.lose(member),
       message: (head, body, member) => this.#receive(head, body, member),
     });
-    this.close = endWithNode(program, name, () => this.#end());
+    this.close = endWithNode(program, name, () => this.#end(), {
+      // A draining node runs no jobs, so it gets no locks.
+      drain: () => this.#locks.giveUp(),
+      hasWork: () => this.#documents.size > 0,
+    });
   }
 
   /** @throws HearsayError `ERR_OPTION` for a version that cannot work, or a second Hocuspocus */

@@ -79,7 +79,9 @@ export class StoreLocks {
   #watchNode(): void {
     if (this.#isOver) return;
     this.#unwatchNode?.();
-    this.#unwatchNode = this.#node.onClose(`turns of ${this.#ring.name}`, () => this.giveUp());
+    this.#unwatchNode = this.#node.addLibraryHook(`turns of ${this.#ring.name}`, () =>
+      this.giveUp(),
+    );
   }
 
   async #asJob<T>(document: string, store: (isExclusive: IsExclusive) => Promise<T>): Promise<T> {

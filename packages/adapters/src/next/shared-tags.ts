@@ -63,10 +63,15 @@ export class SharedTags {
     this.#ready = this.#catchUp(early, unsentReporter(program, name));
     // It rejects if the node does not start, which the node reports by itself.
     this.#ready.catch(() => {});
-    this.close = endWithNode(program, name, async () => {
-      await Promise.allSettled(this.#updates);
-      await this.#map.close();
-    });
+    this.close = endWithNode(
+      program,
+      name,
+      async () => {
+        await Promise.allSettled(this.#updates);
+        await this.#map.close();
+      },
+      { hasWork: () => this.#updates.size > 0 },
+    );
   }
 
   /** Resolves when the cache of this instance has the tags that others have revalidated before. */

@@ -48,7 +48,8 @@ export class Coordinator {
   readonly #ring: Ring;
   readonly #close: () => Promise<void>;
   readonly #reloaded: ReloadedTasks | undefined;
-  #isClosed = false;
+  /** A draining instance leaves further runs to the other instances. */
+  #isDraining = false;
   #hasReportedUnknown = false;
 
   constructor(program: ProgramNode, { key = "node-cron", ...options }: CoordinatorOptions) {
@@ -59,9 +60,8 @@ export class Coordinator {
     this.#program = program;
     this.#ring = ring;
     this.#reloaded = ReloadedTasks.of(program.node, ring, this);
-    this.#close = endWithNode(program, ring.name, () => {
-      this.#isClosed = true;
-      ring.close();
+    this.#close = endWithNode(program, ring.name, () => ring.close(), {
+      drain: () => void (this.#isDraining = true),
     });
   }
 
@@ -70,6 +70,7 @@ export class Coordinator {
    * `report:2026-12-24T03:00:00.000Z`.
    */
   shouldRun(slot: string, ttlMs = 0): Promise<boolean> {
+    if (this.#isDraining) return Promise.resolve(false);
     const { name, time = "" } = SLOT.exec(slot)?.groups ?? {};
     if (name !== undefined && this.#reloaded?.keepLatest(name, new Date(time)) === false) {
       return Promise.resolve(false);
@@ -107,7 +108,7 @@ export class Coordinator {
     };
     const unwatch = watchRun(task, timeMs, () => lock !== undefined, end);
     try {
-      if ((await isChosen) && !this.#isClosed) lock = await this.#tryLock(name);
+      if ((await isChosen) && !this.#ring.group.isClosed) lock = await this.#tryLock(name);
       return lock !== undefined && !isOver;
     } finally {
       if (lock === undefined || isOver) end();

@@ -37,6 +37,9 @@ function sharedProgramNode(node: HearsayNode): ProgramNode {
   return { node, platform: platformOf(node), isOwn: false, started };
 }
 
+/** What the node's automatic shutdown must know of an adapter. */
+type AdapterState = Parameters<HearsayNode["addLibraryHook"]>[2];
+
 /**
  * Runs `end` once: when the node closes, or when the returned function is called. That function also closes the adapter's own node.
  * Some frameworks call it twice.
@@ -45,11 +48,12 @@ export function endWithNode(
   { node, isOwn, started }: ProgramNode,
   name: string,
   end: () => void | Promise<void>,
+  state: AdapterState = {},
 ): () => Promise<void> {
   let ended: Promise<void> | undefined;
   // The node waits for an end that is under way, so it forgets the adapter only afterwards.
   const endOnce = (): Promise<void> => (ended ??= (async () => end())().finally(forget));
-  const forget = node.onClose(name, endOnce);
+  const forget = node.addLibraryHook(name, endOnce, { isAdapter: true, ...state });
   return isOwn ? () => started.then(() => node.close()) : endOnce;
 }
 

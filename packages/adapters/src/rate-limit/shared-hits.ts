@@ -66,12 +66,17 @@ export class SharedHits {
       return this.#countHere(request);
     });
     this.#copies = new WindowCopies(program, adapter, this.#table);
-    this.close = endWithNode(program, adapter, async () => {
-      this.#copies.stopWaiting();
-      await Promise.allSettled(this.#inFlight);
-      await this.#copies.close();
-      unhandle();
-    });
+    this.close = endWithNode(
+      program,
+      adapter,
+      async () => {
+        this.#copies.stopWaiting();
+        await Promise.allSettled(this.#inFlight);
+        await this.#copies.close();
+        unhandle();
+      },
+      { hasWork: () => this.#copies.size > 1 && this.#inFlight.size + this.#table.size > 0 },
+    );
   }
 
   /**

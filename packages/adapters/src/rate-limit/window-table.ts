@@ -25,6 +25,10 @@ export class WindowTable {
     this.#capacity = capacity;
   }
 
+  get size(): number {
+    return this.#windows.size;
+  }
+
   /** Also some whose windows are over. */
   keys(): string[] {
     return [...this.#windows.keys()];

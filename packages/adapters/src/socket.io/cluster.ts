@@ -70,6 +70,8 @@ type Message =
       readonly recovery?: RecoveryCall;
     }
   | Greeting
+  /** Versions before 0.5 ignore it as the answer to an unknown request. */
+  | { readonly type: "retired"; readonly isRetired: boolean }
   | { readonly type: "ping"; readonly id: number }
   | Answer;
 
@@ -80,6 +82,9 @@ const EVENT = 2;
 
 /** Stands for this process, if several of its servers share the adapter. No member has this name. */
 const HERE = "";
+
+/** By node and key. */
+const clusters = /* @__PURE__ */ new WeakMap<object, Map<string, Cluster>>();
 
 export class Cluster {
   /** Closes the channel, and the node if it is the adapter's own. */
@@ -95,30 +100,81 @@ export class Cluster {
   #handOver: Promise<void> | undefined;
   /** The number of servers whose HTTP requests may still emit, although their namespaces have closed. */
   #holds = 0;
+  #retirement: Promise<void> | undefined;
+  /** Whether all servers of this process have closed, so that it only emits. */
+  #isRetired = false;
+  /** The other processes that only emit. */
+  readonly #retired = new Set<string>();
+  #isClosed = false;
 
   constructor(program: ProgramNode, key: string) {
     const name = `sockets ${key}`;
     this.#program = program;
-    this.#requests = new PendingRequests(program.platform, () => this.#channel.ready());
+    this.#requests = new PendingRequests(program, () => this.#channel.ready());
     this.#channel = new RoomChannel(program, name, {
       up: (server) => {
         this.#recovery?.greet(server);
+        if (this.#isRetired) this.#send(server, { type: "retired", isRetired: true });
         // If it has got the request, its count comes before that of the ping.
         for (const id of this.#requests.include(server)) this.#send(server, { type: "ping", id });
       },
       down: (server) => {
+        this.#retired.delete(server);
         this.#recovery?.down(server);
         this.#requests.lose(server);
       },
       message: (bytes, server) => this.#receive(bytes, server),
     });
-    this.close = endWithNode(program, name, async () => {
-      this.#channel.stopWithholding();
-      if (this.#recovery !== undefined) await this.#handOverOnce();
-      if (this.#channel.mayOweMessages) await this.#pingAll();
-      this.#recovery?.sayGoodbye();
+    const end = async (): Promise<void> => {
+      this.#isClosed = true;
+      await (this.#retirement ?? this.#finishServing());
       await this.#channel.close();
+    };
+    this.close = endWithNode(program, name, end, {
+      drain: () => this.#channel.stopWithholding(),
+      hasWork: () =>
+        !this.#isRetired && (this.#recovery !== undefined || this.#channel.mayOweMessages),
+      hasClients: () => this.#recovery?.isClosing === false,
     });
+  }
+
+  /** A channel can be open only once, so a new server continues with the cluster of a closed server. */
+  static open(program: ProgramNode, key: string): Cluster {
+    const ofNode = clusters.get(program.node) ?? new Map<string, Cluster>();
+    const known = ofNode.get(key);
+    if (known !== undefined && known.#isRetired && !known.#isClosed) return known.#resume();
+    const cluster = new Cluster(program, key);
+    clusters.set(program.node, ofNode.set(key, cluster));
+    return cluster;
+  }
+
+  async #finishServing(): Promise<void> {
+    this.#channel.stopWithholding();
+    if (this.#recovery !== undefined) await this.#handOverOnce();
+    if (this.#channel.mayOweMessages) await this.#pingAll();
+    this.#recovery?.sayGoodbye();
+  }
+
+  /** The last server has closed. Its `disconnect` handlers may still emit, so the channel stays open as long as the program's node. */
+  async #retire(): Promise<void> {
+    if (this.#program.isOwn || this.#isClosed) return this.close();
+    await (this.#retirement ??= this.#finishServing());
+    if (this.#isClosed) return this.close();
+    this.#setRetired(true);
+    await this.#channel.flush();
+  }
+
+  #resume(): this {
+    this.#retirement = this.#handOver = undefined;
+    this.#setRetired(false);
+    this.#channel.startWithholding();
+    this.#recovery?.resume();
+    return this;
+  }
+
+  #setRetired(isRetired: boolean): void {
+    this.#isRetired = isRetired;
+    this.#sendOrPublish(undefined, { type: "retired", isRetired });
   }
 
   add(owner: object, namespace: ClusterNamespace): void {
@@ -126,20 +182,20 @@ export class Cluster {
     this.#namespaces.set(namespace.name, all.set(owner, namespace));
   }
 
-  /** The last namespace closes the cluster. */
+  /** The last namespace retires the cluster. */
   async remove(owner: object, namespace: ClusterNamespace): Promise<void> {
     const all = this.#namespaces.get(namespace.name);
     if (all?.get(owner) === namespace) all.delete(owner);
     if (all?.size === 0) this.#namespaces.delete(namespace.name);
     if (this.#namespaces.size > 0) return;
-    await (this.#holds === 0 ? this.close() : this.#handOverOnce());
+    await (this.#holds === 0 ? this.#retire() : this.#handOverOnce());
   }
 
-  /** Keeps the channel open after the last namespace has closed, until the returned function is called. */
+  /** Delays the retirement until the returned function is called. */
   hold(): () => Promise<void> {
     this.#holds++;
     return async () => {
-      if (--this.#holds === 0 && this.#namespaces.size === 0) await this.close();
+      if (--this.#holds === 0 && this.#namespaces.size === 0) await this.#retire();
     };
   }
 
@@ -164,7 +220,7 @@ export class Cluster {
   /** This server included. */
   async countServers(): Promise<number> {
     await this.#channel.ready();
-    return 1 + this.#channel.servers.length;
+    return 1 + this.#channel.servers.length - this.#retired.size;
   }
 
   /** The own room of a socket is not announced, so a connection costs the other servers nothing. */
@@ -306,6 +362,9 @@ export class Cluster {
       if (message.type === "ping") this.#send(server, { type: "count", id: message.id, count: 0 });
       else if (message.type === "hello" || message.type === "bye") {
         this.#recovery?.greeted(message, server);
+      } else if (message.type === "retired") {
+        if (message.isRetired) this.#retired.add(server);
+        else this.#retired.delete(server);
       } else if (message.type !== "order") this.#requests.take(message, server);
       else if (message.recovery === undefined) {
         if (message.stamp !== undefined && server !== HERE)

@@ -6,7 +6,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { Platform } from "../node/platform.ts";
+import type { ProgramNode } from "../node/program-node.ts";
 
 /**
  * Calls of socket.io, such as `fetchSockets`, that wait for other servers. More fail with
@@ -36,7 +36,7 @@ interface PendingRequest {
 }
 
 export class PendingRequests {
-  readonly #platform: Platform;
+  readonly #program: ProgramNode;
   readonly #ready: () => Promise<void>;
   readonly #open = new Map<number, PendingRequest>();
   /** Those that wait until the servers are known. */
@@ -44,8 +44,8 @@ export class PendingRequests {
   #isAwaitingServers = false;
   #count = 0;
 
-  constructor(platform: Platform, ready: () => Promise<void>) {
-    this.#platform = platform;
+  constructor(program: ProgramNode, ready: () => Promise<void>) {
+    this.#program = program;
     this.#ready = ready;
   }
 
@@ -61,7 +61,12 @@ export class PendingRequests {
       return false;
     }
     const awaited = new Map(servers.map((server) => [server, { count: undefined, values: 0 }]));
-    const cancel = this.#platform.setTimeout(() => this.#expire(id), timeoutMs);
+    const cancelTimer = this.#program.platform.setTimeout(() => this.#expire(id), timeoutMs);
+    const endCall = this.#program.node.addPendingCall();
+    const cancel = (): void => {
+      cancelTimer();
+      endCall();
+    };
     this.#open.set(id, { requester, cancel, awaited, knowsServers: false, count: 0 });
     this.#awaitingServers.add(id);
     if (!this.#isAwaitingServers) void this.#awaitServers();

@@ -12,6 +12,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { ReliableChannel } from "hearsay";
+import { CONVERGENCE_MS } from "hearsay/kernel";
 import type { ProgramNode } from "../node/program-node.ts";
 import { reportLoss, unsentReporter } from "../node/troubles.ts";
 import { readFrame, withAge, writeFrame } from "./frames.ts";
@@ -65,7 +66,7 @@ export class RoomChannel {
       down: (server, lost) => this.#onDown(server, lost),
       message: (value, server) => this.#onValue(value, server),
     });
-    void this.ready().then(() => this.#state === "starting" && (this.#state = "open"));
+    this.startWithholding();
   }
 
   /** The other servers. */
@@ -136,6 +137,18 @@ export class RoomChannel {
   /** From now on nothing is withheld, because this server will not be there to send it later. */
   stopWithholding(): void {
     this.#state = "closing";
+  }
+
+  startWithholding(): void {
+    this.#state = "starting";
+    void this.ready().then(() => this.#state === "starting" && (this.#state = "open"));
+  }
+
+  /** Resolves when the other servers have all messages. It waits as long as `close` does, and `down` reports losses. */
+  async flush(): Promise<void> {
+    const limit = new AbortController();
+    const cancel = this.#program.platform.setTimeout(() => limit.abort(), CONVERGENCE_MS);
+    await this.#channel.flush(undefined, { signal: limit.signal }).then(cancel, cancel);
   }
 
   async close(): Promise<void> {

@@ -1,8 +1,8 @@
 /** Where events for rooms go, and what a client gets that has just joined. */
 import type { HearsayNode } from "hearsay";
-import type { VirtualCluster } from "hearsay/sim";
 import type { Server } from "socket.io";
 import { expect, test } from "vitest";
+import { VirtualCluster } from "hearsay/sim";
 import { inVirtualTime } from "../test/cluster.ts";
 import { connect, receivedDuring, serverOn } from "./test/servers.ts";
 
@@ -63,6 +63,25 @@ test("a client gets what is emitted after socketsJoin, and not what was before",
     a.emit("x", 2);
     await cluster.sleep(200);
     expect(client.got).toEqual([1, 2]);
+  });
+});
+
+test("a closed server still emits but no longer counts, and a new server can take its place", async () => {
+  const cluster = new VirtualCluster();
+  const [a, b] = await cluster.form(["a", "b"]);
+  const [closing, staying] = [serverOn(a), serverOn(b)];
+  const client = connect(staying, "room");
+  await cluster.sleep("2s");
+  await cluster.run(async () => {
+    await closing.of("/").adapter.close();
+    closing.to("room").emit("news", "late");
+    await cluster.sleep("1s");
+    expect([client.got, await staying.of("/").adapter.serverCount()]).toEqual([["late"], 1]);
+    const next = connect(serverOn(a), "room");
+    await cluster.sleep("1s");
+    staying.to("room").emit("news", "again");
+    await cluster.sleep("1s");
+    expect([next.got, await staying.of("/").adapter.serverCount()]).toEqual([["again"], 2]);
   });
 });
 

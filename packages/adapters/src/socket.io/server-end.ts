@@ -1,7 +1,7 @@
 /**
  * Gives `io.close()` the same order in all versions of socket.io:
  *
- *     disconnect the clients ──▶ finish the HTTP requests ──▶ close the channel, and the adapter's own node
+ *     disconnect the clients ──▶ finish the HTTP requests ──▶ flush the channel, and close the adapter's own node
  *
  * socket.io itself closes its adapters first, so the events of running requests would be lost. Before 4.7.5 it does not close them
  * at all, and before 4.8.2 it does not wait for the requests.
@@ -69,7 +69,10 @@ function closeInOrder(
   const stopChecking = closeIdleConnections(server, program);
   const finished = closed.then(() => withinDrainTime(drained, program)).finally(stopChecking);
   // The latest hook runs first, so the requests also keep their sessions and stores if the program does not await this call.
-  const forget = program.node.onClose("the HTTP requests of socket.io's server", () => finished);
+  const forget = program.node.addLibraryHook(
+    "the HTTP requests of socket.io's server",
+    () => finished,
+  );
   return finished
     .finally(forget)
     .finally(release)

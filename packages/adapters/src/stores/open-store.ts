@@ -50,14 +50,19 @@ export class OpenStore {
     this.#node = node;
     this.#name = name;
     this.#store = store;
-    this.close = endWithNode(program, name, async () => {
-      this.#isClosed = true;
-      await store.settled();
-      for (const unwatch of this.#unwatchers) unwatch();
-      if (--used.users > 0) return;
-      open.delete(name);
-      await store.close();
-    });
+    this.close = endWithNode(
+      program,
+      name,
+      async () => {
+        this.#isClosed = true;
+        await store.settled();
+        for (const unwatch of this.#unwatchers) unwatch();
+        if (--used.users > 0) return;
+        open.delete(name);
+        await store.close();
+      },
+      { hasWork: () => store.isWriting },
+    );
   }
 
   /** @throws HearsayError `ERR_STATE`: a closed store would seem empty */

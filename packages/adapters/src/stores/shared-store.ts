@@ -161,6 +161,10 @@ export class SharedStore {
     await Promise.allSettled([...this.#writes, pause(this.#node)]);
   }
 
+  get isWriting(): boolean {
+    return this.#writes.size > 0;
+  }
+
   close(): Promise<void> {
     return this.#rows.close();
   }

@@ -7,7 +7,8 @@ import type { HearsayNode } from "hearsay";
 /** Says why the node is not ready. Once it was, it stays so until it closes: a partition is no reason to be taken out of service, too. */
 export function readinessOf(node: HearsayNode): () => string | undefined {
   let [wasReady, isClosing] = [false, false];
-  node.onClose("readiness", () => (isClosing = true));
+  const close = (): void => void (isClosing = true);
+  node.addLibraryHook("readiness", close, { drain: close });
   return () => {
     if (isClosing || node.members().length === 0) return "is not running";
     if (wasReady) return undefined;

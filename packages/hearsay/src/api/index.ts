@@ -36,6 +36,7 @@ export type { EncryptionOptions, WireOptions } from "./options/encryption-option
 export { Emitter } from "./events/emitter.ts";
 export type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 export * from "./host/memory-network.ts";
+export type { ManagedNode, UnreferencedHandles } from "./host/managed-node.ts";
 export type { HostNetworks } from "./host/networks.ts";
 export type { HearsayStats } from "./methods/node-stats.ts";
 export * from "./node.ts";

@@ -34,6 +34,7 @@ import type { Written } from "./definitions/schema.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
 import type { Ports } from "./host/clock.ts";
+import type { LibraryHook } from "./lifecycle/close-hooks.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
 import { describeFailure, resolveAll } from "./lifecycle/seeds.ts";
@@ -228,7 +229,31 @@ export class HearsayNode<Metadata = unknown> {
   onClose(name: string, end: () => unknown): Unsubscribe {
     const { calls, shutdown } = this.#life;
     if (typeof end !== "function") throw optionError("end", "a function", end);
-    return shutdown.onClose(name, () => calls.detached(end));
+    return shutdown.hooks.add(name, () => calls.detached(end));
+  }
+
+  /** @internal Like `onClose`, for hearsay's own packages. Such a hook does not change the automatic shutdown as the program's hooks do. */
+  addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): Unsubscribe {
+    const { calls, shutdown } = this.#life;
+    return shutdown.hooks.add(name, () => calls.detached(end), hook);
+  }
+
+  /** @internal Counts a wait of an adapter as a pending call, until the returned function is called. */
+  addPendingCall(): () => void {
+    let end!: () => void;
+    void this.#life.calls.run(() => new Promise<void>((resolve) => (end = resolve)));
+    return end;
+  }
+
+  /**
+   * Lets the process exit although the node is open, which suits scripts. Pending calls still keep
+   * the process alive, but subscriptions, handlers and jobs do not. When the process has nothing
+   * else to do, the node closes gracefully. A `transport` or a database pool of your own keeps its
+   * own references: for `pg`, set `allowExitOnIdle`.
+   */
+  unref(): this {
+    this.#life.unref();
+    return this;
   }
 
   /**

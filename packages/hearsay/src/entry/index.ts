@@ -209,10 +209,12 @@ export function createNode<Metadata = unknown>(
 /**
  * Returns the default node of this process, which adapters use unless you pass them a node. It is
  * the first node that your program created with `discovery` or a `database`. If there is no such
- * node, `sharedNode` creates one with `createNode({ closeOnSignals: true })` and starts it. At a
- * signal that your program handles, that node first waits up to 5 s for your HTTP servers to close.
- * @throws HearsayError as `createNode` does
+ * node, `sharedNode` creates and starts one. At a signal that your program handles, that node hands
+ * over its work and keeps serving until the process exits; see docs/guides/shutdown.md.
+ * @param options of the new node, as for `createNode`; pass them before you create any adapter
+ * @throws HearsayError as `createNode` does; `ERR_STATE` if the node already exists with other
+ *   options
  */
-export function sharedNode(): HearsayNode {
-  return sharedProcessNode(construct);
+export function sharedNode(options?: Partial<NodeOptions>): HearsayNode {
+  return sharedProcessNode(options, construct);
 }

@@ -4,6 +4,7 @@
  */
 import type { Instant } from "../core/kernel/index.ts";
 import type { Clock } from "../api/index.ts";
+import { ProcessHandles } from "./process-handles.ts";
 import { realTime } from "./real-time.ts";
 import { inLoadContext } from "./load-context.ts";
 
@@ -30,6 +31,9 @@ const QUIET_TURNS = 2;
  * meanwhile; an immediate that it sets runs after one poll, and that poll does not block.
  */
 export class NodeClock implements Clock {
+  /** @internal */
+  readonly handles: ProcessHandles = new ProcessHandles();
+
   now(): Instant {
     return realTime.now() as Instant;
   }
@@ -47,14 +51,20 @@ export class NodeClock implements Clock {
     const arm = (): void => {
       const delay = Math.ceil(at - realTime.now());
       timer = realTime.setTimeout(fire, Math.min(Math.max(delay, 0), MAX_DELAY_MS));
+      this.handles.add(timer);
+    };
+    const cancel = (): void => {
+      realTime.clearTimeout(timer);
+      if (timer !== undefined) this.handles.delete(timer);
     };
     const fire = (): void => {
+      this.handles.delete(timer as NodeJS.Timeout);
       // Node rounds the loop's time to milliseconds and may fire up to 1 ms early.
       if (realTime.now() < at) arm();
       else callback();
     };
     if (at < Infinity) inLoadContext(arm);
-    return () => realTime.clearTimeout(timer);
+    return cancel;
   }
 
   soon(callback: () => void): void {

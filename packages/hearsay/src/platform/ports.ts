@@ -15,7 +15,7 @@ import { hostNetworks } from "./networks.ts";
 import { nodeNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
-import { closeOnSignals } from "./signals.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
@@ -25,8 +25,10 @@ import { nativeUtf8 } from "./utf8.ts";
 /** The platform of a node that runs on Node.js. */
 export function nodePorts(): Ports {
   useNativeUtf8(nativeUtf8());
+  const clock = new NodeClock();
+  const { handles } = clock;
   return {
-    clock: new NodeClock(),
+    clock,
     rng: entropyRng(),
     resolver: new DnsResolver(),
     aead: nodeAead,
@@ -38,7 +40,7 @@ export function nodePorts(): Ports {
     networks: hostNetworks,
     transport: (host, port, tcpOnly) => {
       const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-      return tcpOnly ? tcpAlone({ bind }) : udpTcp({ bind });
+      return tcpOnly ? tcpAlone({ bind, handles }) : udpTcp({ bind, handles });
     },
     snapshots: (directory) => new SnapshotFiles(directory),
     unheard: ({ message, code, cause }) => {
@@ -48,6 +50,7 @@ export function nodePorts(): Ports {
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
     onUnencrypted: warnOfUnusedSecret,
     onSignal: closeOnSignals,
+    unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,
     onExit: beforeProcessExit,
     crc32: nativeCrc32,

@@ -50,6 +50,16 @@ test.each([
   expect(kept(entry.sharedNode())).not.toBe(node);
 });
 
+test("sharedNode takes its options once, and refuses other options later", async () => {
+  const node = kept(whole.sharedNode({ tags: { role: "web" }, admit: () => true }));
+  await node.ready();
+  expect(node.local.tags.get("role")).toBe("web");
+  expect(whole.sharedNode()).toBe(node);
+  expect(whole.sharedNode({ admit: () => true, tags: { role: "web" } })).toBe(node);
+  expect(() => whole.sharedNode({ tags: { role: "db" } })).toThrow(/exists with other options/u);
+  expect(() => whole.sharedNode("web" as never)).toThrow(/options/u);
+});
+
 test("a shared node that is closed while it starts leaves no unhandled rejection", async () => {
   const node = deferred.sharedNode();
   const ready = node.ready().catch((error: unknown) => error);

@@ -2,17 +2,16 @@
  * Creates the nodes of this process, and keeps the one that its adapters share.
  * @module
  */
-import { HearsayError } from "../core/kernel/index.ts";
-import { DEFAULT_CLOSE_TIMEOUT_MS } from "../api/index.ts";
+import { checkOptions, HearsayError } from "../core/kernel/index.ts";
 import type { HearsayNode, NodeOptions, Ports, SimulatedNodes } from "../api/index.ts";
 import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
 import { expectStart, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "./if-taken.ts";
+import { describeOptions } from "./option-description.ts";
 import { nodePorts } from "./ports.ts";
-import { ServerDrain } from "./server-drain.ts";
-import { closeSharedNodeOnSignals } from "./signals.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "./weak-secret.ts";
@@ -25,6 +24,8 @@ export type Construct = <Metadata>(
 
 /** A program may load the library twice, and a development server loads it again after each change. */
 const SHARED = Symbol.for("hearsay.node");
+/** A property of a node that `sharedNode` has created. It is a function, because options can contain secrets. */
+const HAS_OPTIONS = Symbol.for("hearsay.has-options");
 const SIMULATED = Symbol.for("hearsay.simulator");
 const globals = globalThis as { [SHARED]?: HearsayNode | undefined; [SIMULATED]?: SimulatedNodes };
 
@@ -47,27 +48,44 @@ export function makeProcessNode<Metadata>(
 }
 
 /** If the new node cannot start, the rejection is left unhandled on purpose: it terminates the process. @internal */
-export function sharedProcessNode(construct: Construct): HearsayNode {
-  const simulated = globals[SIMULATED]?.sharedNode();
+export function sharedProcessNode(
+  given: Partial<NodeOptions> | undefined,
+  construct: Construct,
+): HearsayNode {
+  if (given !== undefined) checkOptions(given);
+  const simulated = globals[SIMULATED]?.sharedNode(given);
   if (simulated !== undefined) return simulated;
   warnOfEarlierTestFile(globals[SHARED]);
   const development = reloads();
-  const start = (): HearsayNode => startSharedNode(construct);
+  const start = (): HearsayNode => startSharedNode(given ?? {}, construct);
   const node = globals[SHARED] ?? development?.outside(start) ?? start();
+  if (given !== undefined) checkSameOptions(node, given);
   expectStart(node, "sharedNode");
   development?.shared(node);
   return node;
 }
 
-function startSharedNode(construct: Construct): HearsayNode {
-  let drain: ServerDrain | undefined;
-  const node = newNode({ discovery: "auto", closeOnSignals: true }, (options, ports) => {
-    const { closeTimeoutMs = DEFAULT_CLOSE_TIMEOUT_MS } = options;
-    const onSignal: Ports["onSignal"] = (close) =>
-      closeSharedNodeOnSignals(close, (drain = new ServerDrain(closeTimeoutMs)));
+/** The same call may run again, after a hot reload or in a second bundle. Other options would silently have no effect. */
+function checkSameOptions(node: HearsayNode, given: Partial<NodeOptions>): void {
+  const hasOptions = Reflect.get(node, HAS_OPTIONS) as ((given: object) => boolean) | undefined;
+  if (hasOptions?.(given) === true || Object.keys(given).length === 0) return;
+  const message = `sharedNode(options): the shared node ${node.name} already exists with other options. Pass the options before the first adapter, createNode() or sharedNode() call; to change them, restart the process`;
+  throw new HearsayError("ERR_STATE", message);
+}
+
+function startSharedNode(given: Partial<NodeOptions>, construct: Construct): HearsayNode {
+  const defaults = {
+    discovery: given.discovery ?? "auto",
+    closeOnSignals: given.closeOnSignals ?? true,
+  };
+  const node = newNode({ ...given, ...defaults }, (options, ports) => {
+    const onSignal: Ports["onSignal"] = (close, isByDefault, managed) =>
+      closeOnSignals(close, isByDefault, managed, true);
     return construct(options, { ...ports, onSignal });
   });
-  node.onClose("the HTTP servers", () => drain?.afterHooks());
+  const description = describeOptions(given);
+  const value = (others: object): boolean => describeOptions(others) === description;
+  Object.defineProperty(node, HAS_OPTIONS, { value });
   stopAfterTestFile(node);
   void node.start().catch((error: unknown) => {
     // `ERR_STATE` means that the program has closed the node meanwhile.
@@ -106,7 +124,7 @@ function newNode(
 function share(node: HearsayNode): void {
   globals[SHARED] = node;
   noteTestFile(node);
-  node.onClose("the shared node", () => {
+  node.addLibraryHook("the shared node", () => {
     if (globals[SHARED] === node) globals[SHARED] = undefined;
   });
 }

@@ -6,11 +6,12 @@ import { createInterface } from "node:readline";
 import { expect, test } from "vitest";
 
 const PROGRAM = join(import.meta.dirname, "test/exits-after-signal.mjs");
+const POSTPONED = "process.exit() returns and takes effect later\nclosed";
 const WARNING = "the process exits before its node has closed";
 
 test.skipIf(process.platform === "win32").each<[string, number, string, string]>([
-  ["a framework's exit closes the node first", 0, "framework", "closed"],
-  ["a framework's exit waits for a node that is closing", 143, "framework explicit", "closed"],
+  ["a framework's exit closes the node first", 0, "framework", POSTPONED],
+  ["a framework's exit waits for a node that is closing", 143, "framework explicit", POSTPONED],
   ["a framework's exit works after the node has closed", 0, "framework awaits-close", "closed"],
   ["an exit that reports a failure does not wait", 1, "framework", WARNING],
   ["another program exits at once, with a warning", 0, "explicit", WARNING],
@@ -26,5 +27,5 @@ test.skipIf(process.platform === "win32").each<[string, number, string, string]>
     if (line === "ready") child.kill("SIGTERM");
   });
   expect(await once(child, "close")).toEqual([status, null]);
-  expect(lines).toEqual(["ready", last]);
+  expect(lines).toEqual(["ready", ...last.split("\n")]);
 });

@@ -1,6 +1,7 @@
 /** The rules for signals, with a played process. `signals.slow.test.ts` has real ones. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { closeOnSignals } from "./signals.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
+import { HttpServers } from "./http-servers.ts";
 
 let listeners: Set<(signal: string) => void>;
 let acts: string[];
@@ -19,6 +20,7 @@ beforeEach(() => {
   [listeners, acts] = [new Set(), []];
   vi.useFakeTimers({ toFake: ["setTimeout", "performance"] });
   vi.stubGlobal(Symbol.for("hearsay.signals"), undefined);
+  vi.spyOn(HttpServers.prototype, "watch").mockReturnValue();
   playObservers(0);
   const played = {
     prependListener: (_: string, listener: () => void) => listeners.add(listener),

@@ -27,6 +27,7 @@ import type {
   TransportStream,
 } from "../api/index.ts";
 import { net } from "./builtins.ts";
+import type { ProcessHandles } from "./process-handles.ts";
 import { familyOf, isDualStack, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
 import { READ_BYTES, TcpStream } from "./tcp-stream.ts";
@@ -39,6 +40,8 @@ export interface TcpOptions {
   readonly bind: string;
   /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
   readonly ipv6Only?: boolean;
+  /** @internal */
+  readonly handles?: ProcessHandles;
   /**
    * The maximum number of concurrent accepted streams. Further streams are reset and counted as
    * `acceptedStreams`.
@@ -58,7 +61,7 @@ export interface TcpOptions {
   readonly lingerMs?: number;
 }
 
-type TcpLimits = Required<Omit<TcpOptions, "bind" | "ipv6Only">>;
+type TcpLimits = Required<Omit<TcpOptions, "bind" | "ipv6Only" | "handles">>;
 
 /** Bounds on the descriptors, memory and time that peers can take, far above normal use. */
 export const TCP_OPTIONS: OptionTable<TcpLimits> = optionTable<TcpLimits>({
@@ -77,6 +80,7 @@ const CHUNKS = /* @__PURE__ */ new Slab();
 export class TcpStreams implements StreamTransport {
   readonly #at: Address;
   readonly #isDual: boolean;
+  readonly #handles: ProcessHandles | undefined;
   readonly #maxAccepted: number;
   readonly #owner: TcpStreamOwner;
   readonly #troubles = new SocketTroubles((error) => this.#acceptor?.trouble(error));
@@ -92,6 +96,7 @@ export class TcpStreams implements StreamTransport {
   constructor(options: TcpOptions) {
     this.#at = parseAddress(options.bind);
     this.#isDual = isDualStack(this.#at, options);
+    this.#handles = options.handles;
     // The object may also have the options of UDP.
     const { maxAcceptedStreams, ...limits } = TCP_OPTIONS.resolve({
       maxAcceptedStreams: options.maxAcceptedStreams ?? undefined,
@@ -131,6 +136,7 @@ export class TcpStreams implements StreamTransport {
     if (this.#isClosed() || local === null || typeof local === "string") throw stateError("closed");
     server.on("error", (error) => this.#noteError(error));
     server.on("connection", (socket) => this.#accept(socket));
+    this.#handles?.addSocket(server);
     this.#acceptor = acceptor;
     this.#state = "bound";
     return toAddress(local.address, local.port) as Address;
@@ -202,6 +208,7 @@ export class TcpStreams implements StreamTransport {
 
   #keep(socket: Socket): TcpStream {
     const stream = new TcpStream(socket, this.#owner);
+    this.#handles?.addSocket(socket);
     this.#streams.add(stream);
     socket.once("close", () => this.#streams.delete(stream));
     return stream;

@@ -25,6 +25,7 @@ import {
 import type { Address, OptionTable } from "../core/kernel/index.ts";
 import type { DatagramListener, DatagramTransport } from "../api/index.ts";
 import { dgram } from "./builtins.ts";
+import type { ProcessHandles } from "./process-handles.ts";
 import { familyOf, isDualStack, socketHost, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
@@ -36,6 +37,8 @@ export interface UdpOptions {
   readonly bind: string;
   /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
   readonly ipv6Only?: boolean;
+  /** @internal */
+  readonly handles?: ProcessHandles;
   /**
    * The maximum number of datagrams that wait for the operating system. Further datagrams are
    * dropped and counted as `sendsInFlight`.
@@ -64,7 +67,7 @@ const SLOT_BYTES = 2_048;
  */
 const MAX_FREE_SLOTS = 128;
 
-type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only">>;
+type UdpLimits = Required<Omit<UdpOptions, "bind" | "ipv6Only" | "handles">>;
 
 export const UDP_OPTIONS: OptionTable<UdpLimits> = optionTable<UdpLimits>({
   // The slots take 2 MiB at most.
@@ -77,6 +80,7 @@ export class UdpDatagrams implements DatagramTransport {
   readonly #at: Address;
   readonly #family: Family;
   readonly #isDual: boolean;
+  readonly #handles: ProcessHandles | undefined;
   readonly #maxSends: number;
   readonly #wantedBuffer: number;
   readonly #troubles = new SocketTroubles((error) => this.#listener?.trouble(error));
@@ -93,6 +97,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#at = parseAddress(options.bind);
     this.#family = familyOf(this.#at);
     this.#isDual = isDualStack(this.#at, options);
+    this.#handles = options.handles;
     // The object may also have the options of TCP.
     const limits = UDP_OPTIONS.resolve({
       maxSendsInFlight: options.maxSendsInFlight ?? undefined,
@@ -139,6 +144,7 @@ export class UdpDatagrams implements DatagramTransport {
       const from = toAddress(host, source);
       if (from !== undefined) this.#listener?.datagram(from, bytes);
     });
+    this.#handles?.addSocket(socket);
     this.#state = "bound";
     this.#listener = listener;
     this.#growReceiveBuffer(socket);

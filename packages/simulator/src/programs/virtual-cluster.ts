@@ -532,10 +532,10 @@ export class VirtualCluster {
       const options = { ...given, name: given.name ?? name, ...(discovery && { discovery }) };
       return this.#nodeOn(hosted, options, this.#resolve(options, name));
     };
-    const sharedNode = (): HearsayNode => {
+    const sharedNode = (given?: Partial<NodeOptions>): HearsayNode => {
       checkAlive();
       if (hosted.latest?.active !== undefined) return hosted.latest.active;
-      const node = createNode({ closeOnSignals: true });
+      const node = createNode({ closeOnSignals: true, ...given });
       this.#execute(hosted, () => node.start());
       return node;
     };

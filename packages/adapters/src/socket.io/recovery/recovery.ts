@@ -87,6 +87,7 @@ export class Recovery {
   readonly #restoring = new Set<Promise<unknown>>();
   #isClosing = false;
   #hasReleased = false;
+  #hasSaidGoodbye = false;
 
   /** @param hasEmitted whether events without stamps have left this server already */
   constructor(program: ProgramNode, ports: RecoveryPorts, hasEmitted: boolean) {
@@ -130,6 +131,7 @@ export class Recovery {
     const peer = this.#peers.get(server);
     if (greeting.type === "hello") {
       this.journal.expect(greeting.stamp);
+      if (peer !== undefined) peer.hasClosed = false;
       this.meet(server, greeting.stamp);
     } else if (peer !== undefined) peer.hasClosed = true;
   }
@@ -140,6 +142,7 @@ export class Recovery {
     this.#peers.set(server, { run, hasClosed: false });
     // The server may have enabled recovery after it got the first greeting.
     this.greet(server);
+    if (this.#hasSaidGoodbye) this.#ports.greet({ type: "bye" }, server);
   }
 
   /** `undefined` is no answer. */
@@ -218,7 +221,14 @@ export class Recovery {
 
   /** Tells the other servers that they have all events of this one. */
   sayGoodbye(): void {
+    this.#hasSaidGoodbye = true;
     this.#ports.greet({ type: "bye" });
+  }
+
+  /** Undoes `handOver` and `sayGoodbye` for a new server in this process. */
+  resume(): void {
+    this.#isClosing = this.#hasReleased = this.#hasSaidGoodbye = false;
+    this.greet();
   }
 
   /** Reports each problem once. */

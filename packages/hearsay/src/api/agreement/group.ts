@@ -9,10 +9,11 @@ import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agree
 import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
 import {
   MAX_CLAIMS,
+  minMembers,
   needsOtherVoters,
   oldMembersHalt,
 } from "../../protocols/locks/agreement/index.ts";
-import { HearsayError, LazyMap } from "../../core/kernel/index.ts";
+import { HearsayError, LazyMap, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { hasTags, Rendezvous, weightOf } from "../../protocols/locks/ownership/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
@@ -21,6 +22,7 @@ import { noop } from "../noop.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Readiness } from "../rings/readiness.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
 
@@ -90,6 +92,10 @@ export class Group {
   #phase: "new" | "loading" | "open" | "closed" = "new";
   /** Without a policy, agreement starts only with the first claim. */
   #isDormant: boolean;
+  /** Whether this node drains, and has asked to leave the view. It still follows the leader. */
+  #hasSteppedDown = false;
+  /** When this node last made a claim while it was draining. */
+  #claimedAt = -Infinity;
 
   constructor(
     name: string,
@@ -230,6 +236,10 @@ export class Group {
     const claim: Claim = { options, id: this.#groups.nextId(), phase: "unsent", release };
     this.#claims.set(claim.id, claim);
     void Promise.resolve().then(() => {
+      if (this.#groups.isDraining) {
+        this.#claimedAt = this.#groups.clock.now();
+        this.reviewDrain();
+      }
       if (this.isClosed) this.#endClaim(claim.id, "ineligible");
       else this.#send(claim);
       this.wake();
@@ -249,12 +259,23 @@ export class Group {
     const { host, readiness } = this.#groups;
     const file = this.#file;
     if (host.running === undefined || this.isClosed) return;
-    if (!this.isEligible) this.#beforeRetiring();
+    if (!this.isEligible || this.#hasSteppedDown) this.#beforeRetiring();
     if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
     if (this.#phase !== "new" || readiness.by === undefined) return;
     if (file === undefined) return this.#openIfSafe(undefined);
     this.#phase = "loading";
     void file.read().then((saved) => this.#phase === "loading" && this.#openIfSafe(saved));
+  }
+
+  /** Only members of the view get locks and ticks, so a draining node is a member while it uses them. */
+  reviewDrain(): void {
+    const { isDraining, clock } = this.#groups;
+    const { state } = this;
+    if (!isDraining || state === undefined) return;
+    const isInUse = this.#claims.size > 0 || clock.now() - this.#claimedAt < RESPONSE_MS;
+    this.#hasSteppedDown = !isInUse && this.#hasSuccessors(state);
+    const { isEligible, weight } = this.#candidacy;
+    if (isEligible !== state.wanted.isEligible || weight !== state.wanted.weight) this.refresh();
   }
 
   /** The machine leaves the view when all grants are released. */
@@ -284,8 +305,22 @@ export class Group {
   }
 
   get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
-    const weight = weightOf(this.#groups.host.need().membership.local, this.options);
-    return { isEligible: this.isEligible, weight: this.options.locks === "standby" ? 0 : weight };
+    const { host, isDraining } = this.#groups;
+    const weight = weightOf(host.need().membership.local, this.options, isDraining);
+    const isEligible = this.isEligible && !this.#hasSteppedDown;
+    return { isEligible, weight: this.options.locks === "standby" ? 0 : weight };
+  }
+
+  /** Whether enough voters stay for the ring to work without the draining members. Standby voters would leave with the last user. */
+  #hasSuccessors({ ledger, rule }: Readonly<RingState>): boolean {
+    const { host, draining } = this.#groups;
+    const { membership } = host.need();
+    const staying = (ledger?.members ?? []).filter(({ name, isVoter, weight }) => {
+      return (
+        isVoter && weight > 0 && !draining.has(name) && membership.member(name)?.state === "alive"
+      );
+    });
+    return staying.length >= Math.max(1, minMembers(rule));
   }
 
   /**
@@ -403,6 +438,8 @@ export interface GroupContext {
   readonly clock: Clock;
   readonly readiness: Readiness;
   readonly isLeaving: boolean;
+  readonly isDraining: boolean;
+  readonly draining: DrainingMembers;
   readonly oldMembers: readonly string[];
   nextId(): number;
   command(command: RingCommand): void;

@@ -2,7 +2,11 @@
  * This node's part in agreement: its groups, and the disk and the arbiters that the machine asks for.
  * @module
  */
-import type { AgreementCommand, AgreementEvent } from "../../protocols/locks/agreement/index.ts";
+import type {
+  AgreementCommand,
+  AgreementEvent,
+  RingState,
+} from "../../protocols/locks/agreement/index.ts";
 import { listed, MAP_RING_PREFIX, needsNoStandby } from "../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
@@ -16,6 +20,7 @@ import { arbiterOf, resolveRingOptions } from "../rings/ring-options.ts";
 import type { ResolvedRingOptions } from "../rings/ring-options.ts";
 import { noop } from "../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
+import { DrainingMembers } from "./draining-members.ts";
 import { Group } from "./group.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
@@ -51,6 +56,9 @@ export class Groups implements Subsystem {
   readonly readiness: Readiness;
   /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
   isLeaving = false;
+  /** Whether the other members know that this node is draining. It then votes only in rings that need it. */
+  isDraining = false;
+  readonly draining: DrainingMembers = new DrainingMembers();
   /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
   sent: Promise<void> | undefined;
   readonly #files: VoterFiles;
@@ -175,6 +183,29 @@ export class Groups implements Subsystem {
     for (const { group } of this.#entries.values()) group.close();
     if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
     return this.#left.wait();
+  }
+
+  /** A draining node leaves the views that no longer need it, and returns to those that need it again. */
+  reviewDrain(): void {
+    for (const { group } of this.#entries.values()) group.reviewDrain();
+  }
+
+  /** Whether an exit would cost a ring a vote or its leader. Without other members, only ticks and an arbiter's record matter. */
+  isNeeded(isAlone: boolean): boolean {
+    return this.#inView.some(({ name }) => {
+      const {
+        ledger,
+        committed = [],
+        run,
+        lead,
+        rule,
+      } = this.host.need().agreement.ring(name) as RingState;
+      if (isAlone && rule !== "arbiter" && !ledger?.grants.size) return false;
+      return (
+        lead !== undefined ||
+        [...committed, ...(ledger?.members ?? [])].some((member) => member.run === run)
+      );
+    });
   }
 
   /** Whether a ring is open whose ticks no arbiter keeps. */

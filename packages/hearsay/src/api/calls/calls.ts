@@ -11,6 +11,7 @@ import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
 import { withCallerFrames } from "./caller-frames.ts";
 import { callListener } from "./listener.ts";
+import { OpenWaits } from "./open-waits.ts";
 import { TimeSlice } from "./time-slice.ts";
 
 type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached">;
@@ -21,6 +22,7 @@ const DONE = /* @__PURE__ */ Promise.resolve();
 export class Calls {
   /** Called when `pending` goes from 0 to 1, or from 1 to 0. */
   onPendingChange: () => void = noop;
+  readonly waits: OpenWaits = new OpenWaits();
   readonly #clock: CallsClock;
   readonly #slice: TimeSlice;
   #pending = 0;
@@ -97,6 +99,7 @@ export class Calls {
   }
 
   async #settle<T>(outcome: Promise<T>, options: AbortOptions | undefined): Promise<T> {
+    const period = this.waits.begin();
     if (this.#pending++ === 0) this.onPendingChange();
     try {
       return await outcome;
@@ -105,6 +108,7 @@ export class Calls {
     } finally {
       const pause = this.#slice.spend();
       if (pause !== undefined) await pause;
+      this.waits.end(period);
       if (--this.#pending === 0) this.onPendingChange();
     }
   }

@@ -44,6 +44,8 @@ export interface MissedEvents {
   readonly count: number;
 }
 
+type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits">>;
+
 type Listener = (event: never) => void;
 
 const NONE: readonly never[] = [];
@@ -73,7 +75,7 @@ export class Emitter<E extends Typed> {
   readonly #iterators = new LazySet<BufferedIterator<E>>();
   readonly #onError: (error: unknown, event: E) => void;
   readonly #bytesOf: (event: E) => number;
-  readonly #calls: Pick<Calls, "notify">;
+  readonly #calls: EmitterCalls;
   #missed = 0;
   #observers = 0;
   #isClosed = false;
@@ -82,7 +84,7 @@ export class Emitter<E extends Typed> {
   constructor(
     onError: (error: unknown, event: E) => void,
     bytesOf: (event: E) => number = () => 0,
-    calls: Pick<Calls, "notify"> = { notify: callListener },
+    calls: EmitterCalls = { notify: callListener },
   ) {
     this.#onError = onError;
     this.#bytesOf = bytesOf;
@@ -177,6 +179,15 @@ export class Emitter<E extends Typed> {
 
   /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
   events(buffer: EventBuffer, onEnd: () => void = noop): AsyncIterableIterator<E | MissedEvents> {
+    const period = this.#calls.waits?.begin() ?? 0;
+    const ended = (): void => {
+      this.#calls.waits?.end(period);
+      onEnd();
+    };
+    return this.#iterate(buffer, ended);
+  }
+
+  #iterate(buffer: EventBuffer, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
     const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
       if (this.#iterators.delete(iterator)) onEnd();
     });
@@ -188,7 +199,7 @@ export class Emitter<E extends Typed> {
   /** As `events`, for a reader that does not count as a listener. */
   observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
     this.#observers++;
-    return this.events(buffer, () => this.#observers--);
+    return this.#iterate(buffer, () => this.#observers--);
   }
 
   #add(type: string, given: Listener, called: Listener): Unsubscribe {

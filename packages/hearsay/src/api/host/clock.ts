@@ -6,6 +6,7 @@ import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec
 import type { Address, HearsayError, Instant, Rng } from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
+import type { ManagedNode, UnreferencedHandles } from "./managed-node.ts";
 import type { HostNetworks } from "./networks.ts";
 import type { Transport } from "./transport.ts";
 
@@ -135,7 +136,13 @@ export interface Ports {
    * Calls `close` at a termination signal, until the returned function is called. With `isByDefault`, it does not if the program
    * handles the signal. @default there are no signals
    */
-  readonly onSignal?: (close: (timeoutMs?: number) => void, isByDefault: boolean) => () => void;
+  readonly onSignal?: (
+    close: (timeoutMs?: number) => void,
+    isByDefault: boolean,
+    node?: ManagedNode,
+  ) => () => void;
+  /** Lets the process exit in spite of this platform's sockets and timers, and calls `onIdle` before it does. @internal */
+  readonly unref?: (onIdle: () => void) => UnreferencedHandles;
   /** Describes the process of a node that announces `address`. `bound` is `undefined` for a transport of the program. @internal */
   readonly process?: (address: Address, bound: Address | undefined) => HostProcess;
   /** Calls `last` just before the process exits, until the returned function is called. @internal */

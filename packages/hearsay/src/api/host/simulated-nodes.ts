@@ -8,5 +8,5 @@ import type { NodeOptions } from "../options/node-options.ts";
 /** The value of the global `Symbol.for("hearsay.simulator")` inside a simulated process. @internal */
 export interface SimulatedNodes {
   createNode(options: Partial<NodeOptions>): HearsayNode;
-  sharedNode(): HearsayNode;
+  sharedNode(options?: Partial<NodeOptions>): HearsayNode;
 }

@@ -14,6 +14,7 @@ import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
 import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver } from "../host/driver.ts";
+import type { UnreferencedHandles } from "../host/managed-node.ts";
 import { Emitter } from "../events/emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
@@ -55,6 +56,7 @@ export class Lifecycle implements ShutdownNode {
   #driver: Driver | undefined;
   #starting: Promise<void> | undefined;
   #hasRun = false;
+  #handles: UnreferencedHandles | undefined;
   #removeSignalHandlers: (() => void) | undefined;
   #removeExitHandler: (() => void) | undefined;
   #unwatchPlatform: (() => void) | undefined;
@@ -101,8 +103,18 @@ export class Lifecycle implements ShutdownNode {
       );
     }
     this.#state = "starting";
+    this.#holdProcess();
     this.#starting = this.calls.detached(() => this.#start());
     return this.#starting;
+  }
+
+  unref(): void {
+    if (this.#handles !== undefined || this.#isStopped()) return;
+    this.#handles = this.#ports.unref?.(() => {
+      if (this.#state !== "new") this.#close(this.#options.closeTimeoutMs);
+    });
+    this.calls.onPendingChange = () => this.#holdProcess();
+    this.#holdProcess();
   }
 
   halt(): void {
@@ -119,6 +131,7 @@ export class Lifecycle implements ShutdownNode {
     this.#commands.rejectAll(stopped());
     this.emitter.close();
     this.calls.flush();
+    this.#handles?.end();
     this.#removeSignalHandlers?.();
     const { name, logger } = this.#options;
     if (this.#hasRun) logger.info({ name }, "node stopped");
@@ -242,6 +255,8 @@ export class Lifecycle implements ShutdownNode {
     driver.start(machine, handler);
     running.exits.name(true);
     this.#removeExitHandler = this.#ports.onExit?.(() => {
+      if (this.shutdown.unfinished === undefined)
+        driver.command("membership", { type: "leaveAtExit" });
       running.exits.announceExit();
       void driver.stop();
     });
@@ -260,7 +275,7 @@ export class Lifecycle implements ShutdownNode {
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
     // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
     const withdraw = (): unknown => this.subsystems.readiness.by && seeds.withdraw?.();
-    if (seeds.withdraw !== undefined) this.shutdown.onClose("discovery", withdraw);
+    if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();
     seeds.start();
@@ -269,13 +284,42 @@ export class Lifecycle implements ShutdownNode {
   }
 
   #closeOnSignals(): void {
-    const { name, logger, closeOnSignals, closeTimeoutMs, discovery } = this.#options;
+    const { name, logger, closeOnSignals, closeTimeoutMs, discovery, database } = this.#options;
+    const { shutdown, calls } = this;
     if (!(closeOnSignals ?? discovery !== undefined)) return;
-    const close = (timeoutMs = closeTimeoutMs): void => {
+    const close = (timeoutMs = closeTimeoutMs, beforeAdapters?: () => Promise<void>): void => {
       logger.info({ name }, "node closes at a signal");
-      this.shutdown.close(timeoutMs).catch((error: Error) => this.trouble(error));
+      this.#close(timeoutMs, beforeAdapters);
     };
-    this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined);
+    this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined, {
+      closeTimeoutMs,
+      hasDatabase: database !== undefined,
+      hasProgramHooks: () => shutdown.hooks.hasProgramHooks,
+      runProgramHooks: () => void shutdown.hooks.endProgramHooks(),
+      drain: () => calls.detached(() => shutdown.drain()),
+      unfinished: () => shutdown.unfinished,
+      endPeriod: () => {
+        const { hasNewWait, hasLastingWait } = calls.waits.endPeriod();
+        return { hasNewWait, hasLastingWait: hasLastingWait || shutdown.hooks.hasClients };
+      },
+      unref: () => this.unref(),
+      close,
+    });
+  }
+
+  /** Closes the node without a call of the program. */
+  #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
+    this.calls
+      .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
+      .catch((error: Error) => this.trouble(error));
+    this.#holdProcess();
+  }
+
+  /** Calls on a node that was never started would wait for ever, so they keep no process alive. */
+  #holdProcess(): void {
+    this.#handles?.hold(
+      this.shutdown.hasBegun || (this.calls.pending > 0 && this.#state !== "new"),
+    );
   }
 
   #makeDriver(engine: Engine): Driver {

@@ -86,6 +86,7 @@ export function makeNode(
     admitMerge,
     hasSeeds,
     isForming: blueprint.isForming,
+    knowsDraining: true,
     allows,
     applicationState: () => serf?.sharedState(),
     ackPayload: () => serf?.ackPayload(),

@@ -20,7 +20,6 @@
  * @module
  */
 import { HearsayError, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
-import type { Unsubscribe } from "../events/emitter.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
@@ -32,6 +31,7 @@ import { FIRST_JOIN_MS } from "../rings/readiness.ts";
 import { Deadline } from "./deadline.ts";
 import type { Limit } from "./deadline.ts";
 import { CloseHooks } from "./close-hooks.ts";
+import { Drain } from "./drain.ts";
 import { ShutdownRun } from "./shutdown-run.ts";
 import type { Work } from "./work.ts";
 
@@ -76,12 +76,14 @@ const LAST_WRITES_MS = ROUND_TRIP_MS;
 const JOIN_MS = ROUND_TRIP_MS;
 
 export class Shutdown {
+  readonly hooks: CloseHooks;
   readonly #node: ShutdownNode;
   readonly #clock: Clock;
   readonly #deadline: Deadline;
-  readonly #hooks: CloseHooks;
   /** The run of `close` or `stop`, whichever came first. */
   #final: ShutdownRun | undefined;
+  #drain: Drain | undefined;
+  #beforeAdapters: (() => Promise<void>) | undefined;
   #isClosing = false;
   #missedSuccessors: string[] = [];
 
@@ -89,17 +91,37 @@ export class Shutdown {
     this.#node = node;
     this.#clock = clock;
     this.#deadline = new Deadline(clock);
-    this.#hooks = new CloseHooks((what, error) => node.threw(what, error));
+    this.hooks = new CloseHooks((what, error) => node.threw(what, error));
   }
 
-  onClose(name: string, end: () => unknown): Unsubscribe {
-    return this.#hooks.add(name, end);
+  /** Whether `close` or `stop` was called. */
+  get hasBegun(): boolean {
+    return this.#final !== undefined;
   }
 
-  async close(timeoutMs: number): Promise<void> {
+  /** Hands over what the cluster needs from this node, which keeps serving. A further call flushes at once. */
+  drain(): void {
+    if (this.#drain !== undefined) return this.#drain.review();
+    if (this.#final !== undefined || this.#node.running === undefined) return;
+    this.#drain = new Drain(this.#node, this.#clock);
+    this.hooks.drain();
+    this.#drain.start();
+  }
+
+  /** Names something that an exit at this moment would lose, interrupt or skip. */
+  get unfinished(): string | undefined {
+    const hook = this.hooks.unfinished;
+    if (hook !== undefined) return `closing ${JSON.stringify(hook)}`;
+    if (this.#drain === undefined || this.#node.running === undefined) return "its shutdown";
+    return this.#drain.unfinished;
+  }
+
+  /** @param beforeAdapters see `CloseHooks.endEach` */
+  async close(timeoutMs: number, beforeAdapters?: () => Promise<void>): Promise<void> {
     this.#deadline.set(timeoutMs);
     if (this.#final !== undefined || this.#node.running === undefined) return this.stop();
     this.#isClosing = true;
+    this.#beforeAdapters = beforeAdapters;
     await this.#end("close", async (run) => {
       const isKnown = await this.#closeSteps(run);
       await this.#lastSteps(run);
@@ -302,7 +324,7 @@ export class Shutdown {
     const inOrder = this.#limit("hooksInOrder", ownMs.inOrder);
     const limit = this.#limit("work", ownMs.all);
     const late: Work[] = [];
-    for (const part of this.#hooks.endEach()) {
+    for (const part of this.hooks.endEach(this.#beforeAdapters)) {
       late.push(...(late.length > 0 ? [part] : await run.work([part], inOrder)));
     }
     await this.#endWork(run, late, limit);
@@ -390,6 +412,7 @@ export class Shutdown {
   async #closeSockets(run: ShutdownRun): Promise<void> {
     try {
       this.#node.halt();
+      this.#drain?.stop();
       const released = this.#node.release();
       this.#deadline.interrupt(stopped());
       if (this.#isKilled) return await released;

@@ -153,8 +153,15 @@ export class Locks implements Subsystem {
           resolve({ ...run, release, [Symbol.asyncDispose]: release });
         });
       const held = this.run(name, hold, options);
-      held.catch(reject);
+      const { waits } = this.#rings.host.calls;
+      const period = waits.begin();
+      void held.catch(reject).then(() => waits.end(period));
     });
+  }
+
+  /** Whether this node holds any lock. */
+  get isHeld(): boolean {
+    return [...this.#calls].some(({ work }) => work !== undefined);
   }
 
   start(): void {}

@@ -70,6 +70,7 @@ export class ClosingMaps {
   #begun: Promise<string[]> | undefined;
   /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
   #isNodeEnding = false;
+  #isDraining = false;
   #isFinished = false;
 
   constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites) {
@@ -86,6 +87,24 @@ export class ClosingMaps {
   /** Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit and reports their outcome. */
   beginAll(open: ReadonlyMap<string, unknown>): void {
     this.#begun = this.all(open, DAY_MS);
+  }
+
+  /** Like `beginAll`, unless the last hand-overs are still running or cover everything. */
+  drain(open: ReadonlyMap<string, unknown>): void {
+    if (this.#isDraining || this.#isFinished) return;
+    if (this.#isNodeEnding && !this.lacksSuccessor(open)) return;
+    this.#isDraining = true;
+    this.beginAll(open);
+    void this.#begun?.then(() => (this.#isDraining = false));
+  }
+
+  lacksSuccessor(open: ReadonlyMap<string, unknown>): boolean {
+    return [...open.keys(), ...this.#handing.keys()].some((name) => {
+      const store = this.#ports.host.store(name);
+      return (
+        store === undefined || (store.hasContents && store.copies.custody.successor === undefined)
+      );
+    });
   }
 
   /**

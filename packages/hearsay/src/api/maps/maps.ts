@@ -233,6 +233,16 @@ export class Maps implements Subsystem {
     return this.#withStores().size > 0;
   }
 
+  /** Whether a map has contents that no staying replica has confirmed. @internal */
+  get lacksSuccessor(): boolean {
+    return this.#closing.lacksSuccessor(this.#withStores());
+  }
+
+  /** Begins the hand-overs of a draining node. Its maps stay usable, so call this again after further writes. @internal */
+  drain(): void {
+    this.#closing.drain(this.#withStores());
+  }
+
   get snapshots(): Snapshots | undefined {
     return this.#ports.snapshots;
   }

@@ -236,8 +236,9 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    */
   readonly closeTimeoutMs?: number;
   /**
-   * Whether SIGTERM and SIGINT close the node before they terminate the process. With `true`, the
-   * node closes even if your program has its own signal listener, which must then exit the process.
+   * Whether SIGTERM and SIGINT close the node before they terminate the process. Set `false` if your
+   * program calls `close()` itself. With `true`, a node of `createNode` closes even if your program
+   * has its own signal listener, which must then exit the process.
    * @default enabled with `discovery`, unless the program has its own listener
    */
   readonly closeOnSignals?: boolean;

@@ -13,6 +13,7 @@ import { describeThrown, IdTable, LazyMap, LazySet, optionError } from "../../co
 import type { ErrorCode, Thrown } from "../../core/kernel/index.ts";
 import { MAX_HANDLER_BYTES } from "../../protocols/messages/requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../protocols/messages/requests/index.ts";
+import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import type { Work } from "../lifecycle/work.ts";
 import { noop } from "../noop.ts";
@@ -68,6 +69,8 @@ export class HandlerRefusal extends Error {
 }
 
 export class Handlers {
+  /** Whether a request has come to this node as the owner of a key in a ring. */
+  hasServedKeys = false;
   readonly #ports: HandlerPorts;
   readonly #byName = new Map<string, RequestHandler>();
   readonly #running = new IdTable<RunningRequest>();
@@ -167,6 +170,7 @@ export class Handlers {
       const message = `no handler for ${JSON.stringify(name)}: call node.handle there`;
       return this.#refuse(handling, "ERR_NO_HANDLER", message, false);
     }
+    this.hasServedKeys ||= key !== undefined && name !== UPDATE_REQUESTS;
     if (key !== undefined && this.#withoutKeys.has(name)) {
       return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
     }

@@ -310,7 +310,9 @@ export class Ring {
     if (this.#isSeenStale) {
       const rings = this.#rings;
       const isReady = rings.groups.readiness.by !== undefined;
-      const view = isReady ? makeView(rings.visibleMembers(), this.options) : NO_VIEW;
+      const members = isReady ? rings.visibleMembers() : [];
+      const draining = rings.groups.draining.withoutKeys(members);
+      const view = isReady ? makeView(members, this.options, draining) : NO_VIEW;
       // Most changes of members move no key, and then no watcher is called.
       if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
       this.#isSeenStale = false;

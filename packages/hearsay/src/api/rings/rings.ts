@@ -10,7 +10,11 @@ import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { HearsayError, LazyMap, LazySet } from "../../core/kernel/index.ts";
 import type { DatabaseServices, NodeEvent, Rng } from "../../core/kernel/index.ts";
-import type { MemberView, MembershipConfig } from "../../protocols/membership/swim/index.ts";
+import type {
+  MemberEvent,
+  MemberView,
+  MembershipConfig,
+} from "../../protocols/membership/swim/index.ts";
 import type { Groups } from "../agreement/groups.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Clock } from "../host/clock.ts";
@@ -191,6 +195,7 @@ export class Rings implements Subsystem {
   deliver(event: NodeEvent): boolean {
     if (!MEMBER_CHANGES.has(event.type)) return false;
     this.joinTime.handleEvent(event);
+    this.groups.draining.update((event as MemberEvent).member);
     if (event.type === "join") this.#joinExchanges.memberAdded();
     this.#changed();
     return false;

@@ -131,6 +131,11 @@ export class Publications {
     return this.#hasPublished;
   }
 
+  /** The number of messages that this node has sent or queued. */
+  get count(): number {
+    return this.#number + this.#broadcast + this.#queue.length;
+  }
+
   /** The members that `handOn` waits for. */
   get awaited(): readonly string[] {
     return [...new Set(this.#awaited)];

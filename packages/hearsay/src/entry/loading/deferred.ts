@@ -53,6 +53,6 @@ function createDeferredNode<Metadata = unknown>(
   return makeProcessNode(options, construct);
 }
 
-function sharedDeferredNode(): HearsayNode {
-  return sharedProcessNode(construct);
+function sharedDeferredNode(options?: Partial<NodeOptions>): HearsayNode {
+  return sharedProcessNode(options, construct);
 }

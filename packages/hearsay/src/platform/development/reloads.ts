@@ -7,6 +7,7 @@ import type { HearsayNode, NodeOptions } from "../../api/index.ts";
 import { optionError } from "../../core/kernel/index.ts";
 import { testRunName } from "../auto/test-run.ts";
 import { intercept } from "../intercept.ts";
+import { describeOptions } from "../option-description.ts";
 import { callSiteOf } from "./call-site.ts";
 import type { CallSite } from "./call-site.ts";
 import { Evaluations, usesGlobals } from "./evaluations.ts";
@@ -15,8 +16,6 @@ import { Registrations } from "./registrations.ts";
 
 /** The state of the process on the global object, because Next.js also reloads this library. On a node, a mark for adapters. */
 const RELOADS = Symbol.for("hearsay.reloads");
-/** How deeply options are compared. Enough for every table of options. */
-const OPTION_DEPTH = 5;
 
 interface KeptNode {
   readonly node: HearsayNode;
@@ -64,7 +63,7 @@ export class Reloads {
     const owner = this.#evaluations.of(site, call) ?? this.#evaluations.ofFunction(caller, call);
     const key = `${owner.file} ${cluster} ${owner.clusters.filter((one) => one === cluster).length}`;
     const position = owner.clusters.push(cluster) - 1;
-    const [known, described] = [this.#kept.get(key), describe(options, OPTION_DEPTH)];
+    const [known, described] = [this.#kept.get(key), describeOptions(options)];
     if (known?.options === described) {
       Object.assign(known, { starts: known.starts + 1, owner, position });
       return known.node;
@@ -152,17 +151,5 @@ function clusterOf(options: Partial<NodeOptions>): string {
     seeds,
     discovery,
   } = options;
-  return describe([cluster, label, secret, encryption, seeds, discovery], OPTION_DEPTH);
-}
-
-/** Equal for options that two evaluations of the same code have made, although their functions and pools are new objects. */
-function describe(value: unknown, depth: number): string {
-  if (typeof value !== "object" || value === null || ArrayBuffer.isView(value))
-    return String(value);
-  const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
-  if (!isPlain || depth === 0) return "object";
-  const entries = Object.entries(value).map(([key, one]) => {
-    return `${key}: ${typeof one === "function" || key === "logger" ? "" : describe(one, depth - 1)}`;
-  });
-  return `{${entries.join(", ")}}`;
+  return describeOptions([cluster, label, secret, encryption, seeds, discovery]);
 }

@@ -32,6 +32,7 @@ export type {
 export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
 export { MAP_RING_PREFIX } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
+export { minMembers } from "./quorums.ts";
 export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
 export { listed, oldMembersHalt } from "./halt.ts";

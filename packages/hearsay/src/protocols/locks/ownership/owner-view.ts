@@ -88,14 +88,24 @@ export const NO_VIEW: OwnerView = { owners: new Rendezvous([]), refusal: NOT_REA
 /** The greatest weight of a member. Greater weights count as this value. */
 const MAX_WEIGHT = 1_000_000;
 
+/** 2^-52. With this factor on its weight, a draining member is last in line for every key, but still serves if no other member can. */
+const DRAINING_SHARE = Number.EPSILON;
+
 /**
  * The members that can own keys. Suspects are included: most of them are alive, and their keys
  * should not move twice.
  */
-export function makeView(members: readonly OwningMember[], rules: OwnerRules): OwnerView {
+export function makeView(
+  members: readonly OwningMember[],
+  rules: OwnerRules,
+  draining?: ReadonlySet<string>,
+): OwnerView {
   const able = members.filter((member) => isLivingMember(member) && hasTags(member, rules));
   return ownersAmong(
-    able.map((member) => ({ name: member.name, weight: weightOf(member, rules) })),
+    able.map((member) => ({
+      name: member.name,
+      weight: weightOf(member, rules, draining?.has(member.name)),
+    })),
   );
 }
 
@@ -142,10 +152,14 @@ export function hasTags({ tags: own }: OwningMember, { tags }: OwnerRules): bool
 }
 
 /**
- * A member without the tag, or with a text that is no number, has weight 1. With 0 it owns nothing.
+ * A member without the tag, or whose tag is not a number, has weight 1. With 0 it owns nothing.
  */
-export function weightOf({ tags }: OwningMember, { weightTag }: OwnerRules): number {
+export function weightOf(
+  { tags }: OwningMember,
+  { weightTag }: OwnerRules,
+  isDraining = false,
+): number {
   const text = weightTag === undefined ? undefined : tags.get(weightTag);
   const weight = text === undefined || text.trim() === "" ? 1 : Number(text);
-  return weight >= 0 ? Math.min(weight, MAX_WEIGHT) : 1;
+  return (weight >= 0 ? Math.min(weight, MAX_WEIGHT) : 1) * (isDraining ? DRAINING_SHARE : 1);
 }

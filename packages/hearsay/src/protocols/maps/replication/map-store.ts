@@ -405,6 +405,11 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return gained;
   }
 
+  /** Whether the store has or is loading anything that a successor would need. @internal */
+  get hasContents(): boolean {
+    return this.index.tree.size > 0 || this.changes > 0 || this.loading.isPending;
+  }
+
   /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
   rests({ now }: StoreTurn): boolean {
     if (this.copies.isEnding) return false;

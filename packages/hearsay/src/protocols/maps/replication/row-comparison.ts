@@ -297,7 +297,7 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
   const { pulls } = store.transfer;
   return {
     custody: copies.custody,
-    isNeeded: () => store.index.tree.size > 0 || store.changes > 0 || store.loading.isPending,
+    isNeeded: () => store.hasContents,
     isLoading: () => store.loading.isPending,
     isRequested: () => copies.isHandingOn,
     ended: (turn) => copies.handedOver(turn),

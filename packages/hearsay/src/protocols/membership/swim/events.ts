@@ -109,6 +109,10 @@ export type MembershipCommand =
   | { readonly type: "setAckPayload"; readonly payload: Uint8Array | undefined }
   /** This node knows its cluster now. No outcome. @internal */
   | { readonly type: "formed" }
+  /** Leaves, and tells some members directly, because the process exits before the next gossip. No outcome. @internal */
+  | { readonly type: "leaveAtExit" }
+  /** Announces that this node will exit soon. Outcome: `tagsSet`. @internal */
+  | { readonly type: "drain"; readonly id: number }
   /** Replaces this node's tags. Outcome: `tagsSet`. */
   | { readonly type: "setTags"; readonly id: number; readonly tags: Tags };
 

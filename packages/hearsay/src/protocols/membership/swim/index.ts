@@ -40,6 +40,7 @@ export {
   clusterIn,
   namesTwoClusters,
   decodeTags,
+  drainStateIn,
   encodeTags,
   MAX_CLUSTER_BYTES,
   MAX_META_BYTES,

@@ -82,7 +82,7 @@ import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
 import { SelfDistrust } from "./probing/self-distrust.ts";
 import { channelsIn, FORMING, namesTwoClusters } from "./tags.ts";
-import type { Tags } from "./tags.ts";
+import type { DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
@@ -119,6 +119,8 @@ export interface MembershipInit extends MembershipHooks {
    * @default false @internal
    */
   readonly isForming?: boolean | undefined;
+  /** Whether the node announces that it takes over the keys of draining members. @default false @internal */
+  readonly knowsDraining?: boolean | undefined;
   /**
    * The user state of each state exchange, such as Serf's clocks and recent events.
    * @default nothing
@@ -190,6 +192,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   private readonly updates: WaitingCommands = { ids: [], deadline: NEVER };
   private tags: Tags;
   private channels: ChannelSet;
+  private drainState: DrainState | undefined;
   readonly #config: MembershipConfig;
   readonly #cluster: string | undefined;
   readonly #ownName: string;
@@ -222,7 +225,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     const self = new LocalMember(table.addSelf(claim, address, { type: "started" }, init.now));
     this.self = self;
     this.channels = init.isForming === true ? FORMING : NO_CHANNELS;
-    self.setMeta(ownMeta(tags, this.channels, cluster));
+    this.drainState = init.knowsDraining === true ? "serving" : undefined;
+    self.setMeta(ownMeta(tags, this.channels, cluster, this.drainState));
     this.tags = new Map(tags);
 
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
@@ -529,7 +533,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for the channels */
   #start(channels: ChannelSet, now: Instant, rng: Rng): void {
     this.channels = (channels | (this.channels & FORMING)) as ChannelSet;
-    this.self.setMeta(ownMeta(this.tags, this.channels, this.#cluster));
+    this.self.setMeta(ownMeta(this.tags, this.channels, this.#cluster, this.drainState));
     this.pinger.start(rng);
     this.prober.start(now, rng);
     this.gossiper.start(now, rng);
@@ -712,6 +716,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
           return this.#askSeeds(command.addresses, rng);
         case "leave":
           return this.#leave(command.id, now);
+        case "leaveAtExit":
+          return this.claims.leaveAtExit();
         case "forceLeave":
           return this.#forceLeave(command.id, command.name);
         case "ping":
@@ -722,6 +728,9 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
           return this.pinger.setAckPayload(command.payload);
         case "setTags":
           return this.#setTags(command.id, command.tags, now);
+        case "drain":
+          this.drainState = "draining";
+          return this.#setTags(command.id, this.tags, now);
         case "formed":
           return this.#formed();
         default:
@@ -795,7 +804,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   #setTags(id: number, tags: Tags, now: Instant): void {
     this.#refuseAfterLeave("setTags");
     refuseTooMany("setTags", this.updates.ids.length);
-    if (!this.claims.updateSelf(ownMeta(tags, this.channels, this.#cluster))) {
+    if (!this.claims.updateSelf(ownMeta(tags, this.channels, this.#cluster, this.drainState))) {
       throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
     }
     this.tags = new Map(tags);
@@ -807,7 +816,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
     this.formingPartners.clear();
     this.channels = (this.channels & ~FORMING) as ChannelSet;
-    this.claims.updateSelf(ownMeta(this.tags, this.channels, this.#cluster));
+    this.claims.updateSelf(ownMeta(this.tags, this.channels, this.#cluster, this.drainState));
   }
 
   #refuseAfterLeave(command: string): void {

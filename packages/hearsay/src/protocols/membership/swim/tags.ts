@@ -37,6 +37,12 @@ export const CAPABILITY_TAG = "hs";
 /** The capability of a node that does not know its cluster yet. */
 export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 
+/** Whether a member will exit soon. A member without this state does not know that members can drain. @internal */
+export type DrainState = "serving" | "draining";
+
+/** The last letter of the capability tag. It has no bit in a `ChannelSet`, and earlier versions ignore it. */
+export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
+
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
 
@@ -96,6 +102,13 @@ export function decodeTags(meta: Uint8Array | undefined): Tags {
 export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
   const letters = ownTag(meta, CAPABILITY_TAG);
   return letters === undefined ? NO_CHANNELS : parseChannels(letters);
+}
+
+/** @internal */
+export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefined {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
+  return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
 }
 
 /** The cluster name in a member's metadata, if there is one. */

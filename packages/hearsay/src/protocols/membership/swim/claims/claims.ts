@@ -96,6 +96,9 @@ interface Admission extends MembershipHooks {
   readonly cluster?: string | undefined;
 }
 
+/** memberlist retransmits a claim 12 times among 100 to 999 members: four rounds of three. */
+const EXIT_ROUNDS = 4;
+
 export class Claims implements SuspicionEffects {
   readonly suspicions: Suspicions;
   readonly takeovers: Takeovers;
@@ -567,6 +570,16 @@ export class Claims implements SuspicionEffects {
     this.#table.setState(self, "left", { type: "leaving" }, this.#call.now);
     this.#spread({ type: "dead", incarnation, node: name, from: name });
     this.#emit("leave", self, self.reason);
+  }
+
+  /** Sends the leave to as many members as several rounds of gossip would. They spread it further. */
+  leaveAtExit(): void {
+    if (!this.#local.isLeaving) this.leave();
+    const { now, rng, effects } = this.#call;
+    const count = EXIT_ROUNDS * this.#config.gossipNodes;
+    for (const { peer } of this.#table.gossipTargets(count, now, rng)) {
+      effects.send(peer, this.#local.leaveClaim as Dead);
+    }
   }
 
   // Changes of state. Each first updates the row, the peer and the timers, and reports last: to

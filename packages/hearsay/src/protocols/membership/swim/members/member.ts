@@ -14,7 +14,14 @@ import type {
   PeerId,
 } from "../../../../core/kernel/index.ts";
 import type { Reason } from "../reasons.ts";
-import { FORMING, CAPABILITY_TAG, CLUSTER_TAG, channelsIn, decodeTags } from "../tags.ts";
+import {
+  FORMING,
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  channelsIn,
+  decodeTags,
+  drainStateIn,
+} from "../tags.ts";
 import type { Tags } from "../tags.ts";
 import { OWN_VERSIONS } from "../versions.ts";
 import type { Alive } from "../wire.ts";
@@ -166,6 +173,7 @@ export function viewOf(member: Viewed): MemberView {
  */
 export function hasOnlyFormed(before: Uint8Array | undefined, after: Uint8Array): boolean {
   if (before === undefined || (channelsIn(before) ^ channelsIn(after)) !== FORMING) return false;
+  if (drainStateIn(before) !== drainStateIn(after)) return false;
   const [old, present] = [tagsOf(before), tagsOf(after)];
   return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);
 }

@@ -1,10 +1,13 @@
 /** How and when a process exits after a signal. `process` is a mock, so no real signal is sent. */
-import { channel } from "node:diagnostics_channel";
 import { EventEmitter } from "node:events";
-import { Server } from "node:http";
-import { expect, test, vi } from "vitest";
-import { ServerDrain } from "./server-drain.ts";
-import { closeOnSignals, closeSharedNodeOnSignals } from "./signals.ts";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import type { ManagedNode } from "../api/index.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
+import { HttpServers } from "./http-servers.ts";
+
+// A process that is exiting never unsubscribes, and would reset the requests of later tests.
+beforeEach(() => void vi.spyOn(HttpServers.prototype, "watch").mockReturnValue());
+afterEach(() => void vi.restoreAllMocks());
 
 const EXITED = new Error("the process has exited");
 
@@ -52,7 +55,16 @@ class MockProcess extends EventEmitter {
 function mocked(body: (mock: MockProcess) => void): () => void {
   return () => {
     const mock = new MockProcess();
-    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "setImmediate", "performance"] });
+    vi.useFakeTimers({
+      toFake: [
+        "setTimeout",
+        "clearTimeout",
+        "setInterval",
+        "clearInterval",
+        "setImmediate",
+        "performance",
+      ],
+    });
     for (const name of ["signals", "framework-exits", "draining-frameworks"]) {
       vi.stubGlobal(Symbol.for(`hearsay.${name}`), undefined);
     }
@@ -79,7 +91,7 @@ test(
     mock.receive("SIGTERM");
     mock.exit(0);
     endA();
-    vi.runAllTimers();
+    vi.advanceTimersByTime(1000);
     expect(mock.acts.splice(0)).toEqual(["closes a", "closes b"]);
     endB();
     expect(() => vi.runAllTimers()).toThrow(EXITED);
@@ -167,42 +179,74 @@ test(
   }),
 );
 
-test(
-  "the shared node closes after the HTTP server in the remaining time, and the exit waits for it",
+/** Sends a signal that the program handles to a shared node with these traits. */
+function signalShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): void {
+  const node: ManagedNode = {
+    closeTimeoutMs: 8000,
+    hasDatabase: false,
+    hasProgramHooks: () => false,
+    runProgramHooks: () => mock.acts.push("runs hooks"),
+    drain() {},
+    unfinished: () => undefined,
+    endPeriod: () => ({ hasNewWait: false, hasLastingWait: false }),
+    unref() {},
+    close: (ms) => mock.acts.push(`closes at ${performance.now()} within ${ms}`),
+    ...traits,
+  };
+  closeOnSignals(() => {}, false, node, true);
+  mock.on("SIGTERM", () => {}).receive("SIGTERM");
+}
+
+const waits = (hasNewWait: boolean, hasLastingWait: boolean) => ({
+  endPeriod: () => ({ hasNewWait, hasLastingWait }),
+});
+
+test.each<[string, Partial<ManagedNode>, "isListening" | "isBusy" | undefined, number | undefined]>(
+  [
+    ["nothing waits for it", {}, undefined, undefined],
+    ["the program has a hook", { hasProgramHooks: () => true }, undefined, 0],
+    ["an iterator is open", waits(true, true), undefined, 5000],
+    ["an iterator is open, and an idle server listens", waits(true, true), "isListening", 30_000],
+    ["an iterator is open, and a request runs", waits(true, true), "isBusy", undefined],
+    ["only its pool is in use", { hasDatabase: true }, undefined, 30_000],
+    [
+      "it has a pool and gets calls",
+      { hasDatabase: true, ...waits(true, false) },
+      undefined,
+      undefined,
+    ],
+    ["it has a pool, and a server listens", { hasDatabase: true }, "isListening", undefined],
+  ],
+)("when a draining node closes before the process is idle: %s", (_, traits, servers, atMs) => {
+  if (servers) vi.spyOn(HttpServers.prototype, servers, "get").mockReturnValue(true);
   mocked((mock) => {
-    const end = closeSharedNodeOnSignals(
-      (ms) => mock.acts.push(`closes within ${ms}`),
-      new ServerDrain(8000),
-    );
-    try {
-      const server = new Server();
-      channel("http.server.request.start").publish({ server });
-      mock.on("SIGTERM", () => server.once("close", () => mock.exit(0)));
-      mock.receive("SIGTERM");
-      vi.advanceTimersByTime(1000);
-      expect(mock.acts).toEqual([]);
-      server.emit("close");
-      expect(mock.acts.splice(0)).toEqual(["closes within 7000"]);
-    } finally {
-      end();
-    }
-    expect(() => vi.runAllTimers()).toThrow(EXITED);
-    expect(mock.acts).toEqual(["exits 0"]);
+    signalShared(mock, traits);
+    vi.advanceTimersByTime(60_000);
+    expect(mock.acts).toEqual(atMs === undefined ? [] : [`closes at ${atMs} within 8000`]);
+  })();
+});
+
+test(
+  "with hooks of the program, the shared node closes after the HTTP servers in the remaining time",
+  mocked((mock) => {
+    const isOpen = vi.spyOn(HttpServers.prototype, "isOpen", "get").mockReturnValue(true);
+    signalShared(mock, { hasProgramHooks: () => true });
+    vi.advanceTimersByTime(5990);
+    isOpen.mockReturnValue(false);
+    vi.advanceTimersByTime(1000);
+    expect(mock.acts).toEqual(["runs hooks", "closes at 6000 within 3000"]);
   }),
 );
 
 test(
-  "the exit waits for the shared node although no server has had a request",
+  "an exit waits for unfinished work, but not for the rest of the close",
   mocked((mock) => {
-    const end = closeSharedNodeOnSignals(() => mock.acts.push("closes"), new ServerDrain(8000));
-    try {
-      mock.on("SIGTERM", () => mock.exit(0));
-      mock.receive("SIGTERM");
-      expect(mock.acts.splice(0)).toEqual(["closes"]);
-    } finally {
-      end();
-    }
-    expect(() => vi.runAllTimers()).toThrow(EXITED);
-    expect(mock.acts).toEqual(["exits 0"]);
+    let unfinished: string | undefined = "its jobs";
+    signalShared(mock, { unfinished: () => unfinished });
+    mock.exit(0);
+    vi.advanceTimersByTime(1000);
+    unfinished = undefined;
+    expect(() => vi.advanceTimersByTime(10)).toThrow(EXITED);
+    expect(mock.acts).toEqual(["closes at 0 within 8000", "exits 0"]);
   }),
 );
