@@ -12,7 +12,7 @@ import type { CommandLine } from "./test/within.ts";
 
 test("the chat needs at most 12 lines to set hearsay up and to end it", () => {
   const lines = fileOfChat("chat.mjs").split("\n");
-  const ofHearsay = /hearsay|\bnode\.|create(?:Node|Adapter|ExpressStore|Coordinator)/u;
+  const ofHearsay = /hearsay|\bnode\.|sharedNode|create(?:Adapter|ExpressStore|Coordinator)/u;
   expect(lines.filter((line) => !line.startsWith("//") && ofHearsay.test(line))).toHaveLength(12);
 });
 
@@ -48,7 +48,7 @@ describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {
   test("the chat goes through a deployment with the node of the page", DEPLOYMENT, async () => {
     const folder = slowChat();
     writeFileSync(join(folder, "node.mjs"), blockOf("platforms", "node.mjs"));
-    const ownNode = /^const node = createNode.*$/mu;
+    const ownNode = /^const node = sharedNode.*$/mu;
     const chat = fileOfChat("chat.mjs").replace(ownNode, 'import { node } from "./node.mjs";');
     writeFileSync(join(folder, "chat.mjs"), chat);
     const pg = { PGHOST: "127.0.0.1", PGPORT: `${postgres.connection.port}`, PGUSER: "postgres" };

@@ -1,19 +1,25 @@
 /** The PM2 commands of docs/deploy/one-machine.md, under a real PM2. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../scripts/free-port.mjs";
 import { sized } from "../scripts/gate.mjs";
-import { CHAT_ENV, DEPLOYMENT, START_MS } from "./test/chat.ts";
+import { CHAT_ENV, DEPLOYMENT, HEARSAY_SECRET, START_MS } from "./test/chat.ts";
 import { blockOf, slowChat } from "./test/deploy-pages.ts";
 import { usePm2 } from "./test/pm2.ts";
+import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
 import { until } from "./test/until.ts";
 import { underLoad } from "./test/visitors.ts";
 
 /** Returns PM2's own log. */
-async function deployUnderLoad(app: string, start: string, deploy: string): Promise<string> {
+async function deployUnderLoad(
+  app: string,
+  start: string,
+  deploy: string,
+  env = {},
+): Promise<string> {
   const door = { port: await freePort() };
-  const { pm2, shell, output, ownLog } = usePm2({ PORT: `${door.port}`, ...CHAT_ENV });
+  const { pm2, shell, output, ownLog } = usePm2({ PORT: `${door.port}`, ...CHAT_ENV, ...env });
   await shell(start, app);
   const workers = JSON.parse((await pm2("jlist")).stdout).length;
   const started = (count: number) =>
@@ -37,6 +43,25 @@ test("a reload fails no request and logs nobody out", DEPLOYMENT, async () => {
   const log = await deployUnderLoad(slowChat(), start, blockOf("one-machine", "Deploy with PM2"));
   expect(log).not.toContain("SIGKILL");
 });
+
+test.skipIf(lacksPostgres())(
+  "three workers with PostgreSQL serve through a shutdown delay of 10 s",
+  DEPLOYMENT,
+  async () => {
+    const postgres = await PostgresServer.create();
+    onTestFinished(() => postgres.remove());
+    const DATABASE_URL = `postgres://postgres@127.0.0.1:${postgres.connection.port}/postgres`;
+    const env = {
+      DATABASE_URL,
+      HEARSAY_SECRET,
+      HEARSAY_BIND: "127.0.0.1:0",
+      SHUTDOWN_DELAY_MS: "10000",
+    };
+    const start = "pm2 start chat.mjs -i 3 --kill-timeout 60000 --listen-timeout 120000";
+    const log = await deployUnderLoad(slowChat(), start, "pm2 reload chat", env);
+    expect(log).not.toContain("SIGKILL");
+  },
+);
 
 test("the commands for Windows stop every worker by a message", DEPLOYMENT, async () => {
   const app = slowChat();

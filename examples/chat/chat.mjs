@@ -1,12 +1,13 @@
 // A chat with rooms, logins, pinned messages, background jobs, a rate limit, a cron task and a flag.
 // With DATABASE_URL, PostgreSQL keeps its data; without the variable, it runs in memory. See docs/deploy.
 import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";
 import { createCoordinator } from "@hearsay/adapters/node-cron";
 import { createAdapter } from "@hearsay/adapters/socket.io";
 import express from "express";
 import { rateLimit } from "express-rate-limit";
-import { createNode } from "hearsay";
+import { sharedNode } from "hearsay";
 import { postgres } from "hearsay/postgres";
 import cron from "node-cron";
 import { Pool } from "pg";
@@ -16,13 +17,14 @@ import { addLogins } from "./logins.mjs";
 import { addPins } from "./pins.mjs";
 
 const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = process.env;
+const { SHUTDOWN_DELAY_MS = 0 } = process.env;
 
 // Without a database, the node asks the platform for the other instances.
 const pool =
   DATABASE_URL && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
-const node = createNode(pool ? { database: postgres(pool) } : { discovery: "auto" });
+const node = sharedNode({ ...(pool && { database: postgres(pool) }), closeOnSignals: false });
 const flags = node.map("flags", { durable: node.hasDatabase });
-await Promise.all([node.start(), node.ready(), flags.ready()]);
+await Promise.all([node.ready(), flags.ready()]);
 
 const app = express();
 app.get("/ready", (_request, response) => response.send("ok"));
@@ -61,6 +63,8 @@ server.listen(PORT, () => console.log(`listening at ${PORT}`));
 
 async function end() {
   await task.stop();
+  // Keep serving until the load balancer has removed this instance.
+  await sleep(Number(SHUTDOWN_DELAY_MS));
   await io.close();
   await jobs.stop();
   await node.close();
