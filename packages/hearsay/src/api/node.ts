@@ -34,6 +34,7 @@ import type { Written } from "./definitions/schema.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
 import type { HearsayEvent, ReadyBy } from "./events/node-events.ts";
 import type { Ports } from "./host/clock.ts";
+import { inspection, showAs } from "./inspection.ts";
 import type { LibraryHook } from "./lifecycle/close-hooks.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
@@ -153,6 +154,21 @@ export class HearsayNode<Metadata = unknown> {
    */
   describe(): string {
     return this.#life.describe();
+  }
+
+  static {
+    showAs(this.prototype, (node) => #inspect in node && node.#inspect());
+  }
+
+  #inspect(): string {
+    const { phase: state, running } = this.#life;
+    const members = running && running.membership.livingPeers().length + 1;
+    return inspection("HearsayNode", {
+      name: this.name,
+      state,
+      address: running?.machine.address,
+      members,
+    });
   }
 
   /** This node as the other members see it. */

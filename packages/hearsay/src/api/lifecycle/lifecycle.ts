@@ -85,6 +85,12 @@ export class Lifecycle implements ShutdownNode {
     return this.#running;
   }
 
+  /** The state, for people. */
+  get phase(): string {
+    if (this.#state === "stopped") return "closed";
+    return this.shutdown.hasBegun ? "closing" : this.#state;
+  }
+
   need(): RunningNode {
     if (this.#running === undefined) throw this.#notRunning();
     return this.#running;

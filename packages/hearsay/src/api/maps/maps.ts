@@ -544,6 +544,7 @@ export class Maps implements Subsystem {
       isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
       store: () => (open().isDurable ? undefined : host.store(store)),
       holders: () => durable()?.machine?.replicas(store) ?? host.replicasOf(store),
+      isLoading: () => !open().ready.isSettled,
       ready: (options) => open().ready.wait(options),
       close: (options: CloseOptions) =>
         durable()?.close(store, this.#remove(open())) ??

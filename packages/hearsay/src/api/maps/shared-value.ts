@@ -19,6 +19,7 @@ import type { DurableTable } from "../../protocols/maps/durable/index.ts";
 import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
+import { inspection, showAs } from "../inspection.ts";
 import { noop } from "../noop.ts";
 import { asObject } from "../rings/ring-options.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
@@ -99,6 +100,8 @@ export interface SharedPorts {
   store(): MapStore | undefined;
   holders(): readonly string[];
   ready(options: AbortOptions): Promise<void>;
+  /** @internal */
+  isLoading?(): boolean;
   /** This node no longer holds it. */
   close(options: CloseOptions): Promise<void>;
   /** The encoding cannot read the value of a key. */
@@ -205,6 +208,20 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       missed: this.#emitter.missed,
       ...(isMigrating !== undefined && { isDurable: true, isMigrating }),
     };
+  }
+
+  static {
+    showAs(this.prototype, (value) => #inspect in value && value.#inspect());
+  }
+
+  #inspect(): string {
+    const { name, ports } = this;
+    const type = ports.kind === "set" ? "Set" : ports.kind === "counter" ? "Counter" : "Map";
+    if (this.#ended !== undefined)
+      return inspection(`Replicated${type}`, { name, state: "closed" });
+    const state = ports.isLoading?.() === true ? "loading" : "ready";
+    const size = type === "Counter" ? undefined : (this.contents?.size ?? 0);
+    return inspection(`Replicated${type}`, { name, state, size });
   }
 
   /** @internal */

@@ -195,7 +195,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly logger?: Logger;
   /**
    * The OpenTelemetry API module. With this option, a request handler runs in the trace of its
-   * caller.
+   * caller, and a topic's subscriber in the trace of the publisher.
    * @default none
    */
   readonly tracing?: Tracing;

@@ -1,11 +1,10 @@
 /**
- * Carries the caller's trace to the handler of a request, by the program's own OpenTelemetry.
+ * Carries the caller's trace to the handler of a request or the subscribers of a topic, by the program's own OpenTelemetry.
  * @see https://opentelemetry.io/docs/specs/otel/context/api-propagators/
  * @module
  */
-import { utf8Size } from "../../core/codec/index.ts";
+import { MAX_TRACE_BYTES, utf8Size } from "../../core/codec/index.ts";
 import { optionError } from "../../core/kernel/index.ts";
-import { MAX_TRACE_BYTES } from "../../protocols/messages/requests/index.ts";
 
 /** The part of the `@opentelemetry/api` module that hearsay uses. */
 export interface Tracing {
@@ -38,7 +37,7 @@ export function activeTrace({ context, propagation }: Tracing): string | undefin
   return texts.find((text) => text !== "{}" && utf8Size(text) <= MAX_TRACE_BYTES);
 }
 
-/** Without a trace, it runs in none: a socket keeps the context in which it was opened, which is another request's. */
+/** Without a trace, `fn` runs in the root context. */
 export function withinTrace<T>(tracing: Tracing, trace: string | undefined, fn: () => T): T {
   const { ROOT_CONTEXT, context, propagation } = tracing;
   const caller = propagation.extract(ROOT_CONTEXT as never, headersOf(trace));

@@ -36,6 +36,7 @@ import type { Group } from "../agreement/group.ts";
 import { checkShortText } from "../requests/request-options.ts";
 import { claimInRing, ONCE_OPTIONS } from "../locks/ticks.ts";
 import type { OnceOptions } from "../locks/ticks.ts";
+import { inspection, showAs } from "../inspection.ts";
 import { HaltWatch } from "./halt-watch.ts";
 import type { OwnHalt } from "./ring-context.ts";
 import { LeasedViewSource } from "./leased-view-source.ts";
@@ -225,6 +226,15 @@ export class Ring {
     this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
     this.#rings.host.calls.detached(() => this.#group?.close());
     this.#rings.forget(this);
+  }
+
+  static {
+    showAs(this.prototype, (ring) => #inspect in ring && ring.#inspect());
+  }
+
+  #inspect(): string {
+    const state = this.#isEnded ? "closed" : "open";
+    return inspection("Ring", { name: this.name, state, policy: this.options.rule });
   }
 
   /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */

@@ -10,6 +10,7 @@
  * overlay. A topic that waits delays no other topic.
  * @module
  */
+import { utf8Size } from "../../core/codec/index.ts";
 import { MAX_PAYLOAD_BYTES } from "../../protocols/topics/broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../protocols/topics/broadcast/index.ts";
 import {
@@ -71,6 +72,7 @@ interface OpenRun {
   readonly epoch: number;
   readonly number: number;
   readonly askAfterMs: number | undefined;
+  readonly trace: string | undefined;
   count: number;
   /** Packed bytes in the buffer; 0 for a run that only names its messages. */
   bytes: number;
@@ -149,6 +151,7 @@ export class Publications {
     topic: string,
     payload: Uint8Array,
     { delivery, askAfterMs }: ResolvedTopicOptions<unknown>,
+    activeTrace?: string,
   ): Promise<void> | undefined {
     const node = this.#host.need() as TopicNode;
     const limit = Math.min(MAX_PAYLOAD_BYTES, node.broadcast.maxPayloadBytes(delivery));
@@ -157,7 +160,10 @@ export class Publications {
       this.#hasPublished = true;
       this.command({ type: "wake" });
     }
-    const command = { type: "publish", topic, payload, askAfterMs } as const;
+    // Tracing must not make a message too large.
+    const fits = activeTrace !== undefined && payload.length + utf8Size(activeTrace) <= limit;
+    const trace = fits ? activeTrace : undefined;
+    const command = { type: "publish", topic, payload, askAfterMs, trace } as const;
     if (!this.#isQueued(topic) && this.#hasRoom(node, topic, delivery)) {
       return void this.#send(node, command, delivery);
     }
@@ -285,9 +291,9 @@ export class Publications {
       // Each of these deliveries has the name of its tenant.
       return driver.command(delivery, ownedCopyOf(command));
     }
-    const { topic, payload, askAfterMs } = command;
+    const { topic, payload, askAfterMs, trace } = command;
     const number = ++this.#number;
-    this.#pack(topic, epoch, number, payload, askAfterMs);
+    this.#pack(topic, epoch, number, payload, askAfterMs, trace);
     this.#deliver({
       type: "delivered",
       topic,
@@ -296,6 +302,7 @@ export class Publications {
       number,
       payload,
       hops: 0,
+      trace,
     });
   }
 
@@ -309,11 +316,13 @@ export class Publications {
     number: number,
     payload: Uint8Array | undefined,
     askAfterMs: number | undefined,
+    trace?: string,
   ): void {
     const size = payload === undefined ? 0 : packedSize(payload.length);
     // A loop, because sending a run can call a handler that publishes.
     for (let open = this.#run; open !== undefined; open = this.#run) {
-      const isAlike = open.topic === topic && open.askAfterMs === askAfterMs;
+      const isAlike =
+        open.topic === topic && open.askAfterMs === askAfterMs && open.trace === trace;
       const isNext = open.epoch === epoch && open.number + open.count === number;
       const fits = open.count < MAX_RUN_MESSAGES && open.bytes + size <= RUN_BYTES;
       if (isAlike && isNext && fits && (size === 0) === (open.bytes === 0)) break;
@@ -330,9 +339,10 @@ export class Publications {
         count: 1,
         payloads,
         askAfterMs,
+        trace,
       });
     }
-    const run = (this.#run ??= { topic, epoch, number, askAfterMs, count: 0, bytes: 0 });
+    const run = (this.#run ??= { topic, epoch, number, askAfterMs, trace, count: 0, bytes: 0 });
     run.count++;
     if (payload !== undefined) {
       run.bytes = packPayload(payload, (this.#buffer ??= new Uint8Array(RUN_BYTES)), run.bytes);
@@ -350,11 +360,20 @@ export class Publications {
   /** @param sharesFrame another run follows at once, and may use the same frame */
   #sendRun(sharesFrame: boolean): void {
     if (this.#run === undefined) return;
-    const { topic, epoch, number, count, askAfterMs, bytes } = this.#run;
+    const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#run;
     this.#run = undefined;
     const packed = bytes === 0 ? undefined : this.#buffer?.subarray(0, bytes);
     const payloads = packed && RUNS.copyOf(packed);
-    const command = { type: "publish", topic, epoch, number, count, payloads, askAfterMs } as const;
+    const command = {
+      type: "publish",
+      topic,
+      epoch,
+      number,
+      count,
+      payloads,
+      askAfterMs,
+      trace,
+    } as const;
     const node = this.#host.running as TopicNode | undefined;
     if (sharesFrame) node?.driver.post(node.pubSub.name, command);
     else this.command(command);

@@ -21,6 +21,9 @@ import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { decodeWith } from "./topic-encoding.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
+import { inspection, showAs } from "../inspection.ts";
+import { activeTrace, withinTrace } from "../requests/tracing.ts";
+import type { Tracing } from "../requests/tracing.ts";
 import type { Calls } from "../calls/calls.ts";
 
 /** A message that was published on a topic by any node, including this node. */
@@ -61,12 +64,15 @@ export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<Subs
 export interface TopicOwner {
   /** @internal */
   readonly calls: Calls;
+  /** @internal */
+  readonly tracing?: Tracing | undefined;
   readonly publications: {
     /** Sends bytes at once, or resolves when the links have taken them. */
     publish(
       topic: string,
       payload: Uint8Array,
       options: ResolvedTopicOptions<unknown>,
+      trace?: string,
     ): Promise<void> | undefined;
   };
   readonly clock: { now(): Instant };
@@ -99,6 +105,9 @@ export interface TopicView {
   /** The number of messages that no node could retransmit, or that slow iterators have missed. */
   readonly missed: number;
 }
+
+/** By message, because a message that a subscriber publishes is delivered later. */
+const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
 
 /** The schema of a topic, and the messages that wait for it in each direction. */
 interface TopicSchema<T> {
@@ -145,7 +154,7 @@ export class Topic<T = unknown, Input = any> {
     this.#emitter = new Emitter(
       (error) => owner.host.threw("a subscriber of a topic", error),
       () => this.#bytes,
-      owner.calls,
+      owner.tracing === undefined ? owner.calls : tracedCalls(owner.calls, owner.tracing),
     );
   }
 
@@ -235,6 +244,15 @@ export class Topic<T = unknown, Input = any> {
     return this.messages();
   }
 
+  static {
+    showAs(this.prototype, (topic) => #inspect in topic && topic.#inspect());
+  }
+
+  #inspect(): string {
+    const state = this.#ended === undefined ? "open" : "closed";
+    return inspection("Topic", { name: this.name, state, subscribers: this.#subscribers });
+  }
+
   /** Returns the counters of this topic. */
   view(): TopicView {
     return {
@@ -254,12 +272,12 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal */
-  deliver({ origin, number, hops, payload, ageMs = 0 }: Delivered): void {
-    if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops);
+  deliver({ origin, number, hops, payload, ageMs = 0, trace }: Delivered): void {
+    if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops, trace);
   }
 
   /** @internal */
-  deliverRun({ origin, number, hops, payloads, ageMs }: RunReceived): void {
+  deliverRun({ origin, number, hops, payloads, ageMs, trace }: RunReceived): void {
     if (this.#isTooOld(ageMs)) return;
     const { buffer, byteOffset } = payloads;
     unpackPayloads(payloads, (start, end, index) => {
@@ -269,6 +287,7 @@ export class Topic<T = unknown, Input = any> {
         origin,
         number + index,
         hops,
+        trace,
       );
     });
   }
@@ -312,7 +331,7 @@ export class Topic<T = unknown, Input = any> {
     return ageMs > 0 && this.#owner.clock.now() - ageMs < this.#since;
   }
 
-  #emit(payload: Uint8Array, origin: string, number: number, hops: number): void {
+  #emit(payload: Uint8Array, origin: string, number: number, hops: number, trace?: string): void {
     this.#delivered++;
     if (this.#subscribers === 0) return;
     const { length } = payload;
@@ -320,7 +339,7 @@ export class Topic<T = unknown, Input = any> {
       return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
         if (this.#ended !== undefined) return;
         if (outcome.error !== undefined) this.#reportUndecodable(origin, outcome.error);
-        else this.#emitValue(outcome.value, length, origin, number, hops);
+        else this.#emitValue(outcome.value, length, origin, number, hops, trace);
       });
     }
     let value: T;
@@ -329,12 +348,21 @@ export class Topic<T = unknown, Input = any> {
     } catch (error) {
       return this.#reportUndecodable(origin, error);
     }
-    this.#emitValue(value, length, origin, number, hops);
+    this.#emitValue(value, length, origin, number, hops, trace);
   }
 
-  #emitValue(value: T, bytes: number, origin: string, number: number, hops: number): void {
+  #emitValue(
+    value: T,
+    bytes: number,
+    origin: string,
+    number: number,
+    hops: number,
+    trace?: string,
+  ): void {
     this.#bytes = bytes;
-    this.#emitter.emit({ type: "message", topic: this.name, value, origin, number, hops });
+    const message = { type: "message", topic: this.name, value, origin, number, hops } as const;
+    if (trace !== undefined) TRACES.set(message, trace);
+    this.#emitter.emit(message);
   }
 
   #reportUndecodable(origin: string, err: unknown): void {
@@ -355,21 +383,24 @@ export class Topic<T = unknown, Input = any> {
   #publish(value: unknown): Promise<void> | undefined {
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
     const schema = this.#schema;
-    const sent = schema ? this.#sendValid(schema, value) : this.#send(this.#encode(value as T));
+    const trace = this.#owner.tracing && activeTrace(this.#owner.tracing);
+    const sent = schema
+      ? this.#sendValid(schema, value, trace)
+      : this.#send(this.#encode(value as T), trace);
     if (!this.#isUsed) this.#count(0);
     if (sent !== undefined) return this.#await(sent);
     this.#published++;
     return undefined;
   }
 
-  #send(payload: Uint8Array): Promise<void> | undefined {
-    return this.#owner.publications.publish(this.name, payload, this.options);
+  #send(payload: Uint8Array, trace?: string): Promise<void> | undefined {
+    return this.#owner.publications.publish(this.name, payload, this.options, trace);
   }
 
-  #sendValid(schema: TopicSchema<T>, value: unknown): Promise<void> | undefined {
+  #sendValid(schema: TopicSchema<T>, value: unknown, trace?: string): Promise<void> | undefined {
     const sent = schema.outgoing.add<{ bytes: Uint8Array }, void>(
       schema.encoding.write(value),
-      (outcome) => this.#send(valueOf(outcome).bytes),
+      (outcome) => this.#send(valueOf(outcome).bytes, trace),
     );
     // As with a synchronous schema, own subscribers have the message when the call resolves.
     return sent instanceof Promise ? sent.then(() => schema.incoming.pending) : undefined;
@@ -398,4 +429,15 @@ export class Topic<T = unknown, Input = any> {
     const message = `the encoding of topic ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
+}
+
+/** Calls each subscriber in the trace of its message. */
+function tracedCalls(calls: Calls, tracing: Tracing): Pick<Calls, "notify" | "waits"> {
+  return {
+    waits: calls.waits,
+    notify(listener, event, onError) {
+      const trace = TRACES.get(event as object);
+      calls.notify(() => withinTrace(tracing, trace, () => listener(event)), event, onError);
+    },
+  };
 }

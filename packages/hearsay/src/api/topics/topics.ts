@@ -51,7 +51,10 @@ const LONE_WARNING_MS = 10_000;
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
-type Options = Pick<CheckedNodeOptions, "name" | "eventBuffer" | "topics" | "discovery">;
+type Options = Pick<
+  CheckedNodeOptions,
+  "name" | "eventBuffer" | "topics" | "discovery" | "tracing"
+>;
 
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
@@ -60,6 +63,7 @@ export class Topics implements Subsystem, TopicOwner {
   readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
   readonly host: SubsystemHost;
   readonly buffer: EventBuffer;
+  readonly tracing: Options["tracing"];
   readonly undecodable: TopicOwner["undecodable"];
   readonly #defaultOrder: "none" | "sender";
   /** With discovery, the first members that a node meets may be other newcomers only. */
@@ -78,7 +82,7 @@ export class Topics implements Subsystem, TopicOwner {
   #cancelLoneWarning: (() => void) | undefined;
 
   constructor(
-    { name, eventBuffer, topics, discovery }: Options,
+    { name, eventBuffer, topics, discovery, tracing }: Options,
     ports: Ports,
     host: SubsystemHost,
     undecodable: TopicOwner["undecodable"],
@@ -90,6 +94,7 @@ export class Topics implements Subsystem, TopicOwner {
     });
     this.clock = ports.clock;
     this.host = host;
+    this.tracing = tracing;
     this.calls = host.calls;
     this.buffer = eventBuffer;
     this.undecodable = undecodable;

@@ -50,3 +50,5 @@ export type { NamedField, RecordTable, StructTable } from "./struct.ts";
 export * from "./type-byte.ts";
 export * from "./utf8.ts";
 export * from "./writer.ts";
+export { MAX_TRACE_BYTES, traceField } from "./trace.ts";
+export type { Traced } from "./trace.ts";

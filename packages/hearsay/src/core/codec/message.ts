@@ -77,10 +77,12 @@ export function channelMessage<M extends Message>(
   type: M["type"],
   fields: RecordTable<M>,
   fast?: (table: Field<M>) => FastBody<M>,
+  /** Trailing fields that later versions added, which are omitted when empty. */
+  added = 0,
 ): WireMessage<M> {
   invariant(kind >= 0 && kind <= 0xff, `kind of ${type} must be one byte, got ${kind}`);
   const prefix = [TYPE_BYTE.user, channel.charCodeAt(0), kind];
-  const table = lazily(() => new RecordField<M>(type, slots(fields)));
+  const table = lazily(() => new RecordField<M>(type, slots(fields), added));
   return new TableMessage<M>(type, prefix, fast === undefined ? table : fast(table));
 }
 

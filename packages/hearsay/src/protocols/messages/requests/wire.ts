@@ -26,6 +26,7 @@ import {
   optional,
   text,
   uint32,
+  traceField,
 } from "../../../core/codec/index.ts";
 import type { WireMessage } from "../../../core/codec/index.ts";
 import { cutText, MAX_NAME_BYTES, registeredChannel, Slab } from "../../../core/kernel/index.ts";
@@ -41,12 +42,6 @@ export const MAX_REQUEST_KEY_BYTES = 1024;
 // The default size of a frame on a link.
 /** Bytes of a request or an answer, with 2 KiB for names and numbers. Larger ones are refused with `ERR_MESSAGE_TOO_LARGE`. */
 export const MAX_REQUEST_BYTES: number = 1 << 20;
-/**
- * Bytes of the trace headers that are sent with a request. If the headers are larger, only
- * `traceparent` is sent.
- * @internal
- */
-export const MAX_TRACE_BYTES = 512;
 // Room for any message that people read.
 /** Bytes of a handler's error message that the caller gets. The rest is truncated. */
 export const MAX_WORDS_BYTES = 4096;
@@ -184,7 +179,7 @@ const REQUEST: WireMessage<RequestMessage> = channelMessage<RequestMessage>(
     isRetry: bool(),
     isPassedOn: optional(bool()),
     isQuestion: optional(bool()),
-    trace: optional(text(MAX_TRACE_BYTES)),
+    trace: traceField(),
   },
 );
 

@@ -8,8 +8,8 @@
  * duplicates are recognised by name, and gaps in the numbers show what is missing.
  * @module
  */
-import { bytes, text, uint16, uint32 } from "../../../core/codec/index.ts";
-import type { RecordTable } from "../../../core/codec/index.ts";
+import { bytes, text, uint16, uint32, traceField } from "../../../core/codec/index.ts";
+import type { RecordTable, Traced } from "../../../core/codec/index.ts";
 import { MAX_NAME_BYTES, option, Slab } from "../../../core/kernel/index.ts";
 import type { Command, Instant, NodeEvent, OptionRow } from "../../../core/kernel/index.ts";
 
@@ -35,7 +35,7 @@ export interface FetchedPublication extends Publication {
 }
 
 /** Sends bytes to all nodes; `delivered` reports their arrival at each. */
-export interface PublishCommand extends Command {
+export interface PublishCommand extends Command, Traced {
   readonly type: "publish";
   readonly topic: string;
   readonly payload: Uint8Array;
@@ -47,7 +47,7 @@ export interface PublishCommand extends Command {
 }
 
 /** A publication has arrived. The event is emitted once for each publication. */
-export interface Delivered extends NodeEvent {
+export interface Delivered extends NodeEvent, Traced {
   readonly type: "delivered";
   readonly topic: string;
   readonly origin: string;
@@ -88,6 +88,14 @@ export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: numb
   payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
 };
 
+/** The trace is last, so that it can be omitted. @internal */
+export const TRACED_PUBLICATION_FIELDS: RecordTable<
+  Publication & Traced & { readonly hops: number }
+> = {
+  ...PUBLICATION_FIELDS,
+  trace: traceField(),
+};
+
 /** A publication's key in a `Map`. The number is first, because keys differ there. */
 export function keyOf({ origin, epoch, number }: PublicationId): string {
   return `${number} ${epoch} ${origin}`;
@@ -95,10 +103,15 @@ export function keyOf({ origin, epoch, number }: PublicationId): string {
 
 const NO_PAYLOAD = new Uint8Array(0);
 
-export function delivered(publication: FetchedPublication, hops: number): Delivered {
+export function delivered(publication: FetchedPublication & Traced, hops: number): Delivered {
   const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs } = publication;
   const event: Delivered = { type: "delivered", topic, origin, epoch, number, payload, hops };
-  return ageMs === undefined ? event : { ...event, ageMs };
+  return withTraceOf(publication, ageMs === undefined ? event : { ...event, ageMs });
+}
+
+/** Without a trace, `target` keeps its shape, and takes no more memory. @internal */
+export function withTraceOf<T extends object>({ trace }: Traced, target: T): T & Traced {
+  return trace === undefined ? target : { trace, ...target };
 }
 
 /** What a stored publication costs in memory beside its payload. An estimate. */

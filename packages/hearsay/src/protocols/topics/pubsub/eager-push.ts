@@ -134,7 +134,7 @@ export class EagerPush {
       ) {
         message = messageOf(stream, run, feed, context.now);
       }
-      queues.post(peer, message, run.length, context);
+      queues.post(peer, message, run.length + (run.trace?.length ?? 0), context);
       feed.next = run.position + run.count;
     }
     return message;
@@ -158,5 +158,6 @@ function messageOf(stream: TopicStream, run: KeptRun, feed: StreamFeed, now: Ins
     isTree: feed.isTree,
     reach: feed.reach,
     payloads: payloadsOf(run),
+    trace: run.trace,
   };
 }

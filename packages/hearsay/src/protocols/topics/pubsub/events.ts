@@ -2,6 +2,7 @@
  * Commands and events of `PubSub`.
  * @module
  */
+import type { Traced } from "../../../core/codec/index.ts";
 
 /** Messages of one publisher on one topic, with numbers that follow each other. */
 export interface TopicMessages {
@@ -30,7 +31,7 @@ export type PubSubCommand =
   /** Asks the subscribers whether they have taken these messages. `streamsHandedOver` answers. */
   | { readonly type: "handOver"; readonly topic: string | undefined; readonly ticket: number };
 
-export interface PublishRun extends TopicMessages {
+export interface PublishRun extends TopicMessages, Traced {
   readonly type: "publish";
   readonly epoch: number;
   /** Packed by `packPayload`. `undefined` for messages that travel another way: subscribers only learn that they are due. */
@@ -39,7 +40,7 @@ export interface PublishRun extends TopicMessages {
 }
 
 /** Messages have come, each for the first time and in the order of their publisher. */
-export interface RunReceived extends TopicMessages, TopicOrigin {
+export interface RunReceived extends TopicMessages, TopicOrigin, Traced {
   readonly type: "runReceived";
   /** For `unpackPayloads`. */
   readonly payloads: Uint8Array;

@@ -252,7 +252,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #publish(command: PublishRun, rng: Rng, context: PubSubContext): void {
-    const { topic, epoch, number, count, payloads } = command;
+    const { topic, epoch, number, count, payloads, trace } = command;
     const { now } = context;
     const streams = this.streams;
     let stream = streams.topic(topic)?.own;
@@ -264,7 +264,16 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     stream.askAfterMs = command.askAfterMs ?? 0;
     const position = stream.head + 1;
-    const run = { position, count, number, hops: 0, publishedAt: now, cameAt: now, payloads };
+    const run = {
+      position,
+      count,
+      number,
+      hops: 0,
+      publishedAt: now,
+      cameAt: now,
+      payloads,
+      trace,
+    };
     streams.append(stream, run);
     this.eager.pump(stream, context);
     this.lazy.note(stream, context);
@@ -412,7 +421,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     context: PubSubContext,
   ): void {
     const { streams, eager, lazy, grafts, expected } = this;
-    const { position, count, number, hops, ageMs, payloads } = message;
+    const { position, count, number, hops, ageMs, payloads, trace } = message;
     const { now, effects } = context;
     const isWhole = payloads === undefined || unpackPayloads(payloads) === count;
     if (count === 0 || !isWhole) return effects.drop("malformed");
@@ -425,7 +434,16 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
     this.#follow(stream, message, peer, true, context);
-    streams.append(stream, { position, count, number, hops, publishedAt, cameAt: now, payloads });
+    streams.append(stream, {
+      position,
+      count,
+      number,
+      hops,
+      publishedAt,
+      cameAt: now,
+      payloads,
+      trace,
+    });
     eager.pump(stream, context);
     grafts.onProgress(stream, now);
     lazy.note(stream, context);
@@ -454,6 +472,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       hops,
       ageMs,
+      trace,
     });
   }
 

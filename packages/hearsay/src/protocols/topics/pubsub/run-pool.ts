@@ -38,6 +38,7 @@ export class RunPool {
     kept.hops = hops;
     kept.publishedAt = publishedAt;
     kept.cameAt = cameAt;
+    kept.trace = run.trace;
     kept.length = payloads?.length ?? 0;
     kept.page = payloads && this.#store(payloads);
     kept.offset = (kept.page?.used ?? 0) - kept.length;

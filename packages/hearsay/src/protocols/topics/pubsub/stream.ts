@@ -6,12 +6,13 @@
  *
  * @module
  */
+import type { Traced } from "../../../core/codec/index.ts";
 import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import type { StreamEnd, StreamName } from "./wire.ts";
 
 /** Messages that were published together. A run is never split or joined. */
-export interface Run {
+export interface Run extends Traced {
   readonly position: number;
   readonly count: number;
   readonly number: number;

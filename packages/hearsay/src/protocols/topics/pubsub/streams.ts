@@ -228,6 +228,6 @@ export function isFlatGroup(subscribers: readonly PeerId[], directory: Directory
   );
 }
 
-function sizeOf({ length }: KeptRun): number {
-  return RUN_OVERHEAD_BYTES + length;
+function sizeOf({ length, trace = "" }: KeptRun): number {
+  return RUN_OVERHEAD_BYTES + length + trace.length;
 }

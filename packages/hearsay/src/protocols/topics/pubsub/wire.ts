@@ -12,6 +12,7 @@
  *
  * @module
  */
+import type { Traced } from "../../../core/codec/index.ts";
 import {
   bool,
   bytes,
@@ -21,6 +22,7 @@ import {
   text,
   uint16,
   uint32,
+  traceField,
 } from "../../../core/codec/index.ts";
 import {
   BURST_SLAB_BYTES,
@@ -48,7 +50,7 @@ export interface Edge {
   readonly reach: number;
 }
 
-export interface RunMessage extends Edge {
+export interface RunMessage extends Edge, Traced {
   readonly type: "run";
   readonly stream: StreamName;
   readonly position: number;
@@ -136,17 +138,25 @@ const stream = record<StreamName>({
 });
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
-  channelMessage<RunMessage>(CHANNEL, 64, "run", {
-    stream,
-    position: count,
-    count: int(0, MAX_RUN_MESSAGES),
-    number: count,
-    ageMs: count,
-    hops: uint16(),
-    askAfterMs: uint32(),
-    ...edge,
-    payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
-  }),
+  channelMessage<RunMessage>(
+    CHANNEL,
+    64,
+    "run",
+    {
+      stream,
+      position: count,
+      count: int(0, MAX_RUN_MESSAGES),
+      number: count,
+      ageMs: count,
+      hops: uint16(),
+      askAfterMs: uint32(),
+      ...edge,
+      payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
+      trace: traceField(),
+    },
+    undefined,
+    1,
+  ),
   channelMessage<HaveMessage>(CHANNEL, 65, "have", {
     stream,
     head: count,

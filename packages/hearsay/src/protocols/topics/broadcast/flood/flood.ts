@@ -5,6 +5,7 @@
  * and direction. The baseline for trees.
  * @module
  */
+import type { Traced } from "../../../../core/codec/index.ts";
 import { channelMessage } from "../../../../core/codec/index.ts";
 import {
   NEVER,
@@ -26,7 +27,7 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { Neighbours } from "../neighbours.ts";
-import { delivered, MAX_HOPS, PUBLICATION_FIELDS } from "../publication.ts";
+import { delivered, MAX_HOPS, TRACED_PUBLICATION_FIELDS, withTraceOf } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
 
@@ -42,13 +43,20 @@ export interface FloodOptions {
   readonly maxOrigins?: number;
 }
 
-interface FloodMessage extends Message, Publication {
+interface FloodMessage extends Message, Publication, Traced {
   readonly type: "flood";
   readonly hops: number;
 }
 
 const FLOOD_CHANNEL = registeredChannel("flood");
-const FLOOD = channelMessage<FloodMessage>(FLOOD_CHANNEL, 1, "flood", PUBLICATION_FIELDS);
+const FLOOD = channelMessage<FloodMessage>(
+  FLOOD_CHANNEL,
+  1,
+  "flood",
+  TRACED_PUBLICATION_FIELDS,
+  undefined,
+  1,
+);
 
 const WIRE: TenantWire<FloodMessage> = { channel: FLOOD_CHANNEL, messages: [FLOOD] };
 
@@ -85,7 +93,12 @@ export class Flood implements Broadcaster<FloodMessage> {
         return this.#receive(message, message.hops, peer, now, effects);
       }
       case "command":
-        return this.#spread(this.publisher.publish(input.command, now), 0, NO_PEER, effects);
+        return this.#spread(
+          withTraceOf(input.command, this.publisher.publish(input.command, now)),
+          0,
+          NO_PEER,
+          effects,
+        );
       case "signal":
         this.neighbours.onSignal(input.signal);
         this.publisher.onSignal(input.signal);
@@ -106,13 +119,14 @@ export class Flood implements Broadcaster<FloodMessage> {
   }
 
   #receive(
-    { topic, origin, epoch, number, payload }: Publication,
+    received: Publication & Traced,
     hops: number,
     from: PeerId,
     now: Instant,
     effects: TenantEffects<FloodMessage>,
   ): void {
-    const publication = { topic, origin, epoch, number, payload };
+    const { topic, origin, epoch, number, payload } = received;
+    const publication = withTraceOf(received, { topic, origin, epoch, number, payload });
     const sighting = this.publisher.see(publication, now);
     if (sighting !== "new") return effects.drop(sighting);
     this.#spread(publication, Math.min(hops, MAX_HOPS - 1) + 1, from, effects);

@@ -12,7 +12,7 @@
  * @module
  */
 import { channelMessage } from "../../../../core/codec/index.ts";
-import type { WireMessage } from "../../../../core/codec/index.ts";
+import type { WireMessage, Traced } from "../../../../core/codec/index.ts";
 import {
   NEVER,
   NO_PEER,
@@ -33,7 +33,7 @@ import type {
   TenantWire,
 } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
-import { delivered, PUBLICATION_FIELDS } from "../publication.ts";
+import { delivered, TRACED_PUBLICATION_FIELDS, withTraceOf } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
 import { resolveMailConfig } from "./config.ts";
@@ -55,14 +55,21 @@ export interface MailOptions {
   readonly config?: Partial<MailConfig>;
 }
 
-export interface Mail extends Message, Publication {
+export interface Mail extends Message, Publication, Traced {
   readonly type: "mail";
   readonly hops: number;
 }
 
 /** The channel of direct mail. */
 export const MAIL_CHANNEL: Channel = registeredChannel("mail");
-const MAIL: WireMessage<Mail> = channelMessage<Mail>(MAIL_CHANNEL, 1, "mail", PUBLICATION_FIELDS);
+const MAIL: WireMessage<Mail> = channelMessage<Mail>(
+  MAIL_CHANNEL,
+  1,
+  "mail",
+  TRACED_PUBLICATION_FIELDS,
+  undefined,
+  1,
+);
 const WIRE: TenantWire<Mail> = { channel: MAIL_CHANNEL, messages: [MAIL] };
 
 export class DirectMail implements Broadcaster<Mail> {
@@ -126,12 +133,12 @@ export class DirectMail implements Broadcaster<Mail> {
   }
 
   #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Mail>): void {
-    const { topic, payload } = command;
-    const mail: Mail = { ...this.publisher.next, type: "mail", topic, payload, hops: 1 };
+    const { topic, payload, trace } = command;
+    const mail: Mail = { ...this.publisher.next, type: "mail", topic, payload, hops: 1, trace };
     if (MAIL.sizeOf(mail) > this.#config.packetBytes) return effects.drop("mailTooLarge");
     this.sender ??= new PacedSender(this.#config);
     if (this.sender.isFull) return effects.drop("tooMuchMail");
-    effects.notify(delivered(this.publisher.publish(command, now), 0));
+    effects.notify(delivered(withTraceOf(command, this.publisher.publish(command, now)), 0));
     const everybody = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
     this.sender.post(mail, everybody, now, effects);
   }

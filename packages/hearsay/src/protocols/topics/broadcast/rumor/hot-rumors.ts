@@ -5,9 +5,10 @@
  *
  * @module
  */
+import type { Traced } from "../../../../core/codec/index.ts";
 import { stateClass } from "../../../../core/kernel/index.ts";
 import type { Instant, Rng } from "../../../../core/kernel/index.ts";
-import { MAX_HOPS } from "../publication.ts";
+import { MAX_HOPS, withTraceOf } from "../publication.ts";
 import type { Publication, PublicationId } from "../publication.ts";
 import type { RumorConfig } from "./config.ts";
 import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
@@ -60,11 +61,19 @@ export class HotRumors {
   }
 
   /** Adds a rumor that has crossed `hops`. Returns false if that has evicted another. */
-  add(publication: Publication, hops: number, bytes: number, now: Instant): boolean {
+  add(publication: Publication & Traced, hops: number, bytes: number, now: Instant): boolean {
     const { topic, origin, epoch, number, payload } = publication;
     const next = Math.min(hops, MAX_HOPS - 1) + 1;
     const hot: HotRumor = {
-      rumor: { topic, origin, epoch, number, payload, hops: next, counter: 0 },
+      rumor: withTraceOf(publication, {
+        topic,
+        origin,
+        epoch,
+        number,
+        payload,
+        hops: next,
+        counter: 0,
+      }),
       bytes,
       learntAt: now,
       counter: 0,

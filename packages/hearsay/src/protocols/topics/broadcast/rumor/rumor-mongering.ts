@@ -39,7 +39,7 @@ import type {
   TenantWire,
 } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
-import { delivered } from "../publication.ts";
+import { withTraceOf, delivered } from "../publication.ts";
 import type { Publication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
@@ -182,10 +182,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
-    const { topic, payload } = command;
-    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0 });
+    const { topic, payload, trace } = command;
+    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0, trace });
     if (!this.#fits(bytes)) return effects.drop("rumorTooLarge");
-    this.#learn(this.publisher.publish(command, now), 0, bytes, now, effects);
+    this.#learn(withTraceOf(command, this.publisher.publish(command, now)), 0, bytes, now, effects);
   }
 
   /** Delivers it here and spreads it from the next cycle on. */

@@ -1,7 +1,7 @@
 /**
  * Rumor mongering on the wire, in datagrams.
  *
- *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter], …]]     rumors
+ *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?], …]]     rumors
  *     08 72 02 [[[origin, epoch, number, verdict], …]]     feedback: needed 0 · needless 1 · excused 2
  *     08 72 03 []     call      may I contact you? Where contacts are limited
  *     08 72 04 []     accept
@@ -10,8 +10,15 @@
  * Rumors that ask are answered with the receiver's own: alone they are a push, without any they are a pull.
  * @module
  */
-import { bool, channelMessage, int, list, record } from "../../../../core/codec/index.ts";
-import type { Field, WireMessage } from "../../../../core/codec/index.ts";
+import {
+  bool,
+  channelMessage,
+  int,
+  list,
+  record,
+  traceField,
+} from "../../../../core/codec/index.ts";
+import type { Field, WireMessage, Traced } from "../../../../core/codec/index.ts";
 import { registeredChannel } from "../../../../core/kernel/index.ts";
 import type { Channel, Message, MessageType } from "../../../../core/kernel/index.ts";
 import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
@@ -25,7 +32,7 @@ export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
  */
 export const MAX_RUMORS = 128;
 
-export interface Rumor extends Publication {
+export interface Rumor extends Publication, Traced {
   /** Contacts that it has crossed when it arrives. */
   readonly hops: number;
   /** How often its sender has sent it unnecessarily. */
@@ -64,7 +71,7 @@ export type RumorMessage = Rumors | Feedback | Call;
  */
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
-const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER });
+const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER, trace: traceField() }, 1);
 const VERDICTS: Field<readonly Verdict[]> = list(
   record<Verdict>({ ...PUBLICATION_ID_FIELDS, verdict: int(0, 2) }),
   MAX_RUMORS,
