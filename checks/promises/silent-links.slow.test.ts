@@ -104,8 +104,8 @@ describe.each(["today", "0.4", "0.4.1"] as const)("with a peer of %s", (version)
   });
 });
 
-test("a link stays while a single frame takes 30 s", async () => {
-  const { cluster, firewall, ask, replaced } = await form("today");
+test.each([{}, { secret: SECRET }])("a link stays while a frame takes 30 s: %#", async (given) => {
+  const { cluster, firewall, ask, replaced } = await form("today", given);
   firewall.bytesPerSecond = 2000;
   expect(await cluster.run(() => ask(35_000, "x".repeat(60_000)))).toBe(1);
   expect(replaced()).toBe(0);

@@ -52,6 +52,7 @@ export type {
 } from "./events/node-events.ts";
 export type { NodeKeys } from "./methods/node-keys.ts";
 export * from "./options/discovery-options.ts";
+export { GuardedLogger } from "./options/logger.ts";
 export * from "./options/node-options.ts";
 export * from "./options/secret.ts";
 export * from "./options/resolve-options.ts";

@@ -3,7 +3,7 @@
  * offline, and the key derivation is fast.
  * @module
  */
-import { MAKE_SECRET, secretsIn } from "../api/index.ts";
+import { GuardedLogger, MAKE_SECRET, secretsIn } from "../api/index.ts";
 import type { NodeOptions } from "../api/index.ts";
 
 const CODE = "HEARSAY_SECRET_WEAK";
@@ -20,8 +20,11 @@ export function warnOfWeakSecret({ secret, logger }: Pick<NodeOptions, "secret" 
       ? `${MAKE_SECRET}, and change to it in two deployments: "new,old", then "new"`
       : "Remove the old secret once all instances have the new one";
   const message = `${problem}. ${remedy}`;
-  if (typeof logger?.warn === "function") logger.warn({ code: CODE }, message);
-  else process.emitWarning(message, { type: "HearsayWarning", code: CODE });
+  const emit = (): void => process.emitWarning(message, { type: "HearsayWarning", code: CODE });
+  if (typeof logger?.warn !== "function") return emit();
+  const guarded = new GuardedLogger(logger);
+  guarded.onFailure = emit;
+  guarded.warn({ code: CODE }, message);
 }
 
 /** Why a secret is weak. Of the shortest random secrets in base64, about one in 100,000 gets a reason. */

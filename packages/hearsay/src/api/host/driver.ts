@@ -306,7 +306,12 @@ export class Driver implements TransportListener {
           if (pacing === "pieces") readInPieces(plain);
           else if (pacing === "chunks") this.#pacer.whole(stream, plain, take);
           else this.#read(stream, plain);
-        } else this.#effects.reply(stream);
+        } else {
+          this.#effects.reply(stream);
+          // A part of an encrypted record shows that a slow link makes progress.
+          const isProgress = plain !== undefined && this.#effects.pacing(stream) === "none";
+          if (isProgress) this.#read(stream, plain);
+        }
         if (isAll === true || this.#catchingUp === undefined) this.#endReading();
       },
       writable: () => this.#pace(stream, () => this.#handle({ type: "writable", stream })),

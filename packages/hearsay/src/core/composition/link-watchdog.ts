@@ -115,7 +115,7 @@ export class LinkWatchdog implements StreamOwner {
     if (!isAnswer && watch.phase === "idle") this.#enter(watch, "sent", SILENCE_MS);
   }
 
-  /** Bytes have arrived, which may be only a part of a frame. */
+  /** Bytes have arrived, which may be only a part of a frame. 0 stands for a part of an encrypted record. */
   received(peer: PeerId, bytes: number): void {
     const watch = this.watches.get(peer);
     if (watch === undefined) return;
@@ -127,7 +127,7 @@ export class LinkWatchdog implements StreamOwner {
     this.#endTest(watch);
     watch.phase = "idle";
     watch.heardAt = this.#call.now;
-    watch.unansweredBytes += bytes;
+    watch.unansweredBytes += bytes === 0 ? PONG_AFTER_BYTES : bytes;
     const isDue = later(watch.sentAt, RESPONSE_MS) <= this.#call.now;
     if (isDue && watch.unansweredBytes >= PONG_AFTER_BYTES) this.#write(watch, RESET);
   }

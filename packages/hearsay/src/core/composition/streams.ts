@@ -289,7 +289,10 @@ export class Streams {
   }
 
   #onChunk(stream: Stream, bytes: Uint8Array): void {
-    if (bytes.length === 0) return;
+    if (bytes.length === 0) {
+      if (stream.owner === this.acceptors.links) stream.owner.chunk(stream.id, bytes);
+      return;
+    }
     try {
       this.#route(stream, bytes);
     } catch (error) {
