@@ -3,9 +3,10 @@
  * `AsyncLocalStorage` of the request that happened to trigger them.
  * @module
  */
-import { AsyncResource } from "node:async_hooks";
+import type { AsyncResource } from "node:async_hooks";
+import { asyncHooks } from "./builtins.ts";
 
-const loaded = /* @__PURE__ */ new AsyncResource("hearsay");
+const loaded = /* @__PURE__ */ newResource();
 
 /** Runs `task` at once. What it changes with `enterWith` reaches neither its caller nor other tasks. */
 export function inLoadContext<T>(task: () => T): T {
@@ -14,5 +15,9 @@ export function inLoadContext<T>(task: () => T): T {
 
 /** Before Node.js 24, `enterWith` writes to the current resource, so tasks cannot share one. */
 function inOwnResource<T>(task: () => T): T {
-  return new AsyncResource("hearsay").runInAsyncScope(task);
+  return newResource().runInAsyncScope(task);
+}
+
+function newResource(): AsyncResource {
+  return new (asyncHooks().AsyncResource)("hearsay");
 }

@@ -3,10 +3,10 @@
  * neither stop it nor discard its timers.
  * @module
  */
-import * as timers from "node:timers";
+import { timers } from "./builtins.ts";
 
 interface RealTime extends Pick<
-  typeof timers,
+  ReturnType<typeof timers>,
   "setTimeout" | "clearTimeout" | "setInterval" | "clearInterval" | "setImmediate"
 > {
   nextTick(callback: () => void): void;
@@ -19,12 +19,13 @@ interface RealTime extends Pick<
 export const realTime: RealTime = /* @__PURE__ */ capture();
 
 function capture(): RealTime {
+  const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers();
   return {
-    setTimeout: timers.setTimeout,
-    clearTimeout: timers.clearTimeout,
-    setInterval: timers.setInterval,
-    clearInterval: timers.clearInterval,
-    setImmediate: timers.setImmediate,
+    setTimeout,
+    clearTimeout,
+    setInterval,
+    clearInterval,
+    setImmediate,
     nextTick: process.nextTick,
     now: performance.now.bind(performance),
     wallMs: Date.now,
