@@ -75,7 +75,8 @@ export class SharedHits {
         await this.#copies.close();
         unhandle();
       },
-      { hasWork: () => this.#copies.size > 1 && this.#inFlight.size + this.#table.size > 0 },
+      // Two instances have each count, and among more instances both may exit together.
+      { hasWork: () => this.#copies.size > 2 && this.#inFlight.size + this.#table.size > 0 },
     );
   }
 

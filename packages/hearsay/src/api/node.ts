@@ -263,7 +263,7 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Lets the process exit although the node is open, which suits scripts. Pending calls still keep
-   * the process alive, but subscriptions, handlers and jobs do not. When the process has nothing
+   * the process alive, but subscriptions, handlers and waiting jobs do not. When the process has nothing
    * else to do, the node closes gracefully. A `transport` or a database pool of your own keeps its
    * own references: for `pg`, set `allowExitOnIdle`.
    */

@@ -90,6 +90,7 @@ class AutomaticShutdown {
   readonly #justRemoved = new Set<Signal>();
   #isListening = false;
   #hasReplacedExit = false;
+  #reportsUncaught = false;
   /** The last signal that the program handled, and may raise again. */
   #handled: Signal | undefined;
   #termination: Termination | undefined;
@@ -257,12 +258,12 @@ class AutomaticShutdown {
       this.#handled !== undefined || nodes.some(({ reaction }) => reaction === "stay");
     this.#termination = { signal, at: performance.now(), keepsStatus };
     if (nodes.length === 0) return this.#raise(signal);
+    this.#reportUncaught();
     if (keepsStatus) this.#keepStatus(signal);
     for (const listening of nodes) this.#closeForExit(listening);
   }
 
   #keepStatus(signal: Signal): void {
-    this.#reportUncaught();
     process.once("exit", () => {
       process.exitCode = 128 + SIGNALS[signal];
       this.#raise(signal);
@@ -274,6 +275,8 @@ class AutomaticShutdown {
    * Its failure must neither interrupt the graceful leave nor change the exit status.
    */
   #reportUncaught(): void {
+    if (this.#reportsUncaught) return;
+    this.#reportsUncaught = true;
     process.on("uncaughtException", (error: unknown) => {
       const isExpected = (error as { code?: unknown } | null)?.code === "ERR_STATE";
       if (isExpected || process.listenerCount("uncaughtException") > 1) return;

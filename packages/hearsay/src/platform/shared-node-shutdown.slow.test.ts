@@ -27,6 +27,7 @@ test.skipIf(process.platform === "win32").each<[string, string, string[], unknow
     ["ECONNREFUSED", "answered", "left"],
     "SIGTERM",
   ],
+  ["writes on a timer", "is terminated by the signal, and not by a rejection", ["left"], "SIGTERM"],
   ["owns its process", "keeps process.exit and its server", ["true", "left", "200"], 0],
   ["is a script", "finishes its calls after unref(), and closes", ["answered", "closed"], 0],
 ])("a program that %s %s", async (program, _, expected, end) => {

@@ -56,6 +56,8 @@ export class Lifecycle implements ShutdownNode {
   #driver: Driver | undefined;
   #starting: Promise<void> | undefined;
   #hasRun = false;
+  /** Completes the errors of later calls if the program has not closed the node itself. */
+  #stopReason = "";
   #handles: UnreferencedHandles | undefined;
   #removeSignalHandlers: (() => void) | undefined;
   #removeExitHandler: (() => void) | undefined;
@@ -97,7 +99,8 @@ export class Lifecycle implements ShutdownNode {
   }
 
   #notRunning(): HearsayError {
-    const advice = this.#state === "stopped" ? "it was stopped" : "call start() first";
+    const advice =
+      this.#state === "stopped" ? `it was stopped${this.#stopReason}` : "call start() first";
     return new HearsayError("ERR_STATE", `the node is not running: ${advice}`);
   }
 
@@ -134,7 +137,7 @@ export class Lifecycle implements ShutdownNode {
   }
 
   finish(): void {
-    this.#commands.rejectAll(stopped());
+    this.#commands.rejectAll(stopped(this.#stopReason));
     this.emitter.close();
     this.calls.flush();
     this.#handles?.end();
@@ -209,7 +212,7 @@ export class Lifecycle implements ShutdownNode {
   }
 
   threw(what: string, error: unknown): void {
-    this.#troubles.threw(what, error);
+    this.calls.detached(() => this.#troubles.threw(what, error));
   }
 
   emit(event: HearsayEvent): void {
@@ -315,6 +318,9 @@ export class Lifecycle implements ShutdownNode {
 
   /** Closes the node without a call of the program. */
   #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
+    if (!this.shutdown.hasBegun)
+      this.#stopReason =
+        " by the automatic shutdown. To decide yourself when it closes, see docs/guides/shutdown.md";
     this.calls
       .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
       .catch((error: Error) => this.trouble(error));
@@ -357,7 +363,7 @@ export class Lifecycle implements ShutdownNode {
     running?.seeds.stop();
     this.#unwatchPlatform?.();
     // Before the sockets close: a timer of a subsystem would find no node.
-    this.subsystems.close(stopped());
+    this.subsystems.close(stopped(this.#stopReason));
     this.#removeExitHandler?.();
     // Only now: the node's leases have ended, and it handles no further input.
     running?.exits.announceExit();

@@ -449,6 +449,6 @@ export class Shutdown {
   }
 }
 
-export function stopped(): HearsayError {
-  return new HearsayError("ERR_STATE", "the node was stopped");
+export function stopped(reason = ""): HearsayError {
+  return new HearsayError("ERR_STATE", `the node was stopped${reason}`);
 }

@@ -126,6 +126,11 @@ const PROGRAMS = {
     });
     await ask();
   },
+  async "writes on a timer"() {
+    const node = await start(PATIENT);
+    setInterval(() => node.map("m").set("a", 1), 1);
+    raise();
+  },
   async "owns its process"() {
     const { exit } = process;
     const node = await start({ ...PATIENT, closeOnSignals: false });
