@@ -2,7 +2,7 @@
 import fastifyRateLimit from "@fastify/rate-limit";
 import { rateLimit } from "express-rate-limit";
 import fastify from "fastify";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { createExpressStore } from "../entry/express-rate-limit.ts";
 import { createFastifyStore } from "../entry/fastify-rate-limit.ts";
 import type { HitsCallback } from "../entry/fastify-rate-limit.ts";
@@ -10,6 +10,9 @@ import { createStorage } from "../entry/nestjs-throttler.ts";
 import { withThreeNodes } from "../test/cluster.ts";
 
 test("a store of express-rate-limit counts the hits of all instances", async () => {
+  // Reset times count from the real clock, which must not move while virtual time passes.
+  vi.setSystemTime(Date.now());
+  onTestFinished(() => void vi.useRealTimers());
   await withThreeNodes(async (nodes) => {
     const stores = nodes.map((node) => createExpressStore(node));
     for (const store of stores) store.init({ windowMs: 60_000 });
