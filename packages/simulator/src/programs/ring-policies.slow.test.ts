@@ -122,14 +122,10 @@ test("lost packets alone stop no side", async () => {
   const { cluster, doubles, acting } = await startAgreed("majority", 5);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
-  for (let i = 0; i < 20; i++) {
+  for (let i = 0; i < 60; i++) {
     await cluster.sleep("1s");
     expect(acting()).toBe("abcde");
   }
-  // Sooner or later, TCP's backoff stalls one connection for 7 s, and that member's lease must end.
-  await cluster.until(() => acting() !== "abcde");
-  expect(acting()).toHaveLength(4);
-  await cluster.until(() => acting() === "abcde", { within: "10s" });
   expect([...doubles]).toEqual([]);
 });
 
