@@ -9,6 +9,8 @@ import type {
   SingleFunction,
   SingleJob,
 } from "../../api/index.ts";
+import { describeThrown } from "../../core/kernel/index.ts";
+import { inLoadContext } from "../load-context.ts";
 import { intercept } from "../intercept.ts";
 import type { Method } from "../intercept.ts";
 import { ReplaceableJob } from "./replaceable-job.ts";
@@ -92,8 +94,13 @@ function channelSlot(open: Method, freed: () => void): NamedSlot {
         intercept(channel, "close", (close) => () => (freed(), close()));
       }
       // After the caller has got its channel.
-      const known = [...members];
-      queueMicrotask(() => known.forEach((member) => listener.up?.(member)));
+      for (const member of members) {
+        const replay = (): unknown => listener.up?.(member);
+        inLoadContext(() => Promise.resolve().then(replay)).catch((error: unknown) => {
+          const message = `the listener of channel ${name} threw: ${describeThrown(error).message}`;
+          process.emitWarning(message, { type: "HearsayWarning", code: "ERR_HANDLER" });
+        });
+      }
       return channel;
     },
     empty: () => void (current = {}),
