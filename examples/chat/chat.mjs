@@ -63,7 +63,7 @@ server.listen(PORT, () => console.log(`listening at ${PORT}`));
 
 async function end() {
   await task.stop();
-  // Keep serving until the load balancer has removed this instance.
+  // Real time: keep serving until the load balancer has removed this instance.
   await sleep(Number(SHUTDOWN_DELAY_MS));
   await io.close();
   await jobs.stop();
