@@ -62,8 +62,6 @@ export const library = {
   ],
   entries:
     /^(?:entry\/(?:loading\/)?[^/]+|(?:api|platform|core\/[^/]+|protocols\/(?:serf|[^/]+\/[^/]+))\/index)\.ts$/u,
-  // Programs that open no socket do not wait for Node's sockets: platform/builtins.ts loads them later.
-  light: { folder: "platform", imports: /^(?!node:(?!module$|path$))/u },
 };
 
 /**

@@ -78,13 +78,6 @@ test("a folder without a layer is a finding, once", () => {
   ).toContain("utils/a.ts:1 unknown-folder");
 });
 
-test("the modules of Node that take long are loaded by those who use them", () => {
-  const node = (text: string) =>
-    findings({ "platform/index.ts": `export * from "../runtime/index.ts"; ${text}` });
-  expect(node(`import "node:dgram";`)).toEqual(["platform/index.ts:1 eager"]);
-  expect(node(`import type { Socket } from "node:dgram"; void import("node:net");`)).toEqual([]);
-});
-
 test("a circle through import() is a finding, as a value and as a type", () => {
   for (const text of [`void import("./index.ts");`, `type X = import("./index.ts").X;`]) {
     expect(findings({ "kernel/time.ts": text }), text).toEqual(["kernel/time.ts:1 cycle"]);

@@ -2,9 +2,9 @@
  * The address to announce if a socket listens on all addresses of a machine.
  * @module
  */
+import os from "node:os";
 import { addressBytes, addressPort } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
-import { os } from "./builtins.ts";
 import { defaultInterface } from "./default-route.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
@@ -50,7 +50,7 @@ export interface RankedAddress {
  */
 export function chooseAddress(
   bound: Address,
-  interfaces: Interfaces = os().networkInterfaces(),
+  interfaces: Interfaces = os.networkInterfaces(),
   routed: string | undefined = defaultInterface(familyOf(bound)),
 ): AdvertisedAddress {
   if (addressBytes(bound).some((byte) => byte !== 0)) return { address: bound, others: [] };
@@ -70,7 +70,7 @@ export function chooseAddress(
 export function rankedAddresses(
   family: Family,
   port: number,
-  interfaces: Interfaces = os().networkInterfaces(),
+  interfaces: Interfaces = os.networkInterfaces(),
   routed: string | undefined = defaultInterface(family),
 ): RankedAddress[] {
   const rankOf = ({ interfaceName, isPrivate, isVirtual }: RankedAddress): number =>
@@ -92,7 +92,7 @@ export function rankedAddresses(
 /** The address alone: see `chooseAddress`. */
 export function advertisableAddress(
   bound: Address,
-  interfaces: Interfaces = os().networkInterfaces(),
+  interfaces: Interfaces = os.networkInterfaces(),
 ): Address {
   return chooseAddress(bound, interfaces).address;
 }

@@ -2,10 +2,10 @@
  * AES-GCM and nonces by `node:crypto`.
  * @module
  */
+import crypto from "node:crypto";
 import type { CipherGCMTypes, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../core/codec/index.ts";
 import type { Aead, AeadKey, NonceSource } from "../core/codec/index.ts";
-import { crypto } from "./builtins.ts";
 
 /** 64 bits of the hash distinguish the keys of a keyring. */
 const FINGERPRINT_DIGITS = 16;
@@ -18,7 +18,7 @@ class AesGcmKey implements AeadKey {
   readonly #key: KeyObject;
 
   constructor(bytes: Uint8Array) {
-    const { createHash, createSecretKey } = crypto();
+    const { createHash, createSecretKey } = crypto;
     this.fingerprint = createHash("sha256")
       .update(bytes)
       .digest("hex")
@@ -29,7 +29,7 @@ class AesGcmKey implements AeadKey {
 
   seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void {
     const nonce = buffer.subarray(start - NONCE_BYTES, start);
-    const cipher = crypto().createCipheriv(this.#algorithm, this.#key, nonce);
+    const cipher = crypto.createCipheriv(this.#algorithm, this.#key, nonce);
     if (aad.length > 0) cipher.setAAD(aad);
     // Node has no way to encrypt in place. For GCM `update` returns everything, `final` nothing.
     buffer.set(cipher.update(buffer.subarray(start, end)), start);
@@ -39,7 +39,7 @@ class AesGcmKey implements AeadKey {
 
   open(bytes: Uint8Array, start: number, end: number, aad: Uint8Array): Uint8Array | undefined {
     const nonce = bytes.subarray(start - NONCE_BYTES, start);
-    const decipher = crypto().createDecipheriv(this.#algorithm, this.#key, nonce);
+    const decipher = crypto.createDecipheriv(this.#algorithm, this.#key, nonce);
     if (aad.length > 0) decipher.setAAD(aad);
     decipher.setAuthTag(bytes.subarray(end, end + TAG_BYTES));
     const plain = decipher.update(bytes.subarray(start, end));
@@ -63,7 +63,7 @@ export class PooledNonces implements NonceSource {
   #next: Uint8Array | undefined;
 
   write(target: Uint8Array, at: number): void {
-    const next = (this.#next ??= crypto().randomFillSync(new Uint8Array(NONCE_BYTES)));
+    const next = (this.#next ??= crypto.randomFillSync(new Uint8Array(NONCE_BYTES)));
     target.set(next, at);
     for (let i = NONCE_BYTES - 1; i >= 0; i--) {
       next[i] = (next[i] as number) + 1;

@@ -14,7 +14,6 @@ const EXITED = new Error("the process has exited");
 class MockProcess extends EventEmitter {
   readonly acts: string[] = [];
   readonly env = process.env;
-  readonly getBuiltinModule = process.getBuiltinModule;
   /** Cancels the count of signal-exit 4, which another test of this process may have loaded. */
   readonly ["__signal_exit_emitter__"] = {
     count: -(Reflect.get(globalThis, Symbol.for("signal-exit emitter"))?.count ?? 0),

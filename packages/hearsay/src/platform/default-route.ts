@@ -5,7 +5,7 @@
  * @see proc(5), /proc/net/route, /proc/net/ipv6_route
  * @module
  */
-import { fs } from "./builtins.ts";
+import fs from "node:fs";
 import type { Family } from "./socket-address.ts";
 
 const FILES = { 4: "/proc/net/route", 6: "/proc/net/ipv6_route" } as const;
@@ -21,7 +21,7 @@ const COLUMNS = {
  */
 export function defaultInterface(
   family: Family,
-  read: (path: string) => string = (path) => fs().readFileSync(path, "latin1"),
+  read: (path: string) => string = (path) => fs.readFileSync(path, "latin1"),
 ): string | undefined {
   let table: string;
   try {

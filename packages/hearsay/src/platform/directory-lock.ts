@@ -9,12 +9,16 @@
  * containers the numbers repeat. Node.js has no `flock`.
  * @module
  */
+import crypto from "node:crypto";
+import fs from "node:fs";
+import disk from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
+import net from "node:net";
 import type { Server } from "node:net";
+import os from "node:os";
 import { join, resolve as resolvePath } from "node:path";
 import { RESPONSE_MS } from "../core/kernel/index.ts";
 import { noop } from "../api/index.ts";
-import { crypto, disk, fs, net, os } from "./builtins.ts";
 import { realTime } from "./real-time.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
@@ -45,7 +49,7 @@ const MAX_QUESTIONS = 100;
 
 export class DirectoryLock {
   readonly #directory: string;
-  readonly #name = `${PREFIX}${crypto().randomBytes(6).toString("hex")}`;
+  readonly #name = `${PREFIX}${crypto.randomBytes(6).toString("hex")}`;
   #server: Server | undefined;
   /** Keeps a short path to a directory with a long one. */
   #handle: FileHandle | undefined;
@@ -85,19 +89,19 @@ export class DirectoryLock {
     this.#server = undefined;
     this.#handle?.close().catch(noop);
     this.#handle = undefined;
-    if (this.#link !== undefined) fs().rmSync(this.#link, { force: true });
+    if (this.#link !== undefined) fs.rmSync(this.#link, { force: true });
     this.#link = undefined;
   }
 
   async #listen(): Promise<void> {
     if (Buffer.byteLength(join(this.#directory, this.#name)) > MAX_PATH_BYTES) {
-      if (this.#hasProc) this.#handle = await disk().open(this.#directory, "r");
+      if (this.#hasProc) this.#handle = await disk.open(this.#directory, "r");
       else {
-        this.#link = join(os().tmpdir(), `hearsay${this.#name}`);
-        await disk().symlink(resolvePath(this.#directory), this.#link);
+        this.#link = join(os.tmpdir(), `hearsay${this.#name}`);
+        await disk.symlink(resolvePath(this.#directory), this.#link);
       }
     }
-    const server = net().createServer((socket) => {
+    const server = net.createServer((socket) => {
       socket.on("error", noop);
       socket.end(this.#state);
     });
@@ -113,7 +117,7 @@ export class DirectoryLock {
   }
 
   async #others(): Promise<string[]> {
-    const files = await disk().readdir(this.#directory);
+    const files = await disk.readdir(this.#directory);
     return files.filter((file) => file.startsWith(PREFIX) && file !== this.#name);
   }
 
@@ -130,7 +134,7 @@ export class DirectoryLock {
 
   /** `silent`: it was just closing its socket, so ask again. */
   async #ask(other: string): Promise<State | "gone" | "silent"> {
-    const socket = net().connect(this.#path(other));
+    const socket = net.connect(this.#path(other));
     let isPaused = false;
     socket.setTimeout(ANSWER_MS, () => {
       isPaused = true;
@@ -146,7 +150,7 @@ export class DirectoryLock {
       if (code === "EACCES" || code === "EPERM") return "gone";
       if (code === "ECONNREFUSED") {
         // Its process has exited without closing it. No other socket ever has this name, so it does no harm if it cannot be removed.
-        await disk().rm(join(this.#directory, other), { force: true }).catch(noop);
+        await disk.rm(join(this.#directory, other), { force: true }).catch(noop);
         return "gone";
       }
     }

@@ -2,7 +2,8 @@
  * The size of the heap for long-lived data.
  * @module
  */
-import { v8, workers } from "./builtins.ts";
+import v8 from "node:v8";
+import workers from "node:worker_threads";
 
 const MIB = 1 << 20;
 const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
@@ -14,6 +15,6 @@ const OLD_SPACE_FLAG = /--max[-_]old[-_]space[-_]size=(\d+)/gu;
 export function heapBytes(): number {
   const flags = `${process.env["NODE_OPTIONS"] ?? ""} ${process.execArgv.join(" ")}`;
   const flagged = Number([...flags.matchAll(OLD_SPACE_FLAG)].at(-1)?.[1]);
-  const oldMib = flagged || workers().resourceLimits?.maxOldGenerationSizeMb || Infinity;
-  return Math.min(oldMib * MIB, v8().getHeapStatistics().heap_size_limit || Infinity);
+  const oldMib = flagged || workers.resourceLimits?.maxOldGenerationSizeMb || Infinity;
+  return Math.min(oldMib * MIB, v8.getHeapStatistics().heap_size_limit || Infinity);
 }

@@ -1,14 +1,13 @@
 /** Evidence of exits, with real processes. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import fs, { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { NodeOptions } from "../api/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import { createNode } from "../entry/index.ts";
-import { fs } from "./builtins.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
 import { hasExited, hostProcess } from "./host-process.ts";
 
@@ -59,16 +58,16 @@ describe.runIf(process.platform === "linux")("the kernel", () => {
 
   test("does not read start times from the /proc of another PID namespace", () => {
     const stat = readFileSync("/proc/self/stat", "utf8").replace(/^\d+/u, `${UNUSED_PID}`);
-    vi.spyOn(fs(), "readFileSync").mockReturnValue(stat);
+    vi.spyOn(fs, "readFileSync").mockReturnValue(stat);
     expect(hasExited(process.pid, "1")).toBe(false);
   });
 
   test("does not judge the processes of another namespace, boot or clone", () => {
     const clone = hostProcess("192.0.2.1:7946" as Address, HERE);
-    vi.spyOn(fs(), "readlinkSync").mockReturnValue("other:[1]");
+    vi.spyOn(fs, "readlinkSync").mockReturnValue("other:[1]");
     const contained = hostProcess(HERE, HERE);
     vi.restoreAllMocks();
-    vi.spyOn(fs(), "readFileSync").mockReturnValueOnce("another boot");
+    vi.spyOn(fs, "readFileSync").mockReturnValueOnce("another boot");
     for (const other of [clone, contained, hostProcess(HERE, HERE)]) {
       expect(other.hasExited?.(`${scope}.${UNUSED_PID}.1`)).toBe(false);
       expect(other.socket).not.toBe(own.socket);

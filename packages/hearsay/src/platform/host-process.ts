@@ -6,11 +6,13 @@
  * @see proc(5), pid_namespaces(7), time_namespaces(7); docs/protocols/exits.md
  * @module
  */
+import crypto from "node:crypto";
+import fs from "node:fs";
+import os from "node:os";
 import { addressHost } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { HostProcess } from "../api/index.ts";
 import { isLoopback } from "./auto/network.ts";
-import { crypto, fs, os } from "./builtins.ts";
 import { systemCode } from "./socket-error.ts";
 
 /** The fields of `/proc/PID/stat` that are read. */
@@ -63,22 +65,22 @@ export function hasExited(pid: number, start = ""): boolean {
 
 /** Empty if the system has no such namespaces, or hides them. */
 export function namespaceOf(kind: "net" | "pid" | "time"): string {
-  return attempt(() => fs().readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
+  return attempt(() => fs.readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
 }
 
 /** Identifies the running kernel, or is `undefined` if nothing does. */
 function machineOf(address: Address): string | undefined {
   const isLocal = isLoopback(address);
   if (process.platform === "linux") {
-    const boot = attempt(() => fs().readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
+    const boot = attempt(() => fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
     // Virtual machines that are cloned from a memory snapshot share the boot id, but not their address.
     return boot ? `${boot} ${isLocal ? "loopback" : addressHost(address)}` : undefined;
   }
   // Other systems have jails or zones, which hide running processes.
   if (!isLocal || (process.platform !== "darwin" && process.platform !== "win32")) return undefined;
   // A tunnel can join the loopback addresses of two machines with the same name.
-  const home = attempt(() => fs().statSync(os().homedir()));
-  return home && [os().hostname(), home.ino, home.birthtimeMs].join(" ");
+  const home = attempt(() => fs.statSync(os.homedir()));
+  return home && [os.hostname(), home.ino, home.birthtimeMs].join(" ");
 }
 
 /** `undefined` also if /proc shows another PID namespace, where the id means another process. */
@@ -88,7 +90,7 @@ function statOf(pid: number): ProcessStat | undefined {
 }
 
 function readStat(pid: string): ProcessStat | undefined {
-  const text = attempt(() => fs().readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
+  const text = attempt(() => fs.readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
   // The second field is the name of the program, which may contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const [state, threads, start] = [fields[0], fields[17], fields[19]];
@@ -97,7 +99,7 @@ function readStat(pid: string): ProcessStat | undefined {
 }
 
 function digest(parts: readonly string[]): string {
-  return crypto().createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 20);
+  return crypto.createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 20);
 }
 
 function attempt<T>(read: () => T): T | undefined {

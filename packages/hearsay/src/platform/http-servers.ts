@@ -3,9 +3,10 @@
  * Node.js reveals a server only at its first request.
  * @module
  */
+import diagnostics from "node:diagnostics_channel";
 import type { ServerResponse } from "node:http";
+import net from "node:net";
 import type { Server, Socket } from "node:net";
-import { diagnostics, net } from "./builtins.ts";
 import { realTime } from "./real-time.ts";
 
 /** Node.js publishes every request of `node:http` and `node:https` here. */
@@ -34,11 +35,11 @@ export class HttpServers {
   watch(): void {
     this.#phase = "serving";
     this.#mayClose = false;
-    diagnostics().subscribe(REQUESTS, this.#onRequest);
+    diagnostics.subscribe(REQUESTS, this.#onRequest);
   }
 
   unwatch(): void {
-    diagnostics().unsubscribe(REQUESTS, this.#onRequest);
+    diagnostics.unsubscribe(REQUESTS, this.#onRequest);
   }
 
   /** Whether a server listens, or still has connections. */
@@ -92,7 +93,7 @@ export class HttpServers {
 
   readonly #onRequest = (message: unknown): void => {
     const { server, socket, response } = message as RequestStart;
-    if (!(server instanceof net().Server)) return;
+    if (!(server instanceof net.Server)) return;
     this.requests++;
     if (!this.#servers.has(server)) server.once("close", () => this.#servers.delete(server));
     if (!this.#responses.has(socket)) socket.once("close", () => this.#responses.delete(socket));

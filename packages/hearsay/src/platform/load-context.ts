@@ -3,8 +3,8 @@
  * `AsyncLocalStorage` of the request that happened to trigger them.
  * @module
  */
+import asyncHooks from "node:async_hooks";
 import type { AsyncResource } from "node:async_hooks";
-import { asyncHooks } from "./builtins.ts";
 
 const loaded = /* @__PURE__ */ newResource();
 
@@ -19,5 +19,5 @@ function inOwnResource<T>(task: () => T): T {
 }
 
 function newResource(): AsyncResource {
-  return new (asyncHooks().AsyncResource)("hearsay");
+  return new asyncHooks.AsyncResource("hearsay");
 }

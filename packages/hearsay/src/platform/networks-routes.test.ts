@@ -1,8 +1,8 @@
 import { createSocket, Socket } from "node:dgram";
 import { once } from "node:events";
+import os from "node:os";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import type { Address } from "../core/kernel/index.ts";
-import { os } from "./builtins.ts";
 import { hostNetworks } from "./networks.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -13,7 +13,7 @@ async function sourceForLoopback(): Promise<Address | undefined> {
   onTestFinished(() => void peer.close());
   await once(peer.bind(0, "127.0.0.1"), "listening");
   const interfaces = { eth0: [{ address: "10.0.1.2" }], eth1: [{ address: "10.0.2.2" }] };
-  vi.spyOn(os(), "networkInterfaces").mockReturnValue(interfaces as never);
+  vi.spyOn(os, "networkInterfaces").mockReturnValue(interfaces as never);
   const networks = hostNetworks("0.0.0.0", undefined);
   return networks?.sourceFor(`127.0.0.1:${peer.address().port}` as Address);
 }

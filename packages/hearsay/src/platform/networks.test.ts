@@ -1,6 +1,7 @@
+import fs from "node:fs";
+import os from "node:os";
 import { afterEach, expect, test, vi } from "vitest";
 import type { Address } from "../core/kernel/index.ts";
-import { fs, os } from "./builtins.ts";
 import { hostNetworks } from "./networks.ts";
 
 afterEach(() => void vi.restoreAllMocks());
@@ -9,10 +10,10 @@ const TASK = { eth0: "172.18.0.2", eth1: "10.0.1.2", eth2: "10.0.2.2" };
 
 function play(ips: Record<string, string>, hosts = "", isDocker = false): void {
   const interfaces = Object.entries(ips).map(([name, address]) => [name, [{ address }]]);
-  vi.spyOn(os(), "networkInterfaces").mockReturnValue(Object.fromEntries(interfaces));
-  vi.spyOn(os(), "hostname").mockReturnValue("task");
-  vi.spyOn(fs(), "existsSync").mockReturnValue(isDocker);
-  vi.spyOn(fs(), "readFileSync").mockImplementation((path) => (path === "/etc/hosts" ? hosts : ""));
+  vi.spyOn(os, "networkInterfaces").mockReturnValue(Object.fromEntries(interfaces));
+  vi.spyOn(os, "hostname").mockReturnValue("task");
+  vi.spyOn(fs, "existsSync").mockReturnValue(isDocker);
+  vi.spyOn(fs, "readFileSync").mockImplementation((path) => (path === "/etc/hosts" ? hosts : ""));
 }
 
 test.each([

@@ -3,13 +3,15 @@
  * @see docs/decisions/0079-the-address-is-chosen-before-the-start.md
  * @module
  */
+import dgram from "node:dgram";
+import fs from "node:fs";
+import os from "node:os";
 import { addressHost, addressPort, parseIp } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { HostNetworks } from "../api/index.ts";
 import { rankedAddresses } from "./advertised-address.ts";
 import type { RankedAddress } from "./advertised-address.ts";
 import { maxDatagramBytes } from "./auto/network.ts";
-import { dgram, fs, os } from "./builtins.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
 
@@ -31,7 +33,7 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
   });
   const named = namedAfterHost(rivals);
   const first = named[0] ?? best;
-  const possible = named.length > 0 && fs().existsSync("/.dockerenv") ? named : rivals;
+  const possible = named.length > 0 && fs.existsSync("/.dockerenv") ? named : rivals;
   const others = candidates.filter((candidate) => candidate !== first);
   return {
     addresses: [first.address, ...others.map(({ address }) => address)],
@@ -49,11 +51,11 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
 function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress[] {
   let hosts: string;
   try {
-    hosts = fs().readFileSync("/etc/hosts", "latin1");
+    hosts = fs.readFileSync("/etc/hosts", "latin1");
   } catch {
     return [];
   }
-  const name = os().hostname();
+  const name = os.hostname();
   const ips = hosts.split("\n").flatMap((line) => {
     const [ip = "", ...names] = line.replace(/#.*/u, "").trim().split(/\s+/u);
     return names.includes(name) ? [toAddress(ip, 0)] : [];
@@ -64,7 +66,7 @@ function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress[] {
 
 /** Connecting a UDP socket makes the kernel choose a route, and sends no packet. */
 function sourceFor(peer: Address): Promise<Address | undefined> {
-  const socket = dgram().createSocket(familyOf(peer) === 4 ? "udp4" : "udp6");
+  const socket = dgram.createSocket(familyOf(peer) === 4 ? "udp4" : "udp6");
   return new Promise<Address | undefined>((resolve) => {
     socket.on("error", () => resolve(undefined));
     socket.on("connect", () => resolve(toAddress(socket.address().address, 0)));

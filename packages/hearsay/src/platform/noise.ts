@@ -2,15 +2,15 @@
  * The primitives of the handshake, by `node:crypto`.
  * @module
  */
+import crypto from "node:crypto";
 import type { JsonWebKey, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../core/codec/index.ts";
 import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "../core/codec/index.ts";
-import { crypto } from "./builtins.ts";
 
 export const nodeNoise: NoisePrimitives = {
   keyPair,
-  hash: (data) => crypto().createHash("sha256").update(data).digest(),
-  hmac: (key, data) => crypto().createHmac("sha256", key).update(data).digest(),
+  hash: (data) => crypto.createHash("sha256").update(data).digest(),
+  hmac: (key, data) => crypto.createHmac("sha256", key).update(data).digest(),
   cipher: (key) => new AesGcm(key),
 };
 
@@ -19,7 +19,7 @@ type Generate = (type: string, options: object) => { publicKey: JsonWebKey; priv
 
 /** OpenSSL 3 reads JWK many times as fast as DER. Exporting a generated key later can deadlock with the garbage collector. */
 function keyPair(): NoiseKeyPair {
-  const generate = crypto().generateKeyPairSync as unknown as Generate;
+  const generate = crypto.generateKeyPairSync as unknown as Generate;
   const { publicKey, privateKey } = generate("x25519", { publicKeyEncoding: { format: "jwk" } });
   return keyPairOf(privateKey, Buffer.from(publicKey.x as string, "base64url"));
 }
@@ -28,7 +28,7 @@ export function keyPairOf(privateKey: KeyObject, publicKey: Uint8Array): NoiseKe
   return {
     publicKey,
     dh(otherKey) {
-      const { createPublicKey, diffieHellman } = crypto();
+      const { createPublicKey, diffieHellman } = crypto;
       const key = { kty: "OKP", crv: "X25519", x: Buffer.from(otherKey).toString("base64url") };
       try {
         return diffieHellman({ privateKey, publicKey: createPublicKey({ key, format: "jwk" }) });
@@ -54,11 +54,11 @@ class AesGcm implements NoiseCipher {
   readonly #key: KeyObject;
 
   constructor(key: Uint8Array) {
-    this.#key = crypto().createSecretKey(key);
+    this.#key = crypto.createSecretKey(key);
   }
 
   encrypt(count: number, ad: Uint8Array, plain: Uint8Array, target: Uint8Array, at: number): void {
-    const cipher = crypto().createCipheriv("aes-256-gcm", this.#key, nonceOf(count));
+    const cipher = crypto.createCipheriv("aes-256-gcm", this.#key, nonceOf(count));
     if (ad.length > 0) cipher.setAAD(ad);
     target.set(cipher.update(plain), at);
     cipher.final();
@@ -67,7 +67,7 @@ class AesGcm implements NoiseCipher {
 
   decrypt(count: number, ad: Uint8Array, message: Uint8Array): Uint8Array | undefined {
     const end = message.length - TAG_BYTES;
-    const decipher = crypto().createDecipheriv("aes-256-gcm", this.#key, nonceOf(count));
+    const decipher = crypto.createDecipheriv("aes-256-gcm", this.#key, nonceOf(count));
     if (ad.length > 0) decipher.setAAD(ad);
     decipher.setAuthTag(message.subarray(end));
     const plain = decipher.update(message.subarray(0, end));

@@ -7,8 +7,10 @@
  * Pipes belong to one machine or container, so it does not keep out the processes of another.
  * @module
  */
+import crypto from "node:crypto";
+import disk from "node:fs/promises";
+import net from "node:net";
 import type { Server } from "node:net";
-import { crypto, disk, net } from "./builtins.ts";
 import type { LockOutcome } from "./directory-lock.ts";
 
 export class PipeLock {
@@ -25,7 +27,7 @@ export class PipeLock {
   /** Takes the lock if no other process has it. The directory exists. */
   async acquire(): Promise<LockOutcome> {
     if (this.#server !== undefined) return "held";
-    const server = net().createServer((socket) => socket.destroy());
+    const server = net.createServer((socket) => socket.destroy());
     try {
       const path = await this.#pipe();
       await new Promise<void>((resolve, reject) => {
@@ -47,8 +49,8 @@ export class PipeLock {
 
   /** The same for all ways to spell the directory. */
   async #pipe(): Promise<string> {
-    const directory = await disk().realpath(this.#directory);
-    const hash = crypto().createHash("sha256").update(directory.toLowerCase());
+    const directory = await disk.realpath(this.#directory);
+    const hash = crypto.createHash("sha256").update(directory.toLowerCase());
     return `${this.#prefix}hearsay-${hash.digest("hex")}`;
   }
 }

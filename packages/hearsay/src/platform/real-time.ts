@@ -3,10 +3,10 @@
  * neither stop it nor discard its timers.
  * @module
  */
-import { timers } from "./builtins.ts";
+import timers from "node:timers";
 
 interface RealTime extends Pick<
-  ReturnType<typeof timers>,
+  typeof timers,
   "setTimeout" | "clearTimeout" | "setInterval" | "clearInterval" | "setImmediate"
 > {
   nextTick(callback: () => void): void;
@@ -19,7 +19,7 @@ interface RealTime extends Pick<
 export const realTime: RealTime = /* @__PURE__ */ capture();
 
 function capture(): RealTime {
-  const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers();
+  const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate } = timers;
   return {
     setTimeout,
     clearTimeout,

@@ -5,10 +5,10 @@
  *     node1.example  node1.example:7946                      every address of the name
  * @module
  */
+import dns from "node:dns/promises";
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { Resolver } from "../api/index.ts";
-import { dns } from "./builtins.ts";
 import { systemCode } from "./socket-error.ts";
 
 /**
@@ -16,7 +16,7 @@ import { systemCode } from "./socket-error.ts";
  */
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>;
 
-const systemLookup: Lookup = (name) => dns().lookup(name, { all: true, verbatim: true });
+const systemLookup: Lookup = (name) => dns.lookup(name, { all: true, verbatim: true });
 
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;

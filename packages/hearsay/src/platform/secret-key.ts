@@ -3,8 +3,8 @@
  * @see RFC 5869; docs/internals/encryption.md
  * @module
  */
-import { crypto } from "./builtins.ts";
+import crypto from "node:crypto";
 
 export function keyOfSecret(secret: string): Uint8Array {
-  return new Uint8Array(crypto().hkdfSync("sha256", secret, "hearsay", "gossip key", 32));
+  return new Uint8Array(crypto.hkdfSync("sha256", secret, "hearsay", "gossip key", 32));
 }

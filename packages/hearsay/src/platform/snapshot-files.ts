@@ -11,12 +11,12 @@
  * start. Files are readable by their owner alone.
  * @module
  */
+import disk from "node:fs/promises";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { HearsayError, HOUR_MS, optionError } from "../core/kernel/index.ts";
 import type { SnapshotStore } from "../protocols/maps/replication/index.ts";
 import { noop } from "../api/index.ts";
-import { disk } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { escapeCapitals } from "./snapshot-names-0.2.ts";
 import { PipeLock } from "./pipe-lock.ts";
@@ -62,7 +62,7 @@ export class SnapshotFiles implements SnapshotStore {
 
   async maps(): Promise<string[]> {
     await this.#prepare();
-    const files = await disk().readdir(this.directory);
+    const files = await disk.readdir(this.directory);
     return [...new Set(files.flatMap((file) => mapOfFile(file) ?? []))].toSorted();
   }
 
@@ -84,17 +84,17 @@ export class SnapshotFiles implements SnapshotStore {
     const path = this.#path(map);
     const temporary = `${path}.${process.pid}-${++this.#writes}.new`;
     try {
-      const file = await disk().open(temporary, "wx", OWNER_ONLY);
+      const file = await disk.open(temporary, "wx", OWNER_ONLY);
       try {
         await writeAll(file, pieces);
         await file.sync();
       } finally {
         await file.close();
       }
-      if (await exists(path)) await disk().rename(path, previousOf(path));
-      await disk().rename(temporary, path);
+      if (await exists(path)) await disk.rename(path, previousOf(path));
+      await disk.rename(temporary, path);
     } catch (error) {
-      await disk().rm(temporary, { force: true }).catch(noop);
+      await disk.rm(temporary, { force: true }).catch(noop);
       throw error;
     }
     await this.#syncDirectory();
@@ -107,7 +107,7 @@ export class SnapshotFiles implements SnapshotStore {
     const path = this.#path(map);
     // Without the lock, another process may be appending to the same file.
     if (!this.#isReady || !(await exists(path))) return false;
-    const file = await disk().open(path, "a", OWNER_ONLY);
+    const file = await disk.open(path, "a", OWNER_ONLY);
     try {
       if ((await file.stat()).size !== length) return false;
       await writeAll(file, pieces);
@@ -125,15 +125,15 @@ export class SnapshotFiles implements SnapshotStore {
   async setAside(map: string): Promise<string> {
     const path = this.#path(map);
     const aside = `${path}.damaged`;
-    await disk().rename(path, aside);
+    await disk.rename(path, aside);
     return aside;
   }
 
   async delete(map: string): Promise<void> {
     await this.#prepare();
     const path = this.#path(map);
-    await disk().rm(path, { force: true });
-    await disk().rm(previousOf(path), { force: true });
+    await disk.rm(path, { force: true });
+    await disk.rm(previousOf(path), { force: true });
     await this.#syncDirectory();
   }
 
@@ -145,7 +145,7 @@ export class SnapshotFiles implements SnapshotStore {
   async #read(path: string): Promise<Uint8Array | undefined> {
     await this.#prepare();
     try {
-      return await disk().readFile(path);
+      return await disk.readFile(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
       throw error;
@@ -160,7 +160,7 @@ export class SnapshotFiles implements SnapshotStore {
   }
 
   async #takeDirectory(): Promise<void> {
-    await disk().mkdir(this.directory, { recursive: true });
+    await disk.mkdir(this.directory, { recursive: true });
     const outcome = await this.#lock.acquire();
     if (outcome === "taken") {
       const message = `another process keeps its snapshots in ${this.directory}; give each process a directory of its own`;
@@ -168,10 +168,10 @@ export class SnapshotFiles implements SnapshotStore {
     }
     this.#isReady = outcome === "held";
     const oldest = outcome === "held" ? Infinity : realTime.wallMs() - ABANDONED_MS;
-    for (const file of await disk().readdir(this.directory)) {
+    for (const file of await disk.readdir(this.directory)) {
       const path = join(this.directory, file);
-      if (TEMPORARY_FILE.test(file) && (await disk().stat(path)).mtimeMs < oldest)
-        await disk().rm(path, { force: true }).catch(noop);
+      if (TEMPORARY_FILE.test(file) && (await disk.stat(path)).mtimeMs < oldest)
+        await disk.rm(path, { force: true }).catch(noop);
       else if (this.#foldsCase) await escapeCapitals(this.directory, file);
     }
   }
@@ -190,9 +190,7 @@ export class SnapshotFiles implements SnapshotStore {
    * the snapshot is intact either way.
    */
   async #syncDirectory(): Promise<void> {
-    const directory = await disk()
-      .open(this.directory, "r")
-      .catch(() => undefined);
+    const directory = await disk.open(this.directory, "r").catch(() => undefined);
     await directory?.sync().catch(noop);
     await directory?.close();
   }
@@ -202,7 +200,7 @@ const TEMPORARY_FILE = /\.map\.\d+-\d+\.new$/u;
 
 async function exists(path: string): Promise<boolean> {
   try {
-    await disk().access(path);
+    await disk.access(path);
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;

@@ -1,14 +1,14 @@
 /** Errors that only the system makes, played on real sockets and files. */
-import { Socket as UdpSocket } from "node:dgram";
+import dgram, { Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { connect, createServer, Socket } from "node:net";
+import disk from "node:fs/promises";
+import net, { connect, createServer, Socket } from "node:net";
 import type { Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEAF_LISTENER } from "../api/index.ts";
-import { dgram, disk, net } from "./builtins.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { PipeLock } from "./pipe-lock.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
@@ -39,7 +39,7 @@ function newDirectory(): string {
 
 describe("sockets", () => {
   test("an error of the UDP socket is counted and reported", async () => {
-    const made = vi.spyOn(dgram(), "createSocket");
+    const made = vi.spyOn(dgram, "createSocket");
     const udp = new UdpDatagrams({ bind, receiveBufferBytes: 1 << 16 });
     const { troubles } = await bound(udp);
     made.mock.results[0]?.value.emit("error", systemError("ENOMEM"));
@@ -57,7 +57,7 @@ describe("sockets", () => {
   });
 
   test("an error of the TCP listener is counted and reported", async () => {
-    const made = vi.spyOn(net(), "createServer");
+    const made = vi.spyOn(net, "createServer");
     const tcp = new TcpStreams({ bind });
     const { troubles } = await bound(tcp);
     made.mock.results[0]?.value.emit("error", systemError("EMFILE"));
@@ -68,9 +68,7 @@ describe("sockets", () => {
   test("a process without descriptors blames itself, and not the peer", async () => {
     const tcp = new TcpStreams({ bind });
     const { troubles, address } = await bound(tcp);
-    vi.spyOn(net(), "connect").mockImplementation(() =>
-      new Socket().destroy(systemError("EMFILE")),
-    );
+    vi.spyOn(net, "connect").mockImplementation(() => new Socket().destroy(systemError("EMFILE")));
     const reason = await new Promise(
       (failed) => void tcp.open(address, { ...DEAF_LISTENER, failed }),
     );
@@ -96,7 +94,7 @@ describe.runIf(process.platform === "linux")("locks", () => {
 
   test("the pipe of a lock hangs up on whoever connects, and stays locked", async () => {
     const directory = newDirectory();
-    const made = vi.spyOn(net(), "createServer");
+    const made = vi.spyOn(net, "createServer");
     const lock = new PipeLock(directory, "\0");
     onTestFinished(() => lock.release());
     await lock.acquire();
@@ -110,8 +108,8 @@ describe("snapshots", () => {
   test("are written where a directory cannot be opened, as on Windows", async () => {
     const files = new SnapshotFiles(newDirectory());
     await files.maps();
-    const { open } = disk();
-    vi.spyOn(disk(), "open").mockImplementation((path, ...rest) => {
+    const { open } = disk;
+    vi.spyOn(disk, "open").mockImplementation((path, ...rest) => {
       return path === files.directory ? Promise.reject(systemError("EPERM")) : open(path, ...rest);
     });
     await files.write("flags", [Uint8Array.of(7)]);

@@ -9,6 +9,7 @@
  * @see Node's documentation of `node:net`
  * @module
  */
+import net from "node:net";
 import type { Server, Socket } from "node:net";
 import {
   addressHost,
@@ -26,7 +27,6 @@ import type {
   StreamTransport,
   TransportStream,
 } from "../api/index.ts";
-import { net } from "./builtins.ts";
 import type { ProcessHandles } from "./process-handles.ts";
 import { familyOf, isDualStack, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
@@ -123,7 +123,7 @@ export class TcpStreams implements StreamTransport {
   async bind(acceptor: StreamAcceptor): Promise<Address> {
     if (this.#state !== "fresh") throw stateError(this.#state);
     this.#state = "binding";
-    const server = net().createServer({ allowHalfOpen: true, noDelay: true });
+    const server = net.createServer({ allowHalfOpen: true, noDelay: true });
     this.#server = server;
     try {
       await listening(server, this.#at, this.#isDual);
@@ -150,7 +150,7 @@ export class TcpStreams implements StreamTransport {
       stream.receive(CHUNKS.copyOf(filled.subarray(0, length)));
       return true;
     };
-    const socket = net().connect({
+    const socket = net.connect({
       host: addressHost(to),
       port: addressPort(to),
       allowHalfOpen: true,

@@ -14,6 +14,7 @@
  * @see Node's documentation of `node:dgram`
  * @module
  */
+import dgram from "node:dgram";
 import type { Socket } from "node:dgram";
 import {
   addressHost,
@@ -24,7 +25,6 @@ import {
 } from "../core/kernel/index.ts";
 import type { Address, OptionTable } from "../core/kernel/index.ts";
 import type { DatagramListener, DatagramTransport } from "../api/index.ts";
-import { dgram } from "./builtins.ts";
 import type { ProcessHandles } from "./process-handles.ts";
 import { familyOf, isDualStack, socketHost, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
@@ -123,7 +123,7 @@ export class UdpDatagrams implements DatagramTransport {
   async bind(listener: DatagramListener): Promise<Address> {
     if (this.#state !== "fresh") throw stateError(this.#state);
     this.#state = "binding";
-    const socket = dgram().createSocket({
+    const socket = dgram.createSocket({
       type: this.#family === 4 ? "udp4" : "udp6",
       ipv6Only: this.#family === 6 && !this.#isDual,
       // Addresses are IPs already; asking the system's resolver would cost a fifth of each send.

@@ -2,8 +2,8 @@
  * An arbiter in the API server of Kubernetes: a Lease for each name, with the value in an annotation.
  * @module
  */
+import crypto from "node:crypto";
 import type { Arbiter } from "../../core/kernel/index.ts";
-import { crypto } from "../builtins.ts";
 import { escapeText } from "../services/escaping.ts";
 import { KubernetesApi } from "../services/kubernetes-api.ts";
 import type { ApiRequest } from "../services/kubernetes-api.ts";
@@ -71,7 +71,7 @@ function describe(cluster: string, name: string, value: string): object {
       "hearsay/cluster": escapeText(cluster),
       "hearsay/name": escapeText(name),
       // An update that changes nothing keeps its resourceVersion, and two swaps of one version would both succeed.
-      "hearsay/write": crypto().randomUUID(),
+      "hearsay/write": crypto.randomUUID(),
       [VALUE_ANNOTATION]: value,
     },
   };

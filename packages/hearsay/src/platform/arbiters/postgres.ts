@@ -2,8 +2,8 @@
  * An arbiter in a table of PostgreSQL: a row for each name.
  * @module
  */
+import crypto from "node:crypto";
 import type { Arbiter } from "../../core/kernel/index.ts";
-import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
@@ -59,7 +59,7 @@ export function arbiterIn(
 
     async swap(name, version, value, abort = {}) {
       // A counter would repeat versions after a row was deleted, or a backup restored.
-      const next = crypto().randomUUID();
+      const next = crypto.randomUUID();
       const values = [cluster, name, next, value, ...(version === undefined ? [] : [version])];
       const text = version === undefined ? insert : update;
       const rows = await postgres.rows(text, values.map(escapeText), abort);

@@ -2,8 +2,8 @@
  * Which processes of a machine belong together.
  * @module
  */
+import fs from "node:fs";
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { fs } from "../builtins.ts";
 import type { Variables } from "./platforms.ts";
 
 /** How this process was started. */
@@ -23,7 +23,7 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
   const isOwn = main !== undefined && !main.split(sep).includes("node_modules") && isScript(main);
   const start = isOwn ? folderOf(resolve(cwd, main)) : cwd;
   for (let folder = start; folder !== dirname(folder); folder = dirname(folder)) {
-    if (fs().existsSync(join(folder, "package.json"))) return folder;
+    if (fs.existsSync(join(folder, "package.json"))) return folder;
   }
   return start;
 }
@@ -52,7 +52,7 @@ function foldersAbove(path: string): string[] {
 
 function realPathOf(path: string): string | undefined {
   try {
-    return fs().realpathSync(path);
+    return fs.realpathSync(path);
   } catch {
     return undefined;
   }
@@ -60,7 +60,7 @@ function realPathOf(path: string): string | undefined {
 
 /** `node .` names a folder. Links in the script's path stay, so that all releases behind one link are one application. */
 function folderOf(main: string): string {
-  return fs().existsSync(join(main, "package.json")) ? main : dirname(main);
+  return fs.existsSync(join(main, "package.json")) ? main : dirname(main);
 }
 
 /** `pm2 start npm` names a program, and `node -e CODE ARGUMENT` no file at all. */

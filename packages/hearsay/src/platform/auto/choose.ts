@@ -7,11 +7,13 @@
  * @see docs/discovery.md
  * @module
  */
+import crypto from "node:crypto";
+import fs from "node:fs";
+import os from "node:os";
 import { HearsayError, parseIp } from "../../core/kernel/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 import { DEFAULT_PORT, MAKE_SECRET, providerOf, secretsIn } from "../../api/index.ts";
 import type { DiscoveryOption, NodeOptions, Ports } from "../../api/index.ts";
-import { crypto, fs, os } from "../builtins.ts";
 import { localDiscovery } from "../discovery/local.ts";
 import { providerFromText } from "../discovery/provider-text.ts";
 import { keyOfSecret } from "../secret-key.ts";
@@ -157,11 +159,11 @@ function requireSecret(
 
 /** New for each process: old and new ones overlap in a deployment, and several may share a machine. */
 function nameOf({ instance }: Platform): string {
-  const machine = (instance || os().hostname().split(".")[0] || "node").slice(0, 40);
-  return `${machine}-${crypto().randomBytes(4).toString("hex")}`;
+  const machine = (instance || os.hostname().split(".")[0] || "node").slice(0, 40);
+  return `${machine}-${crypto.randomBytes(4).toString("hex")}`;
 }
 
 /** Docker and Podman leave these files. */
 function isContainer(): boolean {
-  return ["/.dockerenv", "/run/.containerenv"].some((path) => fs().existsSync(path));
+  return ["/.dockerenv", "/run/.containerenv"].some((path) => fs.existsSync(path));
 }

@@ -1,8 +1,9 @@
 /** What a node reads from its machine, on machines that are made up. */
+import fs from "node:fs";
+import os from "node:os";
 import { afterEach, expect, test, vi } from "vitest";
 import { parseAddress } from "../../core/kernel/index.ts";
 import { advertisableAddress } from "../advertised-address.ts";
-import { fs, os } from "../builtins.ts";
 import { nodePorts } from "../ports.ts";
 import { choose } from "./choose.ts";
 import { withNetworkDefaults } from "./network-defaults.ts";
@@ -12,7 +13,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 function machineWith(...addresses: string[]): void {
   const test0 = addresses.map((address) => ({ address, internal: false }));
-  vi.spyOn(os(), "networkInterfaces").mockReturnValue({ test0 } as never);
+  vi.spyOn(os, "networkInterfaces").mockReturnValue({ test0 } as never);
 }
 
 test("the private address is announced, and the public one is named as another choice", () => {
@@ -35,7 +36,7 @@ test.each([
   ["/run/.containerenv", "this is a container"],
   ["/other", "no variable names a platform"],
 ])("in production, the file %s means: %s", (file, reason) => {
-  vi.spyOn(fs(), "existsSync").mockImplementation((path) => path === file);
+  vi.spyOn(fs, "existsSync").mockImplementation((path) => path === file);
   const launch = { env: { NODE_ENV: "production" }, script: undefined, cwd: import.meta.dirname };
   expect(choose({}, launch).choice.reason).toBe(reason);
 });

@@ -2,10 +2,11 @@
  * Reads the network interfaces, for the address to bind and the size of packets.
  * @module
  */
+import fs from "node:fs";
+import os from "node:os";
 import { addressHost, parseIp, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { chooseAddress } from "../advertised-address.ts";
-import { fs, os } from "../builtins.ts";
 import { familyOf, toAddress } from "../socket-address.ts";
 import type { Family } from "../socket-address.ts";
 
@@ -35,7 +36,7 @@ export function isLoopback(text: string): boolean {
 export function maxDatagramBytes(address: Address): number | undefined {
   const host = addressHost(address);
   const [name] =
-    Object.entries(os().networkInterfaces()).find(([, infos = []]) => {
+    Object.entries(os.networkInterfaces()).find(([, infos = []]) => {
       return infos.some((info) => addressHost(toAddress(info.address, 0) ?? address) === host);
     }) ?? [];
   if (name === undefined) return undefined;
@@ -47,7 +48,7 @@ export function maxDatagramBytes(address: Address): number | undefined {
 
 function numberIn(path: string): number | undefined {
   try {
-    return Number.parseInt(fs().readFileSync(path, "latin1"), 10) || undefined;
+    return Number.parseInt(fs.readFileSync(path, "latin1"), 10) || undefined;
   } catch {
     return undefined;
   }

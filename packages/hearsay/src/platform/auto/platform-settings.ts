@@ -6,9 +6,9 @@
  * @see docs/decisions/0078-platform-settings-are-reported.md
  * @module
  */
+import fs from "node:fs";
 import { join } from "node:path";
 import { HearsayError } from "../../core/kernel/index.ts";
-import { fs } from "../builtins.ts";
 import type { Variables } from "./platforms.ts";
 import { realTime } from "../real-time.ts";
 
@@ -170,7 +170,7 @@ function isListeningWorker(): boolean {
 
 function textOf(path: string): string {
   try {
-    return fs().readFileSync(path, "utf8");
+    return fs.readFileSync(path, "utf8");
   } catch {
     return "";
   }

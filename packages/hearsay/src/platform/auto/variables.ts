@@ -2,10 +2,10 @@
  * The options that `HEARSAY_*` variables give to a node with `discovery`. The program's own options go first.
  * @module
  */
+import fs from "node:fs";
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import { secretsIn } from "../../api/index.ts";
 import type { NodeOptions } from "../../api/index.ts";
-import { fs } from "../builtins.ts";
 import { systemCode } from "../socket-error.ts";
 import type { Variables } from "./platforms.ts";
 
@@ -54,13 +54,13 @@ function readSecret(path: string): string {
   const bytes = new Uint8Array(MAX_SECRET_FILE_BYTES + 1);
   let length = 0;
   try {
-    const descriptor = fs().openSync(path, "r");
+    const descriptor = fs.openSync(path, "r");
     try {
       for (let count = 1; count > 0 && length < bytes.length; length += count) {
-        count = fs().readSync(descriptor, bytes, length, bytes.length - length, null);
+        count = fs.readSync(descriptor, bytes, length, bytes.length - length, null);
       }
     } finally {
-      fs().closeSync(descriptor);
+      fs.closeSync(descriptor);
     }
   } catch (cause) {
     throw secretFileError("the path of a file that this user can read", systemCode(cause));

@@ -6,9 +6,9 @@
  * @see docs/decisions/0067-postgres-schema.md
  * @module
  */
+import crypto from "node:crypto";
 import type { AbortOptions, Arbiter, ArbiterRecord } from "../../core/kernel/index.ts";
 import { postgresStatements } from "../arbiters/postgres-statements.ts";
-import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { DURABLE_COMMIT, IS_READ_ONLY } from "../services/postgres-database.ts";
 import type { PostgresDatabase } from "../services/postgres-database.ts";
@@ -32,7 +32,7 @@ interface Found {
 export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter {
   // No escaped name is a lone `%`.
   const own = cluster === "" ? "%" : escapeText(cluster);
-  const mark = `@${crypto().createHash("sha256").update(own).digest("hex").slice(0, 16)}`;
+  const mark = `@${crypto.createHash("sha256").update(own).digest("hex").slice(0, 16)}`;
   const { insert } = postgresStatements(TABLE);
 
   const find = async (name: string, options: AbortOptions): Promise<Found> => {
@@ -53,7 +53,7 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
     read: async (name, options = {}) => (await find(name, options)).record,
 
     async swap(name, version, value, options = {}) {
-      const next = crypto().randomUUID() + mark;
+      const next = crypto.randomUUID() + mark;
       const values = [name, next, value, ...(version === undefined ? [] : [version])];
       const store = async (text: string, row: string): Promise<string | undefined> => {
         const rows = await postgres.rows(text, [row, ...values.map(escapeText)], options);

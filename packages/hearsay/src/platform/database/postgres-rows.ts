@@ -3,6 +3,7 @@
  * results. Both are strings, because drivers disagree about arrays, JSON, `bytea` and `bigint`.
  * @module
  */
+import crypto from "node:crypto";
 import type {
   AbortOptions,
   DatabaseChanges,
@@ -12,7 +13,6 @@ import type {
   RowWrite,
   WriteOutcome,
 } from "../../core/kernel/index.ts";
-import { crypto } from "../builtins.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { functionCall } from "../services/pg-call.ts";
 import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
@@ -141,7 +141,7 @@ function base64(value: Uint8Array | undefined): string {
 function indexed(key: string): string {
   const escaped = escapeText(key);
   if (escaped.length <= INDEXED_KEY_LENGTH) return escaped;
-  return `%#${crypto().createHash("sha256").update(escaped).digest("hex")}`;
+  return `%#${crypto.createHash("sha256").update(escaped).digest("hex")}`;
 }
 
 function encodeWrite({ map, key, writer, value, ttlMs, ifStamp, stamp }: RowWrite): string {

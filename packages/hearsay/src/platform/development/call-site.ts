@@ -8,8 +8,9 @@
  * | Next.js, Turbopack  | a chunk in `server/chunks`, and its map    | a function that starts in no source line  |
  * @module
  */
+import modules from "node:module";
 import { isAbsolute, resolve } from "node:path";
-import { sourceMaps, url } from "../builtins.ts";
+import { fileURLToPath } from "node:url";
 
 /** A frame of the application's own code. */
 export interface Frame {
@@ -99,7 +100,7 @@ function moduleOf(
 function sourceOf(site: NodeJS.CallSite, script: string): string | undefined {
   const [line, column] = [site.getLineNumber() ?? 1, site.getColumnNumber() ?? 1];
   const source = mappingOf(script, line - 1, column - 1)?.originalSource;
-  return source?.startsWith("file:") ? url().fileURLToPath(source) : undefined;
+  return source?.startsWith("file:") ? fileURLToPath(source) : undefined;
 }
 
 /** The last mapping at or before a position, which counts from 0. */
@@ -108,5 +109,5 @@ function mappingOf(
   line: number,
   column: number,
 ): { readonly generatedLine?: number; readonly originalSource?: string } | undefined {
-  return sourceMaps().findSourceMap(script)?.findEntry(line, column);
+  return modules.findSourceMap(script)?.findEntry(line, column);
 }

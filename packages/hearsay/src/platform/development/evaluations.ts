@@ -6,7 +6,7 @@
  * @see docs/decisions/0080-a-reload-keeps-the-node.md
  * @module
  */
-import { fs } from "../builtins.ts";
+import fs from "node:fs";
 import type { CallSite, Frame } from "./call-site.ts";
 import { ModuleContext } from "./module-context.ts";
 
@@ -35,7 +35,7 @@ export class Evaluation {
   constructor({ file, hash }: Frame) {
     this.file = file;
     this.hash = hash;
-    this.editedAt = fs().statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    this.editedAt = fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   }
 
   add(registration: Registration): void {
@@ -111,7 +111,7 @@ export function mayBeCached({ frames, library }: CallSite): boolean {
 /** The application's own code caches across reloads in the global object. */
 export function usesGlobals(frames: readonly Frame[]): boolean {
   return frames.some(({ file }) => {
-    const source = fs().existsSync(file) ? fs().readFileSync(file, "utf8") : "";
+    const source = fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
     return /\bglobalThis\b|\bglobal(?:\.\w|\[| as )|\bhot\??\.data\b/u.test(source);
   });
 }

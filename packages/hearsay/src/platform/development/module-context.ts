@@ -6,8 +6,8 @@
  * @see https://nodejs.org/api/async_hooks.html#async_hooksexecutionasyncresource
  * @module
  */
+import asyncHooks from "node:async_hooks";
 import type { AsyncHook } from "node:async_hooks";
-import { asyncHooks } from "../builtins.ts";
 
 export class ModuleContext<T> {
   readonly #values = new WeakMap<object, T>();
@@ -15,12 +15,12 @@ export class ModuleContext<T> {
   #hook: AsyncHook | undefined;
 
   get value(): T | undefined {
-    return this.#hook && this.#values.get(asyncHooks().executionAsyncResource());
+    return this.#hook && this.#values.get(asyncHooks.executionAsyncResource());
   }
 
   /** Sets the value for the running code, and for the asynchronous work that it starts. */
   enter(value: T): void {
-    const { createHook, executionAsyncResource } = asyncHooks();
+    const { createHook, executionAsyncResource } = asyncHooks;
     this.#hook ??= createHook({
       init: (_id, _type, _trigger, created) => this.#set(created, this.value),
     }).enable();
@@ -34,7 +34,7 @@ export class ModuleContext<T> {
   exit<Result>(act: () => Result): Result {
     const { value } = this;
     if (value === undefined) return act();
-    const resource = asyncHooks().executionAsyncResource();
+    const resource = asyncHooks.executionAsyncResource();
     this.#values.delete(resource);
     try {
       return act();

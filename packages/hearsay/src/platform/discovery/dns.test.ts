@@ -1,8 +1,9 @@
 import { createSocket } from "node:dgram";
+import dns from "node:dns/promises";
 import { once } from "node:events";
+import fs from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIp } from "../../core/kernel/index.ts";
-import { dns, fs } from "../builtins.ts";
 import { queryOf } from "../test/discovery-query.ts";
 import { dnsDiscovery } from "./dns.ts";
 import { searchedNames } from "./search-domains.ts";
@@ -85,7 +86,7 @@ test("a lookup ends when its signal aborts", async () => {
 
 test("without servers it asks the system, which knows search domains", async () => {
   const addresses = [{ address: "192.0.2.1" }, { address: "2001:db8::6" }];
-  const lookup = vi.spyOn(dns(), "lookup").mockResolvedValue(addresses as never);
+  const lookup = vi.spyOn(dns, "lookup").mockResolvedValue(addresses as never);
   onTestFinished(() => lookup.mockRestore());
   expect(await dnsDiscovery("app.test").find(queryOf())).toEqual(["192.0.2.1", "[2001:db8::6]"]);
   expect(lookup).toHaveBeenCalledWith("app.test", expect.objectContaining({ all: true }));
@@ -97,13 +98,13 @@ test("an SRV name is completed by the search domains, past one that fails", asyn
     "SRV _gossip._tcp.chat.svc.test": [srv(7001, "one", "test")],
     "SRV _gossip._tcp.none.broken.test": SERVFAIL,
   });
-  const resolver = new (dns().Resolver)();
+  const resolver = new dns.Resolver();
   resolver.setServers(servers);
   onTestFinished(() => void vi.restoreAllMocks());
   const resolveSrv = resolver.resolveSrv.bind(resolver);
-  vi.spyOn(dns().Resolver.prototype, "resolveSrv").mockImplementation(resolveSrv);
-  vi.spyOn(dns(), "lookup").mockResolvedValue([{ address: "192.0.2.1" }] as never);
-  vi.spyOn(fs(), "readFileSync").mockReturnValue("search broken.test empty.test svc.test\n");
+  vi.spyOn(dns.Resolver.prototype, "resolveSrv").mockImplementation(resolveSrv);
+  vi.spyOn(dns, "lookup").mockResolvedValue([{ address: "192.0.2.1" }] as never);
+  vi.spyOn(fs, "readFileSync").mockReturnValue("search broken.test empty.test svc.test\n");
   const find = (name: string) => dnsDiscovery(name, { srv: true }).find(queryOf());
   expect(await find("_gossip._tcp.chat")).toEqual(["192.0.2.1:7001"]);
   await expect(find("_gossip._tcp.none")).rejects.toThrow("ESERVFAIL");

@@ -2,10 +2,11 @@
  * A provider that asks DNS: for A and AAAA records, or for SRV records.
  * @module
  */
+import { ADDRCONFIG } from "node:dns";
+import dns from "node:dns/promises";
 import { option, optionError, optionTable, splitHostPort } from "../../core/kernel/index.ts";
 import type { AbortSignalLike, Discovery, OptionTable } from "../../core/kernel/index.ts";
 import { isHostPort } from "../../api/index.ts";
-import { dns, dnsFlags } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 import { searchedNames } from "./search-domains.ts";
@@ -31,7 +32,7 @@ export const DNS_DISCOVERY_OPTIONS: OptionTable<DnsDiscoveryOptions> =
     servers: option.rule("an array of ip[:port]", Array.isArray, undefined),
   });
 
-type Resolver = InstanceType<ReturnType<typeof dns>["Resolver"]>;
+type Resolver = InstanceType<(typeof dns)["Resolver"]>;
 
 /** A name server gives these codes for a service that has no instances yet. */
 const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
@@ -67,7 +68,7 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
 
 /** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
 async function bySystem(name: string): Promise<string[]> {
-  const found = await orNone(dns().lookup(name, { all: true, hints: dnsFlags().ADDRCONFIG }));
+  const found = await orNone(dns.lookup(name, { all: true, hints: ADDRCONFIG }));
   return found.map(({ address }) => address);
 }
 
@@ -98,7 +99,7 @@ async function byServers(resolver: Resolver, name: string): Promise<string[]> {
 
 function resolverOf(servers: readonly string[] | undefined): Resolver {
   // Two short tries, because discovery asks again anyway.
-  const resolver = new (dns().Resolver)({ timeout: 1000, tries: 2 });
+  const resolver = new dns.Resolver({ timeout: 1000, tries: 2 });
   try {
     if (servers !== undefined) resolver.setServers(servers);
   } catch {

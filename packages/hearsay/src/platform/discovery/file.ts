@@ -2,10 +2,10 @@
  * A provider that reads a file, as a template of Nomad or Consul writes it.
  * @module
  */
+import disk from "node:fs/promises";
 import { resolve } from "node:path";
 import { optionError } from "../../core/kernel/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
-import { disk } from "../builtins.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
@@ -36,9 +36,9 @@ async function textOf(path: string): Promise<string> {
   let received: string;
   try {
     // Opening a pipe would block a thread forever.
-    const stats = await disk().stat(path);
+    const stats = await disk.stat(path);
     const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
-    if (isSound) return await disk().readFile(path, "utf8");
+    if (isSound) return await disk.readFile(path, "utf8");
     received = stats.isFile() ? `${stats.size} bytes` : "no regular file";
   } catch (cause) {
     received = systemCode(cause);

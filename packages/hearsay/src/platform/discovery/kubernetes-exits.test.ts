@@ -1,5 +1,5 @@
+import fs from "node:fs";
 import { expect, test, vi } from "vitest";
-import { fs } from "../builtins.ts";
 import { mayRun, ownContainer, PodHistory } from "./kubernetes-exits.ts";
 import type { Pod } from "./kubernetes-exits.ts";
 
@@ -64,7 +64,7 @@ test("a running sidecar does not make its pod an instance", () => {
 
 test("the name of the own container is in the path of its termination log", () => {
   const pod = "/var/lib/kubelet/pods/0c1e8d6e-5f0a-4a57-9d0b-3c1f5b7a2e11";
-  const read = vi.spyOn(fs(), "readFileSync");
+  const read = vi.spyOn(fs, "readFileSync");
   read.mockReturnValueOnce(
     `1 0 8:1 ${pod}/etc-hosts /etc/hosts rw - ext4 /dev/sda1 rw\n` +
       `2 0 8:1 ${pod}/containers/web-1/5f0c91ab /dev/termination-log rw - ext4 /dev/sda1 rw\n`,

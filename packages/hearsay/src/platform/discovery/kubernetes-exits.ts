@@ -8,7 +8,7 @@
  * @see docs/decisions/0058-container-times-prove-exits.md
  * @module
  */
-import { fs } from "../builtins.ts";
+import fs from "node:fs";
 import { readAccountFile } from "../services/service-account.ts";
 
 /** The fields that are read of a Pod. */
@@ -150,7 +150,7 @@ export function ownPodUid(serviceAccountDirectory: string): string | undefined {
  */
 export function ownContainer(): string {
   try {
-    const mounts = fs().readFileSync("/proc/self/mountinfo", "utf8");
+    const mounts = fs.readFileSync("/proc/self/mountinfo", "utf8");
     return (
       /\/[\da-f-]{36}\/containers\/([a-z\d-]+)\/\w+ \/dev\/termination-log /u.exec(mounts)?.[1] ??
       ""

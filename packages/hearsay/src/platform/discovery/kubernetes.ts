@@ -2,9 +2,9 @@
  * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
  * @module
  */
+import os from "node:os";
 import { option, optionTable, splitHostPort } from "../../core/kernel/index.ts";
 import type { Discovery, OptionTable } from "../../core/kernel/index.ts";
-import { os } from "../builtins.ts";
 import { KUBERNETES_ARBITER_OPTIONS } from "../services/kubernetes-options.ts";
 import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
@@ -147,7 +147,7 @@ function isOwn({ metadata, status }: Pod, address: string): boolean {
 
 /** Not `HOSTNAME`: the usual Dockerfile of Next.js sets that to 0.0.0.0. */
 function podName(): string {
-  return process.env["POD_NAME"] || os().hostname();
+  return process.env["POD_NAME"] || os.hostname();
 }
 
 function selectorOf({ metadata }: Pod): string {

@@ -10,10 +10,14 @@
  * File operations are synchronous: the folder is tiny, and must not wait behind the program's work in Node's thread pool.
  * @module
  */
+import crypto from "node:crypto";
+import dgram from "node:dgram";
+import fs from "node:fs";
+import net from "node:net";
+import os from "node:os";
 import { join } from "node:path";
 import { CONVERGENCE_MS, DAY_MS, splitHostPort } from "../../core/kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../core/kernel/index.ts";
-import { crypto, dgram, fs, net, os } from "../builtins.ts";
 import { hasExited, namespaceOf } from "../host-process.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
@@ -57,7 +61,7 @@ export function localDiscovery(
     async find(query) {
       const entries = inFolder((folder) => {
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
-        const files = fs().readdirSync(folder);
+        const files = fs.readdirSync(folder);
         const all = files.flatMap((file) => entryOf(folder, file, ownGroups) ?? []);
         const stranger = all.find((entry) => hasOtherSecret(entry, folder, groups));
         if (stranger !== undefined && !hasWarned) warnOfOtherSecret(stranger);
@@ -68,14 +72,14 @@ export function localDiscovery(
       for (const { address, path, ageMs } of entries) {
         if (ageMs <= 0 || (await isTaken(address))) listed.add(address);
         // Its node was in a worker thread, or another process has its id. A file that is being created looks just expired.
-        else if (ageMs > CONVERGENCE_MS) fs().rmSync(path, { force: true });
+        else if (ageMs > CONVERGENCE_MS) fs.rmSync(path, { force: true });
       }
       return [...listed];
     },
     withdraw: (query) =>
       inFolder((folder) => {
         for (const file of ownFiles(query).toReversed()) {
-          fs().rmSync(join(folder, file), { force: true });
+          fs.rmSync(join(folder, file), { force: true });
         }
       }),
   };
@@ -84,7 +88,7 @@ export function localDiscovery(
 function groupOf(identity: string): string {
   // Containers can share the folder without sharing loopback or process ids.
   const text = [identity, namespaceOf("net"), namespaceOf("pid")].join("\n");
-  return crypto().createHash("sha256").update(text).digest("hex").slice(0, 24);
+  return crypto.createHash("sha256").update(text).digest("hex").slice(0, 24);
 }
 
 function fileOf(group: string, pid: number, address: string): string {
@@ -95,12 +99,12 @@ function fileOf(group: string, pid: number, address: string): string {
 function hasOtherSecret(entry: Entry, folder: string, groups: readonly string[]): boolean {
   const { pid, address, path, ageMs } = entry;
   if (groups.includes(entry.group) || pid === process.pid || ageMs > 0) return false;
-  if (groups.some((group) => fs().existsSync(join(folder, fileOf(group, pid, address))))) {
+  if (groups.some((group) => fs.existsSync(join(folder, fileOf(group, pid, address))))) {
     return false;
   }
   // A node creates this file last and deletes it first, so the node is not just leaving. But if it
   // has crashed meanwhile, its other files may have been removed first.
-  return fs().existsSync(path) && !hasExited(pid);
+  return fs.existsSync(path) && !hasExited(pid);
 }
 
 function warnOfOtherSecret({ pid, address }: Entry): void {
@@ -113,17 +117,17 @@ function warnOfOtherSecret({ pid, address }: Entry): void {
 /** Opening a file that is there does not change its time, so it never seems expired meanwhile. */
 function register(path: string, ttlMs: number): void {
   const expires = new Date(realTime.wallMs() + ttlMs);
-  fs().closeSync(fs().openSync(path, "a"));
-  fs().utimesSync(path, expires, expires);
+  fs.closeSync(fs.openSync(path, "a"));
+  fs.utimesSync(path, expires, expires);
 }
 
 function entryOf(folder: string, file: string, groups: readonly string[]): Entry | undefined {
   const [, group, pid, address = ""] = /^([\da-f]+)_([1-9]\d*)_(.+)$/u.exec(file) ?? [];
   const path = join(folder, file);
-  const stats = fs().statSync(path, { throwIfNoEntry: false });
+  const stats = fs.statSync(path, { throwIfNoEntry: false });
   if (group === undefined || stats === undefined) return undefined;
   const [isOurs, ageMs] = [groups.includes(group), realTime.wallMs() - stats.mtimeMs];
-  if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs().rmSync(path, { force: true });
+  if (isOurs ? hasExited(Number(pid)) : ageMs > STALE_MS) fs.rmSync(path, { force: true });
   else if (isOurs)
     return { group, pid: Number(pid), address: decodeURIComponent(address), path, ageMs };
   return undefined;
@@ -132,12 +136,12 @@ function entryOf(folder: string, file: string, groups: readonly string[]): Entry
 /** Another user must not plant addresses here, nor read them. */
 function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
-  const folder = join(os().tmpdir(), `hearsay-${uid ?? "user"}`);
+  const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
   const expected = `the folder ${folder}, open only to this user`;
   const cure = "remove it, or set TMPDIR to a folder that this user can write to";
   try {
-    fs().mkdirSync(folder, { recursive: true, mode: 0o700 });
-    const stats = fs().lstatSync(folder);
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
+    const stats = fs.lstatSync(folder);
     const isPrivate = uid === undefined || (stats.uid === uid && stats.mode % 0o100 === 0);
     if (stats.isDirectory() && isPrivate) return act(folder);
   } catch (cause) {
@@ -149,9 +153,9 @@ function inFolder<T>(act: (folder: string) => T): T {
 /** Whether a socket has this address. Binding it sends nothing, and works while its owner is paused. */
 async function isTaken(address: string): Promise<boolean> {
   const { host = "", port = 0 } = splitHostPort(address) ?? {};
-  const server = net().createServer((socket) => socket.destroy());
+  const server = net.createServer((socket) => socket.destroy());
   // Node.js binds TCP with SO_REUSEADDR, so macOS grants an address whose owner has bound a wildcard.
-  const socket = dgram().createSocket(host.includes(":") ? "udp6" : "udp4");
+  const socket = dgram.createSocket(host.includes(":") ? "udp6" : "udp4");
   const codes = await Promise.all([
     new Promise((resolve) => {
       server.once("error", (error) => resolve(systemCode(error)));

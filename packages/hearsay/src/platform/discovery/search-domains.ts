@@ -3,7 +3,7 @@
  * @see resolv.conf(5)
  * @module
  */
-import { fs } from "../builtins.ts";
+import fs from "node:fs";
 
 /** The names to query for `name`, in the order of the system's resolver. */
 export function searchedNames(
@@ -29,7 +29,7 @@ function wordsOf(text: string): string[] {
 /** Windows has no such file. */
 function readResolvConf(): string {
   try {
-    return fs().readFileSync("/etc/resolv.conf", "latin1");
+    return fs.readFileSync("/etc/resolv.conf", "latin1");
   } catch {
     return "";
   }

@@ -2,12 +2,13 @@
  * Requests to the API server of Kubernetes, as a service account.
  * @module
  */
+import crypto from "node:crypto";
 import type { ClientRequest, IncomingMessage } from "node:http";
+import https from "node:https";
 import type { Agent } from "node:https";
 import type { PeerCertificate } from "node:tls";
 import { describeThrown, later, waitFor } from "../../core/kernel/index.ts";
 import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
-import { crypto, https } from "../builtins.ts";
 import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "./service-failure.ts";
 import type { KubernetesTarget } from "./kubernetes-options.ts";
@@ -66,7 +67,7 @@ export class KubernetesApi {
     const identity = ipv6 && {
       checkServerIdentity: (_: string, cert: PeerCertificate) => checkIpv6Identity(ipv6, cert),
     };
-    this.#agent = new (https().Agent)({ keepAlive: true, timeout: IDLE_MS, ...identity });
+    this.#agent = new https.Agent({ keepAlive: true, timeout: IDLE_MS, ...identity });
   }
 
   /** @throws ServiceFailure if no answer comes; the reason of the signal */
@@ -119,7 +120,7 @@ export class KubernetesApi {
     const token = readAccountFile(serviceAccountDirectory, "token");
     const ca = readAccountFile(serviceAccountDirectory, "ca.crt");
     try {
-      const request = https().request(server + path, {
+      const request = https.request(server + path, {
         method,
         agent: this.#agent,
         ca,
@@ -146,7 +147,7 @@ export class KubernetesApi {
  */
 function checkIpv6Identity(ip: string, { raw }: PeerCertificate): Error | undefined {
   try {
-    if (new (crypto().X509Certificate)(raw).checkIP(ip) !== undefined) return undefined;
+    if (new crypto.X509Certificate(raw).checkIP(ip) !== undefined) return undefined;
   } catch (error) {
     return error as Error;
   }

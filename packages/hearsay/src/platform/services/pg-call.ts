@@ -5,7 +5,7 @@
  * @see https://www.postgresql.org/docs/current/protocol-message-formats.html
  * @module
  */
-import { crypto } from "../builtins.ts";
+import crypto from "node:crypto";
 
 /** A statement that returns one string as the column `result`. Its text and its values are ASCII. */
 export interface FunctionCall {
@@ -27,7 +27,7 @@ const EXECUTE_AND_SYNC = message("E", `\0${int32(0)}`) + message("S", "");
 
 /** The name depends only on the text, because a pooler may let several programs share a connection. */
 export function functionCall(text: string): FunctionCall {
-  const hash = crypto().createHash("sha256").update(text).digest("hex");
+  const hash = crypto.createHash("sha256").update(text).digest("hex");
   return { name: `hearsay_${hash.slice(0, 32)}`, text };
 }
 

@@ -2,9 +2,9 @@
  * The files of a service account, which Kubernetes mounts into a pod.
  * @module
  */
+import fs from "node:fs";
 import { join } from "node:path";
 import { describeThrown } from "../../core/kernel/index.ts";
-import { fs } from "../builtins.ts";
 import { ServiceFailure } from "./service-failure.ts";
 
 /**
@@ -19,7 +19,7 @@ export function readAccountFile(directory: string, name: "token" | "ca.crt" | "n
   };
   let text: string;
   try {
-    text = fs().readFileSync(path, "utf8").trim();
+    text = fs.readFileSync(path, "utf8").trim();
   } catch (cause) {
     const received = `"${describeThrown(cause).message}"`;
     throw new ServiceFailure({ ...failure, received, cause });

@@ -2,12 +2,11 @@
  * Plays a development server in the test's process: it evaluates modules with the stack frames that Vite's have.
  * @module
  */
-import { AsyncResource } from "node:async_hooks";
+import asyncHooks, { AsyncResource } from "node:async_hooks";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { vi } from "vitest";
-import { asyncHooks } from "../../builtins.ts";
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
 
@@ -18,7 +17,7 @@ export class DevServer {
   readonly #imports: Record<string, unknown>;
   /** One resource for all evaluations, so a context that a module leaves on it would reach the next. */
   readonly #resource = new AsyncResource("DevServer");
-  readonly #createHook = vi.spyOn(asyncHooks(), "createHook");
+  readonly #createHook = vi.spyOn(asyncHooks, "createHook");
 
   /** @param imports the variables of each module, besides `log` */
   constructor(imports: Record<string, unknown>) {
