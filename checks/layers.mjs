@@ -151,9 +151,9 @@ const lab = {
  *     demo  doctor  completion               what the larger commands do
  *     agent  client  decode                  the running agent; its HTTP API from outside; packets in hex
  *     output                                 members, events and results as text
- *     answers                                what the HTTP API answers, recognised by its clients
  *     page                                   the dashboard's files, served beside the API
- *     http                                   the HTTP API: routes, schemas, server
+ *     http                                   the HTTP API: routes, server
+ *     answers                                the schemas of its answers, which routes and clients share
  *     configuration                          options, where they come from, what they may be
  *     secrets                                keys and tokens, and the files that hold them
  *     files                                  small files that people write: their text, and JSON with comments
@@ -166,8 +166,9 @@ export const agent = {
     ["files"],
     ["secrets"],
     ["configuration"],
+    ["answers"],
     ["http", "serf"],
-    ["answers", "page"],
+    ["page"],
     ["output"],
     ["agent", "client", "decode", "handler"],
     ["demo", "doctor", "completion"],

@@ -1,44 +1,39 @@
 /**
- * Type guards for answers about aggregates.
+ * Schemas of the HTTP API's answers about aggregates.
  * @module
  */
-import type * as z from "zod";
-import type {
-  aggregateEventSchema,
-  AggregateJson,
-  aggregatesSchema,
-} from "../http/aggregate-routes.ts";
-import { instant, list, number, object, optional, tagged, text } from "./type-guards.ts";
+import * as z from "zod";
 
-const estimate = optional(number);
-
-const result = {
-  aggregate: text,
-  epoch: number,
-  ageMs: number,
-  exchanges: number,
-  mean: number,
-  meanError: estimate,
-  variance: number,
-  min: number,
-  max: number,
-  count: estimate,
-  countError: estimate,
-  sum: estimate,
-  p50: estimate,
-  p90: estimate,
-  p99: estimate,
-  quantileError: estimate,
-};
-
-export const isAggregate = object<AggregateJson>(result);
-
-export const isAggregates = object<z.output<typeof aggregatesSchema>>({
-  aggregates: list(object({ name: text, result: optional(isAggregate) })),
+/** Numbers that are not known yet are left out. */
+export const aggregateSchema = z.object({
+  aggregate: z.string(),
+  epoch: z.number(),
+  ageMs: z.number(),
+  exchanges: z.number(),
+  mean: z.number(),
+  meanError: z.number().optional(),
+  variance: z.number(),
+  min: z.number(),
+  max: z.number(),
+  count: z.number().optional(),
+  countError: z.number().optional(),
+  sum: z.number().optional(),
+  p50: z.number().optional(),
+  p90: z.number().optional(),
+  p99: z.number().optional(),
+  quantileError: z.number().optional(),
 });
 
-export const isAggregateEvent = tagged<z.output<typeof aggregateEventSchema>>({
-  open: object({ aggregate: text }),
-  result: object({ at: instant, ...result }),
-  missed: object({ count: number }),
+export type AggregateJson = z.output<typeof aggregateSchema>;
+
+export const aggregatesSchema = z.object({
+  aggregates: z.array(z.object({ name: z.string(), result: aggregateSchema.optional() })),
 });
+
+export const aggregateEventSchema = z.discriminatedUnion("type", [
+  /** The first event of every stream. */
+  z.object({ type: z.literal("open"), aggregate: z.string() }),
+  z.object({ type: z.literal("result"), at: z.iso.datetime(), ...aggregateSchema.shape }),
+  /** The reader was too slow for this many results. */
+  z.object({ type: z.literal("missed"), count: z.number() }),
+]);

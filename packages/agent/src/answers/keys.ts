@@ -1,10 +1,12 @@
 /**
- * Type guards for answers about keys.
+ * Schemas of the HTTP API's answers about encryption keys.
  * @module
  */
-import type { KeysJson } from "../http/key-routes.ts";
-import { boolean, list, number, object, text } from "./type-guards.ts";
+import * as z from "zod";
 
-export const isKeys = object<KeysJson>({
-  keys: list(object({ fingerprint: text, bytes: number, primary: boolean })),
+export const keysSchema = z.object({
+  /** The one that encrypts is first. */
+  keys: z.array(z.object({ fingerprint: z.string(), bytes: z.number(), primary: z.boolean() })),
 });
+
+export type KeysJson = z.output<typeof keysSchema>;

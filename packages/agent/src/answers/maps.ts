@@ -1,102 +1,98 @@
 /**
- * Type guards for answers about maps, sets and counters.
+ * Schemas of the HTTP API's answers about maps, sets and counters.
  * @module
  */
-import type * as z from "zod";
-import type {
-  addedSchema,
-  entriesSchema,
-  MapChangeJson,
-  mapsSchema,
-  valueSchema,
-  writtenSchema,
-} from "../http/map-json.ts";
-import type { countedSchema, counterSchema, elementSchema, setSchema } from "../http/set-routes.ts";
-import {
-  anything,
-  boolean,
-  instant,
-  list,
-  number,
-  object,
-  oneOf,
-  optional,
-  tagged,
-  text,
-} from "./type-guards.ts";
+import * as z from "zod";
 
-const values = optional(list(anything));
-const entries = list(object({ key: text, value: anything, values }));
+export const nextSchema = z
+  .string()
+  .optional()
+  .describe("the value of `after` for the next page; absent on the last page");
 
-const map = object({
-  name: text,
-  kind: oneOf("last-writer-wins", "observed-remove", "set", "counter"),
-  keys: number,
-  conflicts: number,
-  deleted: number,
-  holders: list(text),
-  writes: number,
-  changes: number,
-  watchers: number,
-  missed: number,
+export const mapsSchema = z.object({
+  maps: z.array(
+    z.object({
+      name: z.string(),
+      kind: z.enum(["last-writer-wins", "observed-remove", "set", "counter"]),
+      keys: z.number(),
+      /** Keys with several values. */
+      conflicts: z.number(),
+      deleted: z.number(),
+      bytes: z.number().optional(),
+      holders: z.array(z.string()),
+      writes: z.number(),
+      changes: z.number(),
+      watchers: z.number(),
+      missed: z.number(),
+    }),
+  ),
 });
 
-export const isMaps = object<z.output<typeof mapsSchema>>({ maps: list(map) });
+export type MapJson = z.output<typeof mapsSchema>["maps"][number];
 
-export const isEntries = object<z.output<typeof entriesSchema>>({
-  map: text,
-  entries,
-  next: optional(text),
+/** All values of a key, where there are several. */
+const values = z.array(z.unknown()).optional();
+
+const entrySchema = z.object({ key: z.string(), value: z.unknown(), values });
+
+export type EntryJson = z.output<typeof entrySchema>;
+
+export const entriesSchema = z.object({
+  map: z.string(),
+  entries: z.array(entrySchema),
+  next: nextSchema,
 });
 
-export const isAdded = object<z.output<typeof addedSchema>>({
-  map: text,
-  key: text,
-  value: number,
-});
-
-export const isValue = object<z.output<typeof valueSchema>>({
-  map: text,
-  key: text,
-  value: anything,
+export const valueSchema = z.object({
+  map: z.string(),
+  key: z.string(),
+  value: z.unknown(),
   values,
 });
 
-const copies = (value: unknown): value is number | "all" => number(value) || value === "all";
+export const copiesSchema = z.union([z.number(), z.literal("all")]);
 
-export const isWritten = object<z.output<typeof writtenSchema>>({
-  map: text,
-  key: text,
-  copies,
-  unconfirmed: optional(list(text)),
+export const unconfirmedSchema = z
+  .array(z.string())
+  .optional()
+  .describe("with copies=all: the replicas that have not confirmed the write");
+
+export const writtenSchema = z.object({
+  map: z.string(),
+  key: z.string(),
+  copies: copiesSchema,
+  unconfirmed: unconfirmedSchema,
 });
 
-const change = { at: instant, map: text, key: text, local: boolean };
+export const addedSchema = z.object({ map: z.string(), key: z.string(), value: z.number() });
 
-export const isMapChange = tagged<MapChangeJson>({
-  open: object({ map: text, entries }),
-  set: object({ ...change, value: anything, values }),
-  delete: object(change),
-  missed: object({ count: number }),
+const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
+
+export const mapChangeSchema = z.discriminatedUnion("type", [
+  /** First on every stream: the present entries. */
+  z.object({ type: z.literal("open"), map: z.string(), entries: z.array(entrySchema) }),
+  /** `local` says that it was set at this agent. */
+  z.object({ type: z.literal("set"), ...change, value: z.unknown(), values, local: z.boolean() }),
+  z.object({ type: z.literal("delete"), ...change, local: z.boolean() }),
+  /** The reader was too slow for this many changes. */
+  z.object({ type: z.literal("missed"), count: z.number() }),
+]);
+
+export type MapChangeJson = z.output<typeof mapChangeSchema>;
+
+export const counterSchema = z.object({ counter: z.string(), value: z.number() });
+
+export const countedSchema = z.object({ ...counterSchema.shape, unconfirmed: unconfirmedSchema });
+
+export const setSchema = z.object({
+  set: z.string(),
+  elements: z.array(z.string()),
+  next: nextSchema,
 });
 
-export const isCounter = object<z.output<typeof counterSchema>>({ counter: text, value: number });
-
-export const isCounted = object<z.output<typeof countedSchema>>({
-  counter: text,
-  value: number,
-  unconfirmed: optional(list(text)),
-});
-
-export const isSet = object<z.output<typeof setSchema>>({
-  set: text,
-  elements: list(text),
-  next: optional(text),
-});
-
-export const isElement = object<z.output<typeof elementSchema>>({
-  set: text,
-  element: text,
-  copies,
-  unconfirmed: optional(list(text)),
+export const elementSchema = z.object({
+  set: z.string(),
+  element: z.string(),
+  copies: copiesSchema,
+  unconfirmed: unconfirmedSchema,
 });

@@ -1,57 +1,44 @@
 /**
- * Type guards for answers about members, and of the agent itself.
+ * Schemas of the HTTP API's answers about members.
  * @module
  */
-import type * as z from "zod";
-import type { errorSchema } from "../http/errors.ts";
-import type { ExplanationJson } from "../http/explain-json.ts";
-import type { MemberJson } from "../http/member-json.ts";
-import type { goneSchema, joinedSchema, leftSchema, membersSchema } from "../http/member-routes.ts";
-import {
-  anything,
-  boolean,
-  instant,
-  list,
-  nullable,
-  number,
-  object,
-  oneOf,
-  optional,
-  record,
-  text,
-} from "./type-guards.ts";
+import * as z from "zod";
 
-export const isReason = object<MemberJson["reason"]>({ type: text, text });
+export const reasonSchema = z.object({ type: z.string(), text: z.string() });
 
-export const isMember = object<MemberJson>({
-  name: text,
-  address: text,
-  state: oneOf("alive", "suspect", "dead", "left"),
-  incarnation: number,
-  tags: record(text),
-  since: instant,
-  reason: isReason,
+export const memberSchema = z.object({
+  name: z.string(),
+  /** `ip:port`, IPv6 in brackets. */
+  address: z.string(),
+  state: z.enum(["alive", "suspect", "dead", "left"]),
+  /** Grows when the member restarts or refutes. */
+  incarnation: z.number(),
+  /** Without `hs`, by which nodes of our kind know each other. */
+  tags: z.record(z.string(), z.string()),
+  /** When the answering node saw this state begin: ISO 8601, UTC, ms. */
+  since: z.iso.datetime(),
+  /** Why the answering node holds it to be so. */
+  reason: reasonSchema,
 });
 
-export const isMembers = object<z.output<typeof membersSchema>>({ members: list(isMember) });
+export type MemberJson = z.output<typeof memberSchema>;
 
-/** The sentences, which are for people. `--json` prints all that the agent has sent. */
-export const isExplanation = object<Pick<ExplanationJson, "text">>({ text: list(text) });
+export const membersSchema = z.object({ members: z.array(memberSchema) });
 
-export const isGone = object<z.output<typeof goneSchema>>({
-  name: text,
-  member: nullable(isMember),
+/** Counters since the start, and groups of them by name. */
+export const statsSchema = z.record(z.string(), z.unknown());
+
+export const joinedSchema = z.object({
+  contacted: z.array(z.string()),
+  failed: z.array(
+    z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }),
+  ),
 });
 
-export const isJoined = object<z.output<typeof joinedSchema>>({
-  contacted: list(text),
-  failed: list(object({ address: text, reason: text, detail: optional(text) })),
-});
+export const goneSchema = z.object({ name: z.string(), member: memberSchema.nullable() });
 
-export const isLeft = object<z.output<typeof leftSchema>>({ told: boolean });
+/** `told` is false if the time for the leave was over before its news was sent often enough. */
+export const leftSchema = z.object({ told: z.boolean() });
 
-export const isStats = record(anything);
-
-export const isError = object<z.output<typeof errorSchema>>({
-  error: object({ code: text, message: text }),
-});
+/** The part of an explanation that commands read. Its other fields differ between versions. */
+export const explanationTextSchema = z.object({ text: z.array(z.string()) });

@@ -1,37 +1,43 @@
 /**
- * A node's report on itself and its paths to the others, as the HTTP API answers it.
+ * Schemas of the HTTP API's answers about a node's examination of its cluster.
  * @module
  */
 import type { NodeReport } from "hearsay";
-import type { ReportJson } from "../http/examination-routes.ts";
-import { boolean, list, number, object, oneOf, optional, record, text } from "./type-guards.ts";
+import * as z from "zod";
 
-const state = oneOf("alive", "suspect", "dead", "left");
-const pings = object({ sent: number, answered: number });
+const pingsSchema = z.object({ sent: z.number(), answered: z.number() });
 
-export const isReport = object<ReportJson>({
-  name: text,
-  address: text,
-  tcpOnly: boolean,
-  members: list(
-    object({
-      name: text,
-      address: text,
-      state,
-      agoMs: optional(number),
-      tags: optional(record(text)),
-      port: optional(oneOf("open", "refused", "silent")),
-      isInOtherCluster: optional(boolean),
+export const reportSchema = z.object({
+  name: z.string(),
+  address: z.string(),
+  tcpOnly: z.boolean(),
+  members: z.array(
+    z.object({
+      name: z.string(),
+      address: z.string(),
+      state: z.enum(["alive", "suspect", "dead", "left"]),
+      /** Time in this state. Agents of 0.1 do not report it. */
+      agoMs: z.number().optional(),
+      tags: z.record(z.string(), z.string()).optional(),
+      /** What became of a TCP connection to a member that has been dead too long for a trial. */
+      port: z.enum(["open", "refused", "silent"]).optional(),
+      /** It has restarted with another cluster name. */
+      isInOtherCluster: z.boolean().optional(),
     }),
   ),
-  paths: list(
-    object({
-      name: text,
-      address: text,
-      packets: pings,
-      largePackets: pings,
-      rttMs: optional(number),
-      stream: oneOf(
+  /** The results of the trials. */
+  paths: z.array(
+    z.object({
+      name: z.string(),
+      address: z.string(),
+      /** Small pings by UDP. None are sent if one of the two uses TCP only. */
+      packets: pingsSchema,
+      /** The same in packets as large as the node ever sends. */
+      largePackets: pingsSchema,
+      /** Of the quickest answer; absent if none came. */
+      rttMs: z.number().optional(),
+      /** How far a ping over TCP got. */
+      stream: z.enum([
         "answered",
         "taken",
         "closed",
@@ -40,47 +46,67 @@ export const isReport = object<ReportJson>({
         "refused",
         "reset",
         "silent",
-      ),
-      heard: boolean,
-      fittingBytes: optional(number),
+      ]),
+      /** Whether a UDP packet of the member has come meanwhile. */
+      heard: z.boolean(),
+      /** If large pings were lost: a size of packets that got through, or 0 if none did. */
+      fittingBytes: z.number().optional(),
     }),
   ),
-  conflicts: list(object({ name: text, address: text, claimed: text, agoMs: number })),
-  refusals: list(
-    object({
-      reason: text,
-      from: text,
-      ports: optional(list(number)),
-      count: number,
-      agoMs: number,
+  conflicts: z.array(
+    z.object({
+      name: z.string(),
+      address: z.string(),
+      claimed: z.string(),
+      agoMs: z.number(),
     }),
   ),
-  pauses: list(object({ ms: number, agoMs: number })),
-  // Agents of 0.1 send none of these, and those of 0.2 only `snapshots`.
-  seeds: optional(list(object({ address: text, reason: text, detail: optional(text) }))),
-  clockOffMs: optional(number),
-  examinedMs: optional(number),
-  snapshots: optional(list(object({ map: text, act: oneOf("read", "write"), reason: text }))),
-  brokenLinks: optional(list(object({ member: text, relay: text }))),
-  halts: optional(
-    list(
-      object({
-        member: text,
-        kind: oneOf("ring", "job"),
-        name: text,
-        why: text,
-        words: text,
-        cure: text,
-        missing: list(text),
-        forMs: number,
+  refusals: z.array(
+    z.object({
+      reason: z.string(),
+      from: z.string(),
+      ports: z.array(z.number()).optional(),
+      count: z.number(),
+      agoMs: z.number(),
+    }),
+  ),
+  pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
+  /** Living members that the agent talks to only through a third one. */
+  brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })).optional(),
+  /** Maps whose snapshots cannot be read or written at present. */
+  snapshots: z
+    .array(z.object({ map: z.string(), act: z.enum(["read", "write"]), reason: z.string() }))
+    .optional(),
+  /** Halted rings and jobs without a runner, at the members that the agent has asked. */
+  halts: z
+    .array(
+      z.object({
+        member: z.string(),
+        kind: z.enum(["ring", "job"]),
+        name: z.string(),
+        why: z.string(),
+        words: z.string(),
+        cure: z.string(),
+        missing: z.array(z.string()),
+        forMs: z.number(),
       }),
-    ),
-  ),
+    )
+    .optional(),
+  /** Seeds that the agent has not been able to join. */
+  seeds: z
+    .array(z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }))
+    .optional(),
+  /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
+  clockOffMs: z.number().optional(),
+  /** How long the trials took. */
+  examinedMs: z.number().optional(),
 });
 
-/** Converts it to the library's type. */
+export type ReportJson = z.output<typeof reportSchema>;
+
+/** Converts a report to the library's type. */
 export function reportFrom({ paths, ...json }: ReportJson): NodeReport {
   const report = { ...json, paths: paths.map((path) => ({ rttMs: undefined, ...path })) };
-  // Addresses are texts that the agent has made of addresses.
+  // The agent formatted these address strings, so they are valid.
   return report as unknown as NodeReport;
 }

@@ -1,19 +1,43 @@
 /**
- * Type guards for answers about Serf's events, queries and round-trip times.
+ * Schemas of the HTTP API's answers about Serf's events, queries and round-trip times.
  * @module
  */
-import type * as z from "zod";
-import type { DistancesJson, SerfAnswersJson, serfEventSchema } from "../http/serf-routes.ts";
-import { list, number, object, text } from "./type-guards.ts";
+import * as z from "zod";
 
-export const isSerfEvent = object<z.output<typeof serfEventSchema>>({ name: text, bytes: number });
+export const serfEventSchema = z.object({ name: z.string(), bytes: z.number() });
 
-export const isSerfAnswers = object<SerfAnswersJson>({
-  answers: list(object({ from: text, payload: text })),
-  unanswered: list(text),
+export const serfAnswersSchema = z.object({
+  answers: z.array(z.object({ from: z.string(), payload: z.string().describe("base64") })),
+  unanswered: z.array(z.string()).describe("members that were asked and have not answered"),
 });
 
-export const isDistances = object<DistancesJson>({
-  from: text,
-  members: list(object({ name: text, rttMs: number })),
+export type SerfAnswersJson = z.output<typeof serfAnswersSchema>;
+
+export const distancesSchema = z.object({
+  from: z.string(),
+  members: z.array(z.object({ name: z.string(), rttMs: z.number() })).describe("nearest first"),
 });
+
+export type DistancesJson = z.output<typeof distancesSchema>;
+
+const NOTICE = {
+  at: z.iso.datetime(),
+  name: z.string(),
+  payload: z.string().describe("base64"),
+  ltime: z.number().describe("Lamport time"),
+};
+
+export const serfNoticeSchema = z.discriminatedUnion("type", [
+  z.object({ type: z.literal("open") }),
+  z.object({ type: z.literal("event"), ...NOTICE, coalesce: z.boolean() }),
+  z.object({
+    type: z.literal("query"),
+    ...NOTICE,
+    id: z.string().describe("the id for /v1/serf/answers/{id}"),
+    from: z.string(),
+    timeoutMs: z.number().describe("how long the sender of the query waits for responses"),
+  }),
+  z.object({ type: z.literal("missed"), count: z.number() }),
+]);
+
+export type SerfNoticeJson = z.output<typeof serfNoticeSchema>;

@@ -1,51 +1,47 @@
 /**
- * Type guards for answers about the state of members.
+ * Schemas of the HTTP API's answers about the state of members.
  * @module
  */
-import type * as z from "zod";
-import type {
-  memberStateSchema,
-  StateChangeJson,
-  stateKeySchema,
-  stateSchema,
-  stateWrittenSchema,
-} from "../http/state-routes.ts";
-import { anything, instant, list, number, object, oneOf, tagged, text } from "./type-guards.ts";
+import * as z from "zod";
 
-const member = object({
-  member: text,
-  keys: number,
-  bytes: number,
-  generation: number,
-  version: number,
+export const stateSchema = z.object({
+  members: z.array(
+    z.object({
+      member: z.string(),
+      keys: z.number(),
+      bytes: z.number(),
+      generation: z.number(),
+      version: z.number(),
+    }),
+  ),
 });
 
-export const isState = object<z.output<typeof stateSchema>>({ members: list(member) });
+const keySchema = z.object({ key: z.string(), value: z.unknown() });
 
-export const isMemberState = object<z.output<typeof memberStateSchema>>({
-  member: text,
-  keys: list(object({ key: text, value: anything })),
+export const memberStateSchema = z.object({ member: z.string(), keys: z.array(keySchema) });
+
+export const stateKeySchema = z.object({
+  member: z.string(),
+  key: z.string(),
+  value: z.unknown(),
 });
 
-export const isStateKey = object<z.output<typeof stateKeySchema>>({
-  member: text,
-  key: text,
-  value: anything,
-});
+export const stateWrittenSchema = z.object({ member: z.string(), key: z.string() });
 
-export const isStateWritten = object<z.output<typeof stateWrittenSchema>>({
-  member: text,
-  key: text,
-});
+const change = { at: z.iso.datetime(), member: z.string(), key: z.string() };
 
-const change = { at: instant, member: text, key: text };
-
-export const isStateChange = tagged<StateChangeJson>({
-  open: object({ members: list(isMemberState) }),
-  set: object({ ...change, value: anything }),
-  delete: object({
+export const stateChangeSchema = z.discriminatedUnion("type", [
+  /** First on every stream: from here on. */
+  /** The present entries that match. */
+  z.object({ type: z.literal("open"), members: z.array(memberStateSchema) }),
+  z.object({ type: z.literal("set"), ...change, value: z.unknown() }),
+  z.object({
+    type: z.literal("delete"),
     ...change,
-    reason: oneOf("deleted", "expired", "restarted", "memberGone"),
+    reason: z.enum(["deleted", "expired", "restarted", "memberGone"]),
   }),
-  missed: object({ count: number }),
-});
+  /** The reader was too slow for this many changes. */
+  z.object({ type: z.literal("missed"), count: z.number() }),
+]);
+
+export type StateChangeJson = z.output<typeof stateChangeSchema>;

@@ -1,45 +1,55 @@
 /**
- * Type guards for answers about topics and of the links that carry them.
+ * Schemas of the HTTP API's answers about topics and their overlay.
  * @module
  */
-import type * as z from "zod";
-import type {
-  OverlayJson,
-  publishedSchema,
-  TopicMessageJson,
-  topicsSchema,
-} from "../http/topic-routes.ts";
-import { boolean, instant, list, number, object, oneOf, tagged, text } from "./type-guards.ts";
+import * as z from "zod";
 
-const topic = object({
-  name: text,
-  open: boolean,
-  published: number,
-  delivered: number,
-  subscribers: number,
-  missed: number,
+export const topicsSchema = z.object({
+  topics: z.array(
+    z.object({
+      name: z.string(),
+      open: z.boolean(),
+      published: z.number(),
+      waiting: z.number().optional(),
+      delivered: z.number(),
+      subscribers: z.number(),
+      missed: z.number(),
+    }),
+  ),
 });
 
-export const isTopics = object<z.output<typeof topicsSchema>>({ topics: list(topic) });
+export type TopicJson = z.output<typeof topicsSchema>["topics"][number];
 
-export const isPublished = object<z.output<typeof publishedSchema>>({ topic: text, bytes: number });
+export const publishedSchema = z.object({ topic: z.string(), bytes: z.number() });
 
-export const isOverlay = object<OverlayJson>({
-  node: text,
-  overlay: text,
-  neighbours: list(object({ name: text, address: text, push: oneOf("eager", "lazy") })),
-  passive: list(object({ name: text, address: text })),
+const peer = { name: z.string(), address: z.string() };
+
+export const overlaySchema = z.object({
+  node: z.string(),
+  overlay: z.string(),
+  neighbours: z.array(
+    z.object({ ...peer, push: z.enum(["eager", "lazy"]), backlogBytes: z.number().optional() }),
+  ),
+  passive: z.array(z.object(peer)),
 });
 
-export const isTopicMessage = tagged<TopicMessageJson>({
-  open: object({ topic: text }),
-  message: object({
-    at: instant,
-    topic: text,
-    origin: text,
-    number,
-    hops: number,
-    payload: text,
+export type OverlayJson = z.output<typeof overlaySchema>;
+
+export const topicMessageSchema = z.discriminatedUnion("type", [
+  /** The first event of every stream. */
+  z.object({ type: z.literal("open"), topic: z.string() }),
+  z.object({
+    type: z.literal("message"),
+    at: z.iso.datetime(),
+    topic: z.string(),
+    origin: z.string(),
+    number: z.number(),
+    hops: z.number(),
+    /** Base64. */
+    payload: z.string(),
   }),
-  missed: object({ count: number }),
-});
+  /** The reader was too slow for this many messages, or no node can repair them. */
+  z.object({ type: z.literal("missed"), count: z.number() }),
+]);
+
+export type TopicMessageJson = z.output<typeof topicMessageSchema>;

@@ -4,41 +4,46 @@
  */
 import type { NodeReport } from "hearsay";
 import { CommandError, UsageError } from "@hearsay/terminal";
-import { isAggregate, isAggregates } from "../answers/aggregates.ts";
-import type { TypeGuard } from "../answers/type-guards.ts";
-import { anything } from "../answers/type-guards.ts";
-import { isKeys } from "../answers/keys.ts";
+import type * as z from "zod";
+import { aggregateSchema, aggregatesSchema } from "../answers/aggregates.ts";
+import type { AggregateJson } from "../answers/aggregates.ts";
+import { keysSchema } from "../answers/keys.ts";
+import type { KeysJson } from "../answers/keys.ts";
 import {
-  isAdded,
-  isCounted,
-  isCounter,
-  isElement,
-  isEntries,
-  isMaps,
-  isSet,
-  isValue,
-  isWritten,
+  addedSchema,
+  countedSchema,
+  counterSchema,
+  elementSchema,
+  entriesSchema,
+  mapsSchema,
+  setSchema,
+  valueSchema,
+  writtenSchema,
 } from "../answers/maps.ts";
+import type { EntryJson } from "../answers/maps.ts";
 import {
-  isExplanation,
-  isGone,
-  isJoined,
-  isLeft,
-  isMember,
-  isMembers,
-  isStats,
+  explanationTextSchema,
+  goneSchema,
+  joinedSchema,
+  leftSchema,
+  memberSchema,
+  membersSchema,
+  statsSchema,
 } from "../answers/members.ts";
-import { isReport, reportFrom } from "../answers/report.ts";
-import { isDistances, isSerfAnswers, isSerfEvent } from "../answers/serf.ts";
-import { isMemberState, isState, isStateKey, isStateWritten } from "../answers/state.ts";
-import { isOverlay, isPublished, isTopics } from "../answers/topics.ts";
-import type { AggregateJson } from "../http/aggregate-routes.ts";
+import type { MemberJson } from "../answers/members.ts";
+import { reportFrom, reportSchema } from "../answers/report.ts";
+import { distancesSchema, serfAnswersSchema, serfEventSchema } from "../answers/serf.ts";
+import {
+  memberStateSchema,
+  stateKeySchema,
+  stateSchema,
+  stateWrittenSchema,
+} from "../answers/state.ts";
+import { overlaySchema, publishedSchema, topicsSchema } from "../answers/topics.ts";
+import type { OverlayJson, TopicJson } from "../answers/topics.ts";
+import { anything } from "../answers/validation.ts";
 import type { PageQuery } from "../http/key-pages.ts";
-import type { KeysJson } from "../http/key-routes.ts";
-import type { EntryJson } from "../http/map-json.ts";
-import type { MemberJson } from "../http/member-json.ts";
 import type { SerfQueryBody } from "../http/serf-routes.ts";
-import type { OverlayJson, TopicJson } from "../http/topic-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
 import { ignoresConditions, upgradeMessage } from "./agents-0.2.ts";
 import { readPages } from "./key-pages.ts";
@@ -59,80 +64,80 @@ export interface StateWatch {
 
 export class AgentClient extends AgentConnection {
   async members(): Promise<MemberJson[]> {
-    return (await this.call("GET", "/v1/members", isMembers)).members;
+    return (await this.call("GET", "/v1/members", membersSchema)).members;
   }
 
-  explain(name: string): Promise<Of<typeof isExplanation>> {
+  explain(name: string): Promise<z.output<typeof explanationTextSchema>> {
     const path = `/v1/members/${segment(name)}/explain`;
-    return this.call("GET", path, isExplanation);
+    return this.call("GET", path, explanationTextSchema);
   }
 
   self(): Promise<MemberJson> {
-    return this.call("GET", "/v1/self", isMember);
+    return this.call("GET", "/v1/self", memberSchema);
   }
 
   stats(): Promise<Record<string, unknown>> {
-    return this.call("GET", "/v1/stats", isStats);
+    return this.call("GET", "/v1/stats", statsSchema);
   }
 
-  join(addresses: readonly string[]): Promise<Of<typeof isJoined>> {
-    return this.call("POST", "/v1/join", isJoined, { addresses });
+  join(addresses: readonly string[]): Promise<z.output<typeof joinedSchema>> {
+    return this.call("POST", "/v1/join", joinedSchema, { addresses });
   }
 
   changeTags(
     set: Readonly<Record<string, string>>,
     remove: readonly string[],
   ): Promise<MemberJson> {
-    return this.call("PATCH", "/v1/tags", isMember, { set, delete: remove });
+    return this.call("PATCH", "/v1/tags", memberSchema, { set, delete: remove });
   }
 
   keys(): Promise<KeysJson> {
-    return this.call("GET", "/v1/keys", isKeys);
+    return this.call("GET", "/v1/keys", keysSchema);
   }
 
   /** `key` in base64. */
   installKey(key: string): Promise<KeysJson> {
-    return this.call("POST", "/v1/keys", isKeys, { key });
+    return this.call("POST", "/v1/keys", keysSchema, { key });
   }
 
   useKey(fingerprint: string): Promise<KeysJson> {
-    return this.call("PUT", "/v1/keys/primary", isKeys, { fingerprint });
+    return this.call("PUT", "/v1/keys/primary", keysSchema, { fingerprint });
   }
 
   removeKey(fingerprint: string): Promise<KeysJson> {
-    return this.call("DELETE", `/v1/keys/${fingerprint}`, isKeys);
+    return this.call("DELETE", `/v1/keys/${fingerprint}`, keysSchema);
   }
 
-  forceLeave(name: string): Promise<Of<typeof isGone>> {
+  forceLeave(name: string): Promise<z.output<typeof goneSchema>> {
     const path = `/v1/members/${segment(name)}/force-leave`;
-    return this.call("POST", path, isGone);
+    return this.call("POST", path, goneSchema);
   }
 
   topics(): Promise<{ topics: TopicJson[] }> {
-    return this.call("GET", "/v1/topics", isTopics);
+    return this.call("GET", "/v1/topics", topicsSchema);
   }
 
-  publish(topic: string, payload: Uint8Array): Promise<Of<typeof isPublished>> {
+  publish(topic: string, payload: Uint8Array): Promise<z.output<typeof publishedSchema>> {
     const path = `/v1/topics/${segment(topic)}`;
-    return this.call("POST", path, isPublished, payload);
+    return this.call("POST", path, publishedSchema, payload);
   }
 
   sendSerfEvent(
     name: string,
     payload: Uint8Array,
     coalesce: boolean,
-  ): Promise<Of<typeof isSerfEvent>> {
+  ): Promise<z.output<typeof serfEventSchema>> {
     const path = `/v1/serf/events/${segment(name)}?coalesce=${coalesce}`;
-    return this.call("POST", path, isSerfEvent, payload);
+    return this.call("POST", path, serfEventSchema, payload);
   }
 
-  askSerfQuery(name: string, query: SerfQueryBody): Promise<Of<typeof isSerfAnswers>> {
+  askSerfQuery(name: string, query: SerfQueryBody): Promise<z.output<typeof serfAnswersSchema>> {
     const path = `/v1/serf/queries/${segment(name)}`;
-    return this.call("POST", path, isSerfAnswers, query, (query.timeoutMs ?? 0) + ANSWER_MS);
+    return this.call("POST", path, serfAnswersSchema, query, (query.timeoutMs ?? 0) + ANSWER_MS);
   }
 
-  distances(from?: string, to?: string): Promise<Of<typeof isDistances>> {
-    return this.call("GET", `/v1/serf/rtt${queryText({ from, to })}`, isDistances);
+  distances(from?: string, to?: string): Promise<z.output<typeof distancesSchema>> {
+    return this.call("GET", `/v1/serf/rtt${queryText({ from, to })}`, distancesSchema);
   }
 
   /** The publications as a stream, until `stop`. */
@@ -145,8 +150,8 @@ export class AgentClient extends AgentConnection {
     return this.follow("/v1/events", stop, lastId);
   }
 
-  maps(): Promise<Of<typeof isMaps>> {
-    return this.call("GET", "/v1/maps", isMaps);
+  maps(): Promise<z.output<typeof mapsSchema>> {
+    return this.call("GET", "/v1/maps", mapsSchema);
   }
 
   openMap(map: string, how: MapQuery): Promise<unknown> {
@@ -158,10 +163,10 @@ export class AgentClient extends AgentConnection {
     map: string,
     which: PageQuery,
     conflict?: string,
-  ): Promise<Of<typeof isEntries>> {
+  ): Promise<z.output<typeof entriesSchema>> {
     const read = async (page: PageQuery) => {
       const path = `/v1/maps/${segment(map)}${queryText({ conflict, ...page })}`;
-      const { entries, next } = await this.call("GET", path, isEntries);
+      const { entries, next } = await this.call("GET", path, entriesSchema);
       return { items: entries, next };
     };
     const { items, next } = await readPages<EntryJson>(which, ({ key }) => key, read);
@@ -173,10 +178,10 @@ export class AgentClient extends AgentConnection {
     map: string,
     key: string,
     how: MapQuery & { readonly latest: true | undefined },
-  ): Promise<[Of<typeof isValue>, etag: string | undefined]> {
+  ): Promise<[z.output<typeof valueSchema>, etag: string | undefined]> {
     if (how.latest) await this.#requireUpdates();
     const answer = await this.request("GET", `${keyPath(map, key)}${queryText(how)}`);
-    return [await this.read(answer, isValue), answer.etag];
+    return [await this.read(answer, valueSchema), answer.etag];
   }
 
   /** Sets a key, or deletes it if the value is `undefined`. Waits until so many other nodes have it. */
@@ -186,12 +191,12 @@ export class AgentClient extends AgentConnection {
     value: unknown,
     how: WriteQuery,
     conditions: Readonly<Record<string, string>> = {},
-  ): Promise<Of<typeof isWritten>> {
+  ): Promise<z.output<typeof writtenSchema>> {
     const path = `${keyPath(map, key)}${queryText(how)}`;
     if (Object.keys(conditions).length > 0) await this.#requireUpdates();
     const body = value === undefined ? undefined : Buffer.from(JSON.stringify(value));
     const method = body === undefined ? "DELETE" : "PUT";
-    return this.read(await this.request(method, path, body, undefined, conditions), isWritten);
+    return this.read(await this.request(method, path, body, undefined, conditions), writtenSchema);
   }
 
   addToKey(
@@ -199,8 +204,8 @@ export class AgentClient extends AgentConnection {
     key: string,
     amount: number,
     how: Omit<WriteQuery, "copies">,
-  ): Promise<Of<typeof isAdded>> {
-    return this.call("POST", `${keyPath(map, key)}/add${queryText(how)}`, isAdded, { amount });
+  ): Promise<z.output<typeof addedSchema>> {
+    return this.call("POST", `${keyPath(map, key)}/add${queryText(how)}`, addedSchema, { amount });
   }
 
   /** The stream of what changes, until `stop`. */
@@ -209,19 +214,23 @@ export class AgentClient extends AgentConnection {
     return this.follow(path, stop);
   }
 
-  counter(counter: string): Promise<Of<typeof isCounter>> {
-    return this.call("GET", `/v1/counters/${segment(counter)}`, isCounter);
+  counter(counter: string): Promise<z.output<typeof counterSchema>> {
+    return this.call("GET", `/v1/counters/${segment(counter)}`, counterSchema);
   }
 
-  count(counter: string, amount: number, copies: number | "all"): Promise<Of<typeof isCounted>> {
+  count(
+    counter: string,
+    amount: number,
+    copies: number | "all",
+  ): Promise<z.output<typeof countedSchema>> {
     const path = `/v1/counters/${segment(counter)}${queryText({ copies })}`;
-    return this.call("POST", path, isCounted, { amount });
+    return this.call("POST", path, countedSchema, { amount });
   }
 
-  async elements(set: string, which: PageQuery): Promise<Of<typeof isSet>> {
+  async elements(set: string, which: PageQuery): Promise<z.output<typeof setSchema>> {
     const read = async (page: PageQuery) => {
       const path = `/v1/sets/${segment(set)}${queryText(page)}`;
-      const { elements, next } = await this.call("GET", path, isSet);
+      const { elements, next } = await this.call("GET", path, setSchema);
       return { items: elements, next };
     };
     const { items, next } = await readPages<string>(which, (element) => element, read);
@@ -234,19 +243,19 @@ export class AgentClient extends AgentConnection {
     set: string,
     element: string,
     how: Pick<WriteQuery, "copies" | "ttlMs">,
-  ): Promise<Of<typeof isElement>> {
+  ): Promise<z.output<typeof elementSchema>> {
     const where = `/v1/sets/${segment(set)}/elements/${segment(element)}`;
     const method = verb === "add" ? "PUT" : "DELETE";
-    return this.call(method, `${where}${queryText(how)}`, isElement);
+    return this.call(method, `${where}${queryText(how)}`, elementSchema);
   }
 
-  aggregates(): Promise<Of<typeof isAggregates>> {
-    return this.call("GET", "/v1/aggregates", isAggregates);
+  aggregates(): Promise<z.output<typeof aggregatesSchema>> {
+    return this.call("GET", "/v1/aggregates", aggregatesSchema);
   }
 
   /** The next result: some seconds. */
   aggregate(name: string): Promise<AggregateJson> {
-    return this.call("POST", `/v1/aggregates/${segment(name)}`, isAggregate);
+    return this.call("POST", `/v1/aggregates/${segment(name)}`, aggregateSchema);
   }
 
   /** The stream of results, until `stop`. */
@@ -254,29 +263,33 @@ export class AgentClient extends AgentConnection {
     return this.follow(`/v1/aggregates/${segment(aggregate)}/results`, stop);
   }
 
-  stateMembers(): Promise<Of<typeof isState>> {
-    return this.call("GET", "/v1/state", isState);
+  stateMembers(): Promise<z.output<typeof stateSchema>> {
+    return this.call("GET", "/v1/state", stateSchema);
   }
 
-  memberState(member: string): Promise<Of<typeof isMemberState>> {
+  memberState(member: string): Promise<z.output<typeof memberStateSchema>> {
     const path = `/v1/state/members/${segment(member)}`;
-    return this.call("GET", path, isMemberState);
+    return this.call("GET", path, memberStateSchema);
   }
 
-  memberKey(member: string, key: string): Promise<Of<typeof isStateKey>> {
+  memberKey(member: string, key: string): Promise<z.output<typeof stateKeySchema>> {
     const path = `/v1/state/members/${segment(member)}/${segment(key)}`;
-    return this.call("GET", path, isStateKey);
+    return this.call("GET", path, stateKeySchema);
   }
 
-  setStateKey(key: string, value: unknown, ttlMs?: number): Promise<Of<typeof isStateWritten>> {
+  setStateKey(
+    key: string,
+    value: unknown,
+    ttlMs?: number,
+  ): Promise<z.output<typeof stateWrittenSchema>> {
     const query = ttlMs === undefined ? "" : `?ttlMs=${ttlMs}`;
     const path = `/v1/state/keys/${segment(key)}${query}`;
-    return this.call("PUT", path, isStateWritten, Buffer.from(JSON.stringify(value)));
+    return this.call("PUT", path, stateWrittenSchema, Buffer.from(JSON.stringify(value)));
   }
 
-  deleteStateKey(key: string): Promise<Of<typeof isStateWritten>> {
+  deleteStateKey(key: string): Promise<z.output<typeof stateWrittenSchema>> {
     const path = `/v1/state/keys/${segment(key)}`;
-    return this.call("DELETE", path, isStateWritten);
+    return this.call("DELETE", path, stateWrittenSchema);
   }
 
   /** The stream of what changes, until `stop`. */
@@ -286,14 +299,14 @@ export class AgentClient extends AgentConnection {
   }
 
   overlay(): Promise<OverlayJson> {
-    return this.call("GET", "/v1/overlay", isOverlay);
+    return this.call("GET", "/v1/overlay", overlaySchema);
   }
 
   /** `undefined` if the agent is too slow to finish. */
   async examine(): Promise<NodeReport | undefined> {
     try {
       return reportFrom(
-        await this.call("POST", "/v1/examination", isReport, undefined, EXAMINATION_MS),
+        await this.call("POST", "/v1/examination", reportSchema, undefined, EXAMINATION_MS),
       );
     } catch (error) {
       if ((error as Error).cause instanceof AnswerTimeout) return undefined;
@@ -302,7 +315,7 @@ export class AgentClient extends AgentConnection {
   }
 
   leave(): Promise<{ told: boolean }> {
-    return this.call("POST", "/v1/leave", isLeft);
+    return this.call("POST", "/v1/leave", leftSchema);
   }
 
   /** @throws CommandError if the agent would ignore a condition */
@@ -314,9 +327,7 @@ export class AgentClient extends AgentConnection {
   }
 }
 
-/** The type that a guard checks. */
-type Of<F> = F extends TypeGuard<infer T> ? T : never;
-
+/** The type that a schema checks. */
 /** The options of a map. */
 export interface MapQuery {
   readonly conflict: string | undefined;

@@ -4,8 +4,9 @@
  */
 import { CommandError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import type { TypeGuard } from "../answers/type-guards.ts";
-import { isError } from "../answers/members.ts";
+import type * as z from "zod";
+import { errorSchema } from "../answers/errors.ts";
+import { matches } from "../answers/validation.ts";
 import { UnreadableAnswer } from "./key-pages.ts";
 import { AnswerTimeout, jsonOf, request } from "./request.ts";
 import type { AgentAnswer, RequestLimit } from "./request.ts";
@@ -60,14 +61,14 @@ export class AgentConnection {
   async call<T>(
     method: string,
     path: string,
-    guard: TypeGuard<T>,
+    schema: z.ZodType<T>,
     body?: object | Uint8Array,
     limit?: RequestLimit,
   ): Promise<T> {
-    return this.read(await this.request(method, path, body, limit), guard);
+    return this.read(await this.request(method, path, body, limit), schema);
   }
 
-  protected async read<T>(answer: AgentAnswer, guard: TypeGuard<T>): Promise<T> {
+  protected async read<T>(answer: AgentAnswer, schema: z.ZodType<T>): Promise<T> {
     const json = await jsonOf(answer);
     if (json === undefined && answer.body.errored) {
       throw new CommandError(
@@ -75,12 +76,12 @@ export class AgentConnection {
       );
     }
     if (answer.status < 200 || answer.status >= 300) return this.#refused(json);
-    if (guard(json)) return json;
+    if (matches(json, schema)) return json;
     throw new UnreadableAnswer(`the server at ${this.at} is not a hearsay agent of this version`);
   }
 
   #refused(json: unknown): never {
-    if (!isError(json)) throw notAnAgent(this.at);
+    if (!matches(json, errorSchema)) throw notAnAgent(this.at);
     const { code, message } = json.error;
     if (code === "ERR_TOKEN") throw new CommandError(`the agent at ${this.at} ${TOKEN_ADVICE}`);
     throw new CommandError(printable(message), { cause: code });

@@ -11,9 +11,9 @@ import type { Socket } from "node:net";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Environment, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import { anything } from "../answers/type-guards.ts";
-import { isHandlerEvent } from "../answers/held.ts";
-import type { HandlerEventJson } from "../http/client-handlers.ts";
+import { handlerEventSchema } from "../answers/requests.ts";
+import type { HandlerEventJson } from "../answers/requests.ts";
+import { anything } from "../answers/validation.ts";
 import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { REOPEN_MS } from "./event-source.ts";
@@ -76,7 +76,7 @@ export async function runAnswering(
   const path = `/v1/handlers/${segment(answering.name)}`;
   for (let isFirst = true; !stop.aborted; isFirst = false) {
     try {
-      const why = await followHeld(agent, path, isHandlerEvent, stop, (event) => {
+      const why = await followHeld(agent, path, handlerEventSchema, stop, (event) => {
         if (event.type === "open") note(`answering requests for ${event.name}`);
         else if (event.type === "request") void answer(event);
         else running.get(event.id)?.abort();

@@ -7,8 +7,8 @@ import type { ChildProcess } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Environment } from "@hearsay/terminal";
-import { anything } from "../answers/type-guards.ts";
-import { isRenewal } from "../answers/held.ts";
+import { renewalSchema } from "../answers/rings.ts";
+import { anything } from "../answers/validation.ts";
 import { segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { machineMs } from "./guard-messages.ts";
@@ -73,7 +73,7 @@ export class GuardedRun {
       const askedAt = machineMs();
       // Whatever goes wrong here, the guard ends the program in time.
       const { validMs } = await this.#agent
-        .call("POST", this.#path, isRenewal, undefined, ANSWER_MS)
+        .call("POST", this.#path, renewalSchema, undefined, ANSWER_MS)
         .catch(() => ({ validMs: 0 }));
       longestMs = Math.max(longestMs, validMs);
       const endsAt = askedAt + validMs;

@@ -2,13 +2,14 @@
  * The calls of the commands for rings, jobs, requests, presence and Serf's queries.
  * @module
  */
-import { anything } from "../answers/type-guards.ts";
-import { isAnswerValue, isJobs, isOnce, isOwners, isRings, isRoom } from "../answers/held.ts";
-import { isSerfEvent } from "../answers/serf.ts";
-import type { JobJson } from "../http/job-routes.ts";
-import type { RoomJson } from "../http/presence-routes.ts";
+import { roomSchema } from "../answers/presence.ts";
+import type { RoomJson } from "../answers/presence.ts";
+import { answerValueSchema } from "../answers/requests.ts";
+import { jobsSchema, onceSchema, ownersSchema, ringsSchema } from "../answers/rings.ts";
+import type { JobJson, OwnersJson, RingJson } from "../answers/rings.ts";
+import { serfEventSchema } from "../answers/serf.ts";
+import { anything } from "../answers/validation.ts";
 import type { ValueJson } from "../http/request-values.ts";
-import type { OwnersJson, RingJson } from "../http/ring-routes.ts";
 import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";
@@ -24,11 +25,11 @@ export class HeldCalls {
   }
 
   jobs(): Promise<{ jobs: JobJson[] }> {
-    return this.#agent.call("GET", "/v1/jobs", isJobs);
+    return this.#agent.call("GET", "/v1/jobs", jobsSchema);
   }
 
   rings(): Promise<{ rings: RingJson[] }> {
-    return this.#agent.call("GET", "/v1/rings", isRings);
+    return this.#agent.call("GET", "/v1/rings", ringsSchema);
   }
 
   changeRing(method: "PUT" | "DELETE", ring: string, options: object = {}): Promise<unknown> {
@@ -37,7 +38,7 @@ export class HeldCalls {
 
   owners(ring: string, key: string, count: number | undefined): Promise<OwnersJson> {
     const path = `/v1/rings/${segment(ring)}/owners/${segment(key)}${queryText({ count })}`;
-    return this.#agent.call("GET", path, isOwners);
+    return this.#agent.call("GET", path, ownersSchema);
   }
 
   once(
@@ -46,7 +47,7 @@ export class HeldCalls {
     query: { readonly timeoutMs: number },
   ): Promise<{ isFirst: boolean }> {
     const path = `/v1/rings/${segment(ring)}/once/${segment(key)}${queryText(query)}`;
-    return this.#agent.call("POST", path, isOnce, undefined, query.timeoutMs + MARGIN_MS);
+    return this.#agent.call("POST", path, onceSchema, undefined, query.timeoutMs + MARGIN_MS);
   }
 
   request(
@@ -55,7 +56,7 @@ export class HeldCalls {
     body: object | undefined,
   ): Promise<ValueJson> {
     const path = `/v1/requests/${segment(name)}${queryText(query)}`;
-    return this.#agent.call("POST", path, isAnswerValue, body, query.timeoutMs + MARGIN_MS);
+    return this.#agent.call("POST", path, answerValueSchema, body, query.timeoutMs + MARGIN_MS);
   }
 
   /** All pages. */
@@ -64,7 +65,7 @@ export class HeldCalls {
     let after: string | undefined;
     do {
       const path = `/v1/presence/${segment(room)}${queryText({ after })}`;
-      const page = await this.#agent.call("GET", path, isRoom);
+      const page = await this.#agent.call("GET", path, roomSchema);
       all.push(...page.present);
       after = page.next;
     } while (after !== undefined);
@@ -86,6 +87,6 @@ export class HeldCalls {
   }
 
   respond(id: string, payload: Uint8Array): Promise<{ name: string; bytes: number }> {
-    return this.#agent.call("POST", `/v1/serf/answers/${segment(id)}`, isSerfEvent, payload);
+    return this.#agent.call("POST", `/v1/serf/answers/${segment(id)}`, serfEventSchema, payload);
   }
 }

@@ -2,8 +2,8 @@
  * The events of a stream by which a command holds something.
  * @module
  */
-import { parsed } from "../answers/type-guards.ts";
-import type { TypeGuard } from "../answers/type-guards.ts";
+import type * as z from "zod";
+import { parsed } from "../answers/validation.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { BrokenStream, readEvents, SILENT } from "./event-source.ts";
 
@@ -15,7 +15,7 @@ import { BrokenStream, readEvents, SILENT } from "./event-source.ts";
 export async function followHeld<Event>(
   agent: AgentClient,
   path: string,
-  guard: TypeGuard<Event>,
+  schema: z.ZodType<Event>,
   stop: AbortSignal,
   take: (event: Event) => void | Promise<void>,
 ): Promise<string> {
@@ -30,7 +30,7 @@ export async function followHeld<Event>(
   };
   try {
     for await (const { data } of readEvents(answer, giveUp)) {
-      const event = parsed(data, guard);
+      const event = parsed(data, schema);
       if (event !== undefined) await take(event);
     }
   } catch (error) {

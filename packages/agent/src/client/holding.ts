@@ -12,8 +12,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { CommandError, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import { isLeaseEvent } from "../answers/held.ts";
-import type { LeaseEventJson } from "../http/client-leases.ts";
+import { leaseEventSchema } from "../answers/rings.ts";
+import type { LeaseEventJson } from "../answers/rings.ts";
 import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import { GuardedRun } from "./guarded-run.ts";
@@ -99,7 +99,9 @@ class Holder {
     while (!signal.aborted) {
       let why: string;
       try {
-        why = await followHeld(this.#agent, path, isLeaseEvent, signal, (one) => this.#take(one));
+        why = await followHeld(this.#agent, path, leaseEventSchema, signal, (one) =>
+          this.#take(one),
+        );
       } catch (error) {
         if (!this.#hasConnected) throw error;
         why = (error as Error).message;

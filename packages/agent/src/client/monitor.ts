@@ -9,8 +9,8 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
-import { isEvent } from "../answers/events.ts";
-import { parsed } from "../answers/type-guards.ts";
+import { eventSchema } from "../answers/events.ts";
+import { parsed } from "../answers/validation.ts";
 import { eventLine, hasLine } from "../output/event-line.ts";
 import { serfNoticeLine } from "../output/held-lines.ts";
 import type { AgentClient } from "./agent-client.ts";
@@ -81,6 +81,6 @@ async function showSerf(answer: AgentAnswer, json: boolean, terminal: Terminal):
 
 /** Nothing for unknown events: a newer agent may send types that this version does not know. */
 function readable(data: string): string | undefined {
-  const event = parsed(data, isEvent);
+  const event = parsed(data, eventSchema);
   return event && hasLine(event) ? eventLine(event) : undefined;
 }

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { anything } from "../answers/type-guards.ts";
+import { anything } from "../answers/validation.ts";
 import { AgentConnection } from "./agent-connection.ts";
 import { jsonOf, request } from "./request.ts";
 import type { RequestLimit } from "./request.ts";

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { keysSchema } from "../http/key-routes.ts";
+import { keysSchema } from "../answers/keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
 import { Command, memberStates, PROCESS_TEST_MS, until } from "@hearsay/terminal/test/processes";
 

@@ -5,9 +5,9 @@
 import { UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { readLines } from "@hearsay/terminal/lines";
+import type { KeysJson } from "../answers/keys.ts";
 import type { AgentClient } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import type { KeysJson } from "../http/key-routes.ts";
 import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
-import type { SerfAnswersJson } from "../http/serf-routes.ts";
+import type { SerfAnswersJson } from "../answers/serf.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import type { OptionSpec } from "../configuration/options.ts";
 import { addOptions, clientCommand } from "./command.ts";

@@ -8,10 +8,10 @@
 import { spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
+import type { AggregateJson } from "../answers/aggregates.ts";
 import { AgentClient } from "../client/agent-client.ts";
 import { DEMO_NODES } from "../configuration/options.ts";
 import type { Environment } from "@hearsay/terminal";
-import type { AggregateJson } from "../http/aggregate-routes.ts";
 import { AgentProcess } from "./agent-process.ts";
 import type { Ending } from "./agent-process.ts";
 import { DEMO_TOPIC, Greetings } from "./greetings.ts";

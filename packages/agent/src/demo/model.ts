@@ -5,7 +5,7 @@
  * an observer's row is what that agent would answer, with the reason that it gives.
  * @module
  */
-import type { MemberJson } from "../http/member-json.ts";
+import type { MemberJson } from "../answers/members.ts";
 
 /**
  *     starting ──▶ running ──▶ leaving ──▶ left        SIGTERM

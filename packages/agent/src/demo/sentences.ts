@@ -2,7 +2,7 @@
  * Sentences that both forms of the demo print.
  * @module
  */
-import type { AggregateJson } from "../http/aggregate-routes.ts";
+import type { AggregateJson } from "../answers/aggregates.ts";
 import type { Belief, Verdict } from "./model.ts";
 
 export function verdictText(verdict: Verdict, observers: number): string {

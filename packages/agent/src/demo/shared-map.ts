@@ -2,7 +2,7 @@
  * The map of the demo: acknowledged writes, and the copy of each agent.
  * @module
  */
-import type { MapChangeJson } from "../http/map-json.ts";
+import type { MapChangeJson } from "../answers/maps.ts";
 
 /** The map that the agents of the demo share. */
 export const DEMO_MAP = "demo";

@@ -3,7 +3,7 @@
  * process.
  * @module
  */
-import type { StateChangeJson } from "../http/state-routes.ts";
+import type { StateChangeJson } from "../answers/state.ts";
 
 /** The key of each agent's state: the id of its process. */
 export const DEMO_KEY = "pid";

@@ -7,20 +7,20 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { isAggregateEvent } from "../answers/aggregates.ts";
-import { isEvent } from "../answers/events.ts";
-import { parsed } from "../answers/type-guards.ts";
-import { isMapChange } from "../answers/maps.ts";
-import { isMembers } from "../answers/members.ts";
-import { isStateChange } from "../answers/state.ts";
-import { isTopicMessage } from "../answers/topics.ts";
-import type { AggregateJson } from "../http/aggregate-routes.ts";
+import { aggregateEventSchema } from "../answers/aggregates.ts";
+import type { AggregateJson } from "../answers/aggregates.ts";
+import { eventSchema } from "../answers/events.ts";
+import { mapChangeSchema } from "../answers/maps.ts";
+import type { MapChangeJson } from "../answers/maps.ts";
+import { membersSchema } from "../answers/members.ts";
+import type { MemberJson } from "../answers/members.ts";
+import { stateChangeSchema } from "../answers/state.ts";
+import type { StateChangeJson } from "../answers/state.ts";
+import { topicMessageSchema } from "../answers/topics.ts";
+import { matches, parsed } from "../answers/validation.ts";
 import { readEvents } from "../client/event-source.ts";
 import { jsonOf, request } from "../client/request.ts";
-import type { MapChangeJson } from "../http/map-json.ts";
-import type { MemberJson } from "../http/member-json.ts";
 import { DEMO_TOPIC } from "./greetings.ts";
-import type { StateChangeJson } from "../http/state-routes.ts";
 import { DEMO_MAP } from "./shared-map.ts";
 import { DEMO_KEY } from "./shared-state.ts";
 
@@ -82,12 +82,12 @@ export class Watcher {
   }
 
   #takeChange(data: string): void {
-    const change = parsed(data, isMapChange);
+    const change = parsed(data, mapChangeSchema);
     if (change !== undefined) this.#listener.change(change);
   }
 
   #takeState(data: string): void {
-    const change = parsed(data, isStateChange);
+    const change = parsed(data, stateChangeSchema);
     if (change !== undefined) this.#listener.told(change);
   }
 
@@ -100,18 +100,18 @@ export class Watcher {
 
   #takeMessage(data: string): void {
     this.#followMembers();
-    const message = parsed(data, isTopicMessage);
+    const message = parsed(data, topicMessageSchema);
     if (message?.type !== "message") return;
     this.#listener.greeting(Buffer.from(message.payload, "base64").toString());
   }
 
   #takeResult(data: string): void {
-    const event = parsed(data, isAggregateEvent);
+    const event = parsed(data, aggregateEventSchema);
     if (event?.type === "result") this.#listener.memory(event);
   }
 
   #takeEvent(data: string): void {
-    const event = parsed(data, isEvent);
+    const event = parsed(data, eventSchema);
     if (event?.type === "members") this.#listener.members(event.members);
     else if (event !== undefined && "member" in event && event.type !== "conflict") {
       this.#listener.member(event.member);
@@ -128,7 +128,8 @@ export class Watcher {
         limit: signal,
       });
       const list = await jsonOf(answer);
-      if (isMembers(list) && !this.#stop.signal.aborted) this.#listener.members(list.members);
+      if (matches(list, membersSchema) && !this.#stop.signal.aborted)
+        this.#listener.members(list.members);
     } catch {
       // Paused, or gone: the next list will show it.
     }

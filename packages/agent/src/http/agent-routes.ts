@@ -8,8 +8,8 @@
  */
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
+import { eventSchema } from "../answers/events.ts";
 import { ApiError } from "./errors.ts";
-import { eventSchema } from "./event-json.ts";
 import type { EventRing } from "./event-ring.ts";
 import { EventStream } from "./event-stream.ts";
 import { latestHalts } from "./latest-halts.ts";

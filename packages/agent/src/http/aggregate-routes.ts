@@ -12,8 +12,10 @@
  */
 import { HearsayError, quantileOf } from "hearsay";
 import type { Aggregate, Aggregated, AggregateResult, HearsayNode } from "hearsay";
-import * as z from "zod";
+import type * as z from "zod";
 import { within } from "hearsay/kernel";
+import { aggregateEventSchema, aggregateSchema, aggregatesSchema } from "../answers/aggregates.ts";
+import type { AggregateJson } from "../answers/aggregates.ts";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
 import { mapped } from "./mapped.ts";
@@ -29,42 +31,6 @@ export type AggregateNode = Pick<HearsayNode, "aggregates">;
 const RESULT_TIMEOUT_MS = 13_000;
 /** Results that wait for a slow reader of one stream. About a minute of epochs. */
 const RESULT_BUFFER = 16;
-
-/** Numbers that are not known yet are left out. */
-const resultSchema = z.object({
-  aggregate: z.string(),
-  epoch: z.number(),
-  ageMs: z.number(),
-  exchanges: z.number(),
-  mean: z.number(),
-  meanError: z.number().optional(),
-  variance: z.number(),
-  min: z.number(),
-  max: z.number(),
-  count: z.number().optional(),
-  countError: z.number().optional(),
-  sum: z.number().optional(),
-  p50: z.number().optional(),
-  p90: z.number().optional(),
-  p99: z.number().optional(),
-  quantileError: z.number().optional(),
-});
-
-export type AggregateJson = z.output<typeof resultSchema>;
-
-export const aggregatesSchema = z.object({
-  aggregates: z.array(z.object({ name: z.string(), result: resultSchema.optional() })),
-});
-
-export const aggregateSchema = resultSchema;
-
-export const aggregateEventSchema = z.discriminatedUnion("type", [
-  /** The first event of every stream. */
-  z.object({ type: z.literal("open"), aggregate: z.string() }),
-  z.object({ type: z.literal("result"), at: z.iso.datetime(), ...resultSchema.shape }),
-  /** The reader was too slow for this many results. */
-  z.object({ type: z.literal("missed"), count: z.number() }),
-]);
 
 type AggregateEventJson = z.output<typeof aggregateEventSchema>;
 

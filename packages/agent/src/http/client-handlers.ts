@@ -8,33 +8,16 @@
 import { randomUUID } from "node:crypto";
 import type { HearsayNode, ReceivedRequest } from "hearsay";
 import { waitFor } from "hearsay/kernel";
-import * as z from "zod";
+import type { HandlerEventJson } from "../answers/requests.ts";
 import { ApiError } from "./errors.ts";
 import type { Feed } from "./feed.ts";
-import { VALUE_FIELDS, valueJson } from "./request-values.ts";
+import { valueJson } from "./request-values.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";
 
 /**
  * Requests that one client of the API has not answered yet. Further ones fail with `ERR_HANDLER`.
  */
 const MAX_OPEN_REQUESTS = 1024;
-
-export const handlerEventSchema = z.lazy(() =>
-  z.discriminatedUnion("type", [
-    z.object({ type: z.literal("open"), name: z.string() }),
-    z.object({
-      type: z.literal("request"),
-      id: z.string().describe("the id for /v1/answers/{id}"),
-      from: z.string(),
-      key: z.string().nullable(),
-      isRetry: z.boolean(),
-      ...VALUE_FIELDS,
-    }),
-    z.object({ type: z.literal("cancelled"), id: z.string() }),
-  ]),
-);
-
-export type HandlerEventJson = z.output<typeof handlerEventSchema>;
 
 interface Client {
   readonly feed: Feed<HandlerEventJson>;

@@ -1,7 +1,7 @@
 import { HearsayError } from "hearsay";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import type { LeaseEventJson } from "../answers/rings.ts";
 import { ClientLeases } from "./client-leases.ts";
-import type { LeaseEventJson } from "./client-leases.ts";
 import { Feed } from "./feed.ts";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] }));

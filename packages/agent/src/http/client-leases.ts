@@ -10,9 +10,8 @@
  */
 import { randomUUID } from "node:crypto";
 import type { HearsayError, Ring, SingleRun } from "hearsay";
-import * as z from "zod";
+import type { LeaseEventJson } from "../answers/rings.ts";
 import { ApiError } from "./errors.ts";
-import { failureSchema } from "./feed.ts";
 import type { Feed } from "./feed.ts";
 
 /**
@@ -22,23 +21,6 @@ import type { Feed } from "./feed.ts";
 const MAX_PROMISE_MS = 4000;
 /** The library assumes the same of clocks: none is more than a fifth faster than another. */
 const DRIFT = 1.2;
-
-export const leaseEventSchema = z.lazy(() =>
-  z.discriminatedUnion("type", [
-    z.object({ type: z.literal("waiting"), name: z.string() }),
-    z.object({
-      type: z.literal("granted"),
-      token: z
-        .number()
-        .describe("the fencing token, which is greater than the token of every earlier holder"),
-      lease: z.string().describe("the id for /v1/leases/{lease}"),
-    }),
-    z.object({ type: z.literal("lost"), code: z.string(), message: z.string() }),
-    failureSchema,
-  ]),
-);
-
-export type LeaseEventJson = z.output<typeof leaseEventSchema>;
 
 /** A client that wants a job or a lock. */
 export interface LeaseClient {

@@ -8,9 +8,10 @@
  */
 import type { HearsayNode, MapView } from "hearsay";
 import * as z from "zod";
+import { nextSchema } from "../answers/maps.ts";
 import { ApiError } from "./errors.ts";
 import { Listing } from "./json-pieces.ts";
-import { KeyPage, nextSchema, pageQuery } from "./key-pages.ts";
+import { KeyPage, pageQuery } from "./key-pages.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 

@@ -4,22 +4,7 @@
  */
 import { HearsayError, RequestError } from "hearsay";
 import type { ErrorCode } from "hearsay";
-import * as z from "zod";
-
-export const errorSchema = z.object({
-  error: z.object({
-    code: z.string(),
-    message: z.string(),
-    mayHaveRun: z
-      .boolean()
-      .optional()
-      .describe(
-        "whether the handler of a request may have run, or a durable write may have committed",
-      ),
-  }),
-});
-
-export type ErrorJson = z.output<typeof errorSchema>;
+import type { ErrorJson } from "../answers/errors.ts";
 
 /** The error codes of the API itself. All others are the library's. */
 export type ApiErrorCode =

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import { HearsayError } from "hearsay";
 import type { HearsayEvent } from "hearsay";
-import type { EventJson } from "./event-json.ts";
-import { eventSchema } from "./event-json.ts";
+import { eventSchema } from "../answers/events.ts";
+import type { EventJson } from "../answers/events.ts";
 import { EventRing } from "./event-ring.ts";
 import type { EventRingOptions } from "./event-ring.ts";
 

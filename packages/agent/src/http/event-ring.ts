@@ -11,8 +11,8 @@
  * @module
  */
 import type { HearsayEvent } from "hearsay";
+import type { EventJson } from "../answers/events.ts";
 import { eventJson } from "./event-json.ts";
-import type { EventJson } from "./event-json.ts";
 import { frame, longFrame } from "./event-stream.ts";
 import type { Listed, LongText } from "./json-pieces.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";

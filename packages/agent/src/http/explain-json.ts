@@ -4,8 +4,9 @@
  */
 import type { Explanation, HistoryEntry } from "hearsay";
 import * as z from "zod";
+import { memberSchema, reasonSchema } from "../answers/members.ts";
 import { stepSchema, stepsTo } from "./explain-steps.ts";
-import { memberJson, memberSchema, reasonJson, reasonSchema, wallClock } from "./member-json.ts";
+import { memberJson, reasonJson, wallClock } from "./member-json.ts";
 
 const at = z.iso.datetime();
 

@@ -6,7 +6,8 @@
  *
  * @module
  */
-import * as z from "zod";
+import type * as z from "zod";
+import { failureSchema } from "../answers/errors.ts";
 import { ApiError, errorAnswer } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
 import type { StreamSlots } from "./stream-slots.ts";
@@ -22,13 +23,6 @@ export const MAX_HELD_STREAMS = 256;
  * longer stalls, but would take more memory for each stream.
  */
 const MAX_FEED_CHARS = 1024 * 1024;
-
-/** The last event of a stream that cannot go on. */
-export const failureSchema = z.object({
-  type: z.literal("error"),
-  code: z.string(),
-  message: z.string(),
-});
 
 export class Feed<Event extends { readonly type: string }> implements AsyncIterator<string, void> {
   readonly #frames: string[] = [];

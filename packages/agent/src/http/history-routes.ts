@@ -6,8 +6,9 @@
  * @module
  */
 import * as z from "zod";
+import { eventSchema } from "../answers/events.ts";
 import type { DayHistory } from "./day-history.ts";
-import { eventJson, eventSchema } from "./event-json.ts";
+import { eventJson } from "./event-json.ts";
 import { wallClock } from "./member-json.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";

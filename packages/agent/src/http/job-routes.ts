@@ -14,26 +14,21 @@
 import type { HearsayNode } from "hearsay";
 import { HearsayError } from "hearsay";
 import * as z from "zod";
+import { jobsSchema, onceSchema, renewalSchema, leaseEventSchema } from "../answers/rings.ts";
+import type { LeaseEventJson } from "../answers/rings.ts";
 import { ClientJobs } from "./client-jobs.ts";
-import { ClientLeases, leaseEventSchema } from "./client-leases.ts";
-import type { LeaseEventJson } from "./client-leases.ts";
+import { ClientLeases } from "./client-leases.ts";
 import { ApiError } from "./errors.ts";
 import { openFeed } from "./feed.ts";
 import { RING_QUERY } from "./held-rings.ts";
 import type { HeldRings } from "./held-rings.ts";
-import { haltJson, haltSchema } from "./ring-routes.ts";
+import { haltJson } from "./ring-routes.ts";
 import { LOCKS_RING } from "./roles.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 export type JobNode = Pick<HearsayNode, "jobs" | "single" | "lock">;
-
-const jobSchema = z.lazy(() =>
-  z.object({ name: z.string(), runner: z.string().nullable(), halt: haltSchema }),
-);
-
-export type JobJson = z.output<typeof jobSchema>;
 
 /** A parameter with a time of up to a day. */
 export function msParameter(description: string, least: 0 | 1 = 1) {
@@ -68,7 +63,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       operation: "listJobs",
       role: "read",
       summary: "the jobs that this agent takes part in, and their runners",
-      answer: z.object({ jobs: z.array(jobSchema) }),
+      answer: jobsSchema,
       handle: () => ({
         jobs: node.jobs().map(({ name, runner, halt }) => ({
           name,
@@ -103,7 +98,7 @@ export function jobRoutes(node: JobNode, rings: HeldRings, slots: StreamSlots): 
       role: "app",
       summary:
         "renew a lease; returns the time, counted from before the request, for which no other client can get the job or lock",
-      answer: z.object({ validMs: z.number() }),
+      answer: renewalSchema,
       errors: ["ERR_LEASE_OVER"],
       handle: ({ params: { lease } }) => ({ validMs: leases.renew(lease) }),
     }),
@@ -188,7 +183,7 @@ function onceRoute(rings: HeldRings): Route {
         `how long to wait while the ring is unavailable (default: ${ONCE_TIMEOUT_MS})`,
       ),
     },
-    answer: z.lazy(() => z.object({ ring: z.string(), key: z.string(), isFirst: z.boolean() })),
+    answer: onceSchema,
     errors: ["ERR_OPTION", "ERR_QUERY", "ERR_QUEUE_FULL", "ERR_TIMEOUT"],
     handle: async ({ params: { ring, key }, query }) => {
       const [ttlMs, timeoutMs = ONCE_TIMEOUT_MS] = [msOf(query.ttlMs), msOf(query.timeoutMs)];

@@ -42,11 +42,6 @@ export const pageQuery = {
     .describe("at most this many keys (default: all)"),
 };
 
-export const nextSchema = z
-  .string()
-  .optional()
-  .describe("the value of `after` for the next page; absent on the last page");
-
 export interface PageQuery {
   readonly prefix?: string | undefined;
   readonly after?: string | undefined;

@@ -3,16 +3,11 @@
  * @module
  */
 import * as z from "zod";
+import { keysSchema } from "../answers/keys.ts";
+import type { KeysJson } from "../answers/keys.ts";
 import type { AgentKeys } from "./agent-keys.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
-
-export const keysSchema = z.object({
-  /** The one that encrypts is first. */
-  keys: z.array(z.object({ fingerprint: z.string(), bytes: z.number(), primary: z.boolean() })),
-});
-
-export type KeysJson = z.output<typeof keysSchema>;
 
 /**
  * Characters of a key in base64, or of a fingerprint. The longest key, of 32 bytes, has 44

@@ -5,11 +5,11 @@
  */
 import type { MapChange, ReplicatedMap } from "hearsay";
 import { Waiters } from "hearsay/kernel";
+import type { EntryJson, MapChangeJson } from "../answers/maps.ts";
 import { frame, longFrame } from "./event-stream.ts";
 import { Listing } from "./json-pieces.ts";
 import type { LongText } from "./json-pieces.ts";
 import { entriesOf, severalOf } from "./map-json.ts";
-import type { EntryJson, MapChangeJson } from "./map-json.ts";
 import type { OpenedNode } from "./opened-maps.ts";
 import { deadlineIn } from "../timeouts.ts";
 import { isTurnOver, nextTurn } from "../turns.ts";

@@ -5,64 +5,10 @@
 import type { ReplicatedMap } from "hearsay";
 import type { WriteResult } from "hearsay";
 import * as z from "zod";
-import { KeyPage, nextSchema } from "./key-pages.ts";
+import type { EntryJson } from "../answers/maps.ts";
+import { KeyPage } from "./key-pages.ts";
 import type { PageQuery } from "./key-pages.ts";
 import type { OpenedNode } from "./opened-maps.ts";
-
-export const mapsSchema = z.object({
-  maps: z.array(
-    z.object({
-      name: z.string(),
-      kind: z.enum(["last-writer-wins", "observed-remove", "set", "counter"]),
-      keys: z.number(),
-      /** Keys with several values. */
-      conflicts: z.number(),
-      deleted: z.number(),
-      bytes: z.number().optional(),
-      holders: z.array(z.string()),
-      writes: z.number(),
-      changes: z.number(),
-      watchers: z.number(),
-      missed: z.number(),
-    }),
-  ),
-});
-
-export type MapJson = z.output<typeof mapsSchema>["maps"][number];
-
-/** All values of a key, where there are several. */
-const values = z.array(z.unknown()).optional();
-
-const entrySchema = z.object({ key: z.string(), value: z.unknown(), values });
-
-export type EntryJson = z.output<typeof entrySchema>;
-
-export const entriesSchema = z.object({
-  map: z.string(),
-  entries: z.array(entrySchema),
-  next: nextSchema,
-});
-
-export const valueSchema = z.object({
-  map: z.string(),
-  key: z.string(),
-  value: z.unknown(),
-  values,
-});
-
-export const copiesSchema = z.union([z.number(), z.literal("all")]);
-
-export const unconfirmedSchema = z
-  .array(z.string())
-  .optional()
-  .describe("with copies=all: the replicas that have not confirmed the write");
-
-export const writtenSchema = z.object({
-  map: z.string(),
-  key: z.string(),
-  copies: copiesSchema,
-  unconfirmed: unconfirmedSchema,
-});
 
 /** The part of an answer that comes from the result of a write. Only `copies=all` has a result. */
 export async function outcomeOf(
@@ -73,22 +19,6 @@ export async function outcomeOf(
 }
 
 export const amountSchema = z.object({ amount: z.number().int().default(1) });
-
-export const addedSchema = z.object({ map: z.string(), key: z.string(), value: z.number() });
-
-const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
-
-export const mapChangeSchema = z.discriminatedUnion("type", [
-  /** First on every stream: the present entries. */
-  z.object({ type: z.literal("open"), map: z.string(), entries: z.array(entrySchema) }),
-  /** `local` says that it was set at this agent. */
-  z.object({ type: z.literal("set"), ...change, value: z.unknown(), values, local: z.boolean() }),
-  z.object({ type: z.literal("delete"), ...change, local: z.boolean() }),
-  /** The reader was too slow for this many changes. */
-  z.object({ type: z.literal("missed"), count: z.number() }),
-]);
-
-export type MapChangeJson = z.output<typeof mapChangeSchema>;
 
 export function entriesOf(
   node: OpenedNode,

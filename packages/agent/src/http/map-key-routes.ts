@@ -14,18 +14,12 @@
 import { HearsayError } from "hearsay";
 import type { ReplicatedMap } from "hearsay";
 import * as z from "zod";
+import { addedSchema, valueSchema, writtenSchema } from "../answers/maps.ts";
 import { entityTagOf, hasConditions, requireConditions } from "./conditions.ts";
 import { ApiError } from "./errors.ts";
 import type { ApiRequest } from "./exchange.ts";
 import { jsonValue } from "./json-value.ts";
-import {
-  addedSchema,
-  amountSchema,
-  severalOf,
-  valueSchema,
-  writtenSchema,
-  outcomeOf,
-} from "./map-json.ts";
+import { amountSchema, severalOf, outcomeOf } from "./map-json.ts";
 import {
   copiesQuery,
   kindQuery,

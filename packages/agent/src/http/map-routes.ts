@@ -13,10 +13,11 @@
  */
 import { checkStoreName, kindOf } from "hearsay/replication";
 import * as z from "zod";
+import { entriesSchema, mapChangeSchema, mapsSchema } from "../answers/maps.ts";
+import type { MapJson } from "../answers/maps.ts";
 import { EventStream } from "./event-stream.ts";
 import { pageQuery } from "./key-pages.ts";
-import { entriesOf, entriesSchema, mapChangeSchema, mapsSchema } from "./map-json.ts";
-import type { MapJson } from "./map-json.ts";
+import { entriesOf } from "./map-json.ts";
 import { MapChanges } from "./map-changes.ts";
 import { mapKeyRoutes } from "./map-key-routes.ts";
 import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";

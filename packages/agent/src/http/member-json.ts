@@ -6,26 +6,8 @@
  */
 import type { MemberView, Reason } from "hearsay";
 import { CAPABILITY_TAG, reasonWords } from "hearsay/membership";
-import * as z from "zod";
-
-export const reasonSchema = z.object({ type: z.string(), text: z.string() });
-
-export const memberSchema = z.object({
-  name: z.string(),
-  /** `ip:port`, IPv6 in brackets. */
-  address: z.string(),
-  state: z.enum(["alive", "suspect", "dead", "left"]),
-  /** Grows when the member restarts or refutes. */
-  incarnation: z.number(),
-  /** Without `hs`, by which nodes of our kind know each other. */
-  tags: z.record(z.string(), z.string()),
-  /** When the answering node saw this state begin: ISO 8601, UTC, ms. */
-  since: z.iso.datetime(),
-  /** Why the answering node holds it to be so. */
-  reason: reasonSchema,
-});
-
-export type MemberJson = z.output<typeof memberSchema>;
+import type * as z from "zod";
+import type { MemberJson, reasonSchema } from "../answers/members.ts";
 
 export function memberJson(member: MemberView): MemberJson {
   const { name, address, state, incarnation, reason } = member;

@@ -11,6 +11,15 @@
  */
 import type { HearsayNode, Logger } from "hearsay";
 import * as z from "zod";
+import {
+  goneSchema,
+  joinedSchema,
+  leftSchema,
+  memberSchema,
+  membersSchema,
+  statsSchema,
+} from "../answers/members.ts";
+import type { MemberJson } from "../answers/members.ts";
 import { changeTags } from "./tag-changes.ts";
 import type { Tagged } from "./tag-changes.ts";
 import { seedAddress } from "../configuration/seed-address.ts";
@@ -19,8 +28,7 @@ import { ApiError } from "./errors.ts";
 import { explanationJson, explanationSchema } from "./explain-json.ts";
 import { listing } from "./json-pieces.ts";
 import type { Listing } from "./json-pieces.ts";
-import { memberJson, memberSchema } from "./member-json.ts";
-import type { MemberJson } from "./member-json.ts";
+import { memberJson } from "./member-json.ts";
 import { actionRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
@@ -44,23 +52,6 @@ type InfoLogger = Partial<Pick<Logger, "info">>;
 
 /** Addresses in one join over HTTP. More are refused with `ERR_BODY`. */
 const MAX_ADDRESSES = 64;
-
-export const membersSchema = z.object({ members: z.array(memberSchema) });
-
-/** Counters since the start, and groups of them by name. */
-export const statsSchema = z.record(z.string(), z.unknown());
-
-export const joinedSchema = z.object({
-  contacted: z.array(z.string()),
-  failed: z.array(
-    z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }),
-  ),
-});
-
-export const goneSchema = z.object({ name: z.string(), member: memberSchema.nullable() });
-
-/** `told` is false if the time for the leave was over before its news was sent often enough. */
-export const leftSchema = z.object({ told: z.boolean() });
 
 const joinBody = z.strictObject({
   addresses: z.array(z.string().min(1)).min(1).max(MAX_ADDRESSES),

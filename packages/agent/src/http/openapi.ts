@@ -3,15 +3,16 @@
  * @module
  */
 import * as z from "zod";
-import { errorSchema, statusOf } from "./errors.ts";
-import { eventSchema } from "./event-json.ts";
+import { errorSchema } from "../answers/errors.ts";
+import { eventSchema } from "../answers/events.ts";
+import { keysSchema } from "../answers/keys.ts";
+import { memberSchema, reasonSchema } from "../answers/members.ts";
+import { topicMessageSchema } from "../answers/topics.ts";
+import { statusOf } from "./errors.ts";
 import { explanationSchema } from "./explain-json.ts";
-import { keysSchema } from "./key-routes.ts";
-import { memberSchema, reasonSchema } from "./member-json.ts";
 import { rolesFrom, TOKENS } from "./roles.ts";
 import type { TokenRole } from "./roles.ts";
 import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
-import { topicMessageSchema } from "./topic-routes.ts";
 import { nextTurn } from "../turns.ts";
 
 /** The version in the paths. It changes when something is removed, or changes its meaning. */

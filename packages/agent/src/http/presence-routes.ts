@@ -13,8 +13,10 @@ import { randomUUID } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { HearsayNode, Presence, Present, Tracked } from "hearsay";
 import * as z from "zod";
+import { roomChangeSchema, roomSchema } from "../answers/presence.ts";
+import type { RoomChangeJson, RoomJson } from "../answers/presence.ts";
 import { ApiError } from "./errors.ts";
-import { failureSchema, openFeed, tooSlow } from "./feed.ts";
+import { openFeed, tooSlow } from "./feed.ts";
 import type { Feed } from "./feed.ts";
 import { jsonValue } from "./json-value.ts";
 import { bytesRoute, eventsRoute, readingRoute } from "./route.ts";
@@ -40,37 +42,6 @@ const META = {
   bytes: "the metadata of the entry: a JSON value, or an empty body",
   maxBytes: 16 * 1024,
 };
-
-const presentList = z.lazy(() =>
-  z.array(z.object({ key: z.string(), metas: z.array(z.unknown()) })),
-);
-
-const roomSchema = z.lazy(() =>
-  z.object({
-    present: presentList,
-    next: z
-      .string()
-      .optional()
-      .describe("the value of `after` for the next page; absent on the last page"),
-  }),
-);
-
-export type RoomJson = z.output<typeof roomSchema>;
-
-const changeSchema = z.lazy(() =>
-  z.discriminatedUnion("type", [
-    z.object({ type: z.literal("present"), present: presentList, isLast: z.boolean() }),
-    z.object({
-      type: z.literal("diff"),
-      joins: presentList,
-      leaves: presentList,
-      updates: presentList,
-    }),
-    failureSchema,
-  ]),
-);
-
-export type RoomChangeJson = z.output<typeof changeSchema>;
 
 const trackedSchema = z.lazy(() =>
   z.object({
@@ -115,7 +86,7 @@ export function presenceRoutes(
       operation: "followPresence",
       role: "read",
       summary: "stream the keys that are present in a room, and then the changes",
-      events: changeSchema,
+      events: roomChangeSchema,
       errors: ["ERR_OPTION", "ERR_STATE", "ERR_TOO_MANY_STREAMS"],
       handle: ({ params: { room } }) =>
         openFeed<RoomChangeJson>(slots, (feed) => feed.openWith(follow(node.presence(room), feed))),

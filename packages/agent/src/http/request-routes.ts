@@ -11,13 +11,15 @@
  */
 import type { HearsayNode, RequestOptions } from "hearsay";
 import * as z from "zod";
-import { ClientHandlers, handlerEventSchema } from "./client-handlers.ts";
-import type { HandlerEventJson } from "./client-handlers.ts";
+import { failureSchema } from "../answers/errors.ts";
+import { answerValueSchema, VALUE_FIELDS, handlerEventSchema } from "../answers/requests.ts";
+import type { HandlerEventJson } from "../answers/requests.ts";
+import { ClientHandlers } from "./client-handlers.ts";
 import { ApiError } from "./errors.ts";
-import { failureSchema, openFeed } from "./feed.ts";
+import { openFeed } from "./feed.ts";
 import { checkPublicName } from "./held-rings.ts";
 import { msParameter } from "./job-routes.ts";
-import { MAX_REQUEST_VALUE_BYTES, VALUE_BODY, VALUE_FIELDS } from "./request-values.ts";
+import { MAX_REQUEST_VALUE_BYTES, VALUE_BODY } from "./request-values.ts";
 import { valueJson, valueOfBody } from "./request-values.ts";
 import { bytesRoute, eventsRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -63,7 +65,7 @@ export function requestRoutes(node: RequestNode, slots: StreamSlots): readonly R
       summary: "send a request to the owner of a key or to a member, and wait for the response",
       ...BODY,
       query: ASKING_QUERY,
-      answer: z.object(VALUE_FIELDS),
+      answer: answerValueSchema,
       errors: [
         "ERR_HANDLER",
         "ERR_NO_HANDLER",

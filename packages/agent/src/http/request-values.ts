@@ -2,7 +2,6 @@
  * The values of requests and answers: a body on the way in, a field of JSON on the way out.
  * @module
  */
-import * as z from "zod";
 import type { ApiRequest } from "./exchange.ts";
 import { bodyText, jsonValue } from "./json-value.ts";
 
@@ -17,11 +16,6 @@ const MAY_BE_INFINITE = /\d[eE]\+?\d{3}|(?<!\d)\d{200}/u;
 
 export const VALUE_BODY =
   "a JSON value, an empty body, or bytes with the type application/octet-stream";
-
-export const VALUE_FIELDS = {
-  value: z.unknown().optional().describe("a value that was sent as JSON"),
-  bytes: z.string().optional().describe("a value that was sent as bytes, in base64"),
-};
 
 export interface ValueJson {
   value?: unknown;

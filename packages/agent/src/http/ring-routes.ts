@@ -11,50 +11,15 @@
  */
 import type { Ring, RingHalt, RingView } from "hearsay";
 import * as z from "zod";
-import { failureSchema, openFeed, tooSlow } from "./feed.ts";
+import { failureSchema } from "../answers/errors.ts";
+import { haltSchema, ownersSchema, ringsSchema } from "../answers/rings.ts";
+import type { OwnersJson, RingJson } from "../answers/rings.ts";
+import { openFeed, tooSlow } from "./feed.ts";
 import { checkPublicName, RING_QUERY, ringOptionsOf } from "./held-rings.ts";
 import type { HeldRings, RingNode } from "./held-rings.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
-
-export const haltSchema = z.lazy(() =>
-  z
-    .object({
-      why: z.string(),
-      words: z.string(),
-      cure: z.string(),
-      missing: z.array(z.string()),
-      forMs: z.number(),
-    })
-    .nullable()
-    .describe("why the ring has halted at this agent; null while it works"),
-);
-
-const ringSchema = z.lazy(() =>
-  z.object({
-    name: z.string(),
-    policy: z.string(),
-    coordinator: z.string().nullable(),
-    voters: z.array(z.string()),
-    halt: haltSchema,
-  }),
-);
-
-export type RingJson = z.output<typeof ringSchema>;
-
-const ownersSchema = z.lazy(() =>
-  z.object({
-    key: z.string(),
-    owner: z.string(),
-    owners: z
-      .array(z.string())
-      .describe("the owner, and then the members that would own the key next"),
-    isMine: z.boolean().describe("whether this agent owns the key, and may act for it"),
-  }),
-);
-
-export type OwnersJson = z.output<typeof ownersSchema>;
 
 const ringEventSchema = z.lazy(() =>
   z.discriminatedUnion("type", [
@@ -82,7 +47,7 @@ export function ringRoutes(node: RingNode, rings: HeldRings, slots: StreamSlots)
       operation: "listRings",
       role: "read",
       summary: "the rings that are open on this agent, including those of jobs and locks",
-      answer: z.object({ rings: z.array(ringSchema) }),
+      answer: ringsSchema,
       handle: () => ({ rings: node.rings().map(ringJson) }),
     }),
     actionRoute({

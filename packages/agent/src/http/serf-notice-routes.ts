@@ -10,6 +10,8 @@
 import { randomUUID } from "node:crypto";
 import type { SerfNotice, SerfQuestion } from "hearsay";
 import * as z from "zod";
+import { serfNoticeSchema } from "../answers/serf.ts";
+import type { SerfNoticeJson } from "../answers/serf.ts";
 import { ApiError } from "./errors.ts";
 import { openFeed } from "./feed.ts";
 import { bytesRoute, eventsRoute } from "./route.ts";
@@ -22,30 +24,6 @@ import type { StreamSlots } from "./stream-slots.ts";
  * dropped. A client of the RPC port has the same limit.
  */
 const MAX_OPEN_QUERIES = 1024;
-
-const NOTICE = {
-  at: z.iso.datetime(),
-  name: z.string(),
-  payload: z.string().describe("base64"),
-  ltime: z.number().describe("Lamport time"),
-};
-
-const noticeSchema = z.lazy(() =>
-  z.discriminatedUnion("type", [
-    z.object({ type: z.literal("open") }),
-    z.object({ type: z.literal("event"), ...NOTICE, coalesce: z.boolean() }),
-    z.object({
-      type: z.literal("query"),
-      ...NOTICE,
-      id: z.string().describe("the id for /v1/serf/answers/{id}"),
-      from: z.string(),
-      timeoutMs: z.number().describe("how long the sender of the query waits for responses"),
-    }),
-    z.object({ type: z.literal("missed"), count: z.number() }),
-  ]),
-);
-
-export type SerfNoticeJson = z.output<typeof noticeSchema>;
 
 export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly Route[] {
   const queries = new OpenQueries();
@@ -60,7 +38,7 @@ export function serfNoticeRoutes(node: SerfNode, slots: StreamSlots): readonly R
         type: z.enum(["event", "query"], "event or query").optional(),
         name: z.string().optional().describe("only events and queries with this name"),
       },
-      events: noticeSchema,
+      events: serfNoticeSchema,
       errors: ["ERR_QUERY", "ERR_STATE", "ERR_TOO_MANY_STREAMS"],
       handle: ({ query: { type, name } }) =>
         openFeed<SerfNoticeJson>(slots, (feed) => {

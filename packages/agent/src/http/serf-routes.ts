@@ -10,6 +10,7 @@
  */
 import type { HearsayNode, SerfQuery } from "hearsay";
 import * as z from "zod";
+import { distancesSchema, serfAnswersSchema, serfEventSchema } from "../answers/serf.ts";
 import { ApiError } from "./errors.ts";
 import { bytesRoute, readingRoute, writingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
@@ -29,8 +30,6 @@ const MAX_EVENT_BODY_BYTES = 16 * 1024;
  */
 export const MAX_QUERY_MS = 60_000;
 
-export const serfEventSchema = z.object({ name: z.string(), bytes: z.number() });
-
 const queryBody = z.strictObject({
   payload: z.base64().optional().describe("base64 (default: empty)"),
   nodes: z.array(z.string()).optional().describe("names of the members to ask (default: all)"),
@@ -42,20 +41,6 @@ const queryBody = z.strictObject({
 });
 
 export type SerfQueryBody = z.input<typeof queryBody>;
-
-export const serfAnswersSchema = z.object({
-  answers: z.array(z.object({ from: z.string(), payload: z.string().describe("base64") })),
-  unanswered: z.array(z.string()).describe("members that were asked and have not answered"),
-});
-
-export type SerfAnswersJson = z.output<typeof serfAnswersSchema>;
-
-export const distancesSchema = z.object({
-  from: z.string(),
-  members: z.array(z.object({ name: z.string(), rttMs: z.number() })).describe("nearest first"),
-});
-
-export type DistancesJson = z.output<typeof distancesSchema>;
 
 const memberName = z.string().min(1, "the name of a member").optional();
 

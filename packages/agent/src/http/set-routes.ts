@@ -12,9 +12,9 @@
  * @module
  */
 import type { HearsayNode } from "hearsay";
-import * as z from "zod";
-import { KeyPage, nextSchema, pageQuery } from "./key-pages.ts";
-import { amountSchema, copiesSchema, outcomeOf, unconfirmedSchema } from "./map-json.ts";
+import { countedSchema, counterSchema, elementSchema, setSchema } from "../answers/maps.ts";
+import { KeyPage, pageQuery } from "./key-pages.ts";
+import { amountSchema, outcomeOf } from "./map-json.ts";
 import { copiesQuery, OPEN_ERRORS, ttlQuery, WRITE_ERRORS } from "./map-queries.ts";
 import { mapExists } from "./opened-maps.ts";
 import type { OpenedNode } from "./opened-maps.ts";
@@ -23,23 +23,6 @@ import type { Route } from "./route.ts";
 
 /** What counters and sets need of a node. */
 export type SetNode = Pick<HearsayNode, "counter" | "set"> & OpenedNode;
-
-export const counterSchema = z.object({ counter: z.string(), value: z.number() });
-
-export const countedSchema = z.object({ ...counterSchema.shape, unconfirmed: unconfirmedSchema });
-
-export const setSchema = z.object({
-  set: z.string(),
-  elements: z.array(z.string()),
-  next: nextSchema,
-});
-
-export const elementSchema = z.object({
-  set: z.string(),
-  element: z.string(),
-  copies: copiesSchema,
-  unconfirmed: unconfirmedSchema,
-});
 
 export function setRoutes(node: SetNode): readonly Route[] {
   return [

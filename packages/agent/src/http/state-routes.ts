@@ -12,6 +12,14 @@
  */
 import type { HearsayNode, StateChange, StateView } from "hearsay";
 import * as z from "zod";
+import {
+  memberStateSchema,
+  stateChangeSchema,
+  stateKeySchema,
+  stateSchema,
+  stateWrittenSchema,
+} from "../answers/state.ts";
+import type { StateChangeJson } from "../answers/state.ts";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame, longFrame } from "./event-stream.ts";
 import { Listing, listing } from "./json-pieces.ts";
@@ -31,49 +39,7 @@ const MAX_STATE_VALUE_BYTES = 65_536;
 /** Changes that wait for a slow reader of one stream. As `EVENT_RING`. */
 const CHANGE_BUFFER = 1024;
 
-export const stateSchema = z.object({
-  members: z.array(
-    z.object({
-      member: z.string(),
-      keys: z.number(),
-      bytes: z.number(),
-      generation: z.number(),
-      version: z.number(),
-    }),
-  ),
-});
-
-const keySchema = z.object({ key: z.string(), value: z.unknown() });
-
-export const memberStateSchema = z.object({ member: z.string(), keys: z.array(keySchema) });
-
 type MemberStateJson = z.output<typeof memberStateSchema>;
-
-export const stateKeySchema = z.object({
-  member: z.string(),
-  key: z.string(),
-  value: z.unknown(),
-});
-
-export const stateWrittenSchema = z.object({ member: z.string(), key: z.string() });
-
-const change = { at: z.iso.datetime(), member: z.string(), key: z.string() };
-
-export const stateChangeSchema = z.discriminatedUnion("type", [
-  /** First on every stream: from here on. */
-  /** The present entries that match. */
-  z.object({ type: z.literal("open"), members: z.array(memberStateSchema) }),
-  z.object({ type: z.literal("set"), ...change, value: z.unknown() }),
-  z.object({
-    type: z.literal("delete"),
-    ...change,
-    reason: z.enum(["deleted", "expired", "restarted", "memberGone"]),
-  }),
-  /** The reader was too slow for this many changes. */
-  z.object({ type: z.literal("missed"), count: z.number() }),
-]);
-
-export type StateChangeJson = z.output<typeof stateChangeSchema>;
 
 export function stateRoutes(node: StateNode, slots: StreamSlots): readonly Route[] {
   return [...readingRoutes(node, slots), ...writingRoutes(node)];
@@ -194,7 +160,7 @@ function* membersOf(
   }
 }
 
-function keysOf(node: StateNode, member: string): Listing<z.output<typeof keySchema>> {
+function keysOf(node: StateNode, member: string): Listing<MemberStateJson["keys"][number]> {
   return listing(node.state.keysOf(member), (key) => {
     const value = node.state.get(member, key);
     return value === undefined ? undefined : { key, value };

@@ -10,7 +10,13 @@
  */
 import { bytesEncoding } from "hearsay";
 import type { HearsayNode, TopicMessage, TopicOptions } from "hearsay";
-import * as z from "zod";
+import {
+  overlaySchema,
+  publishedSchema,
+  topicMessageSchema,
+  topicsSchema,
+} from "../answers/topics.ts";
+import type { OverlayJson, TopicMessageJson } from "../answers/topics.ts";
 import { ApiError } from "./errors.ts";
 import { EventStream, frame } from "./event-stream.ts";
 import { FollowedTopics, isTopicOpen } from "./followed-topics.ts";
@@ -29,56 +35,6 @@ export type TopicNode = Pick<HearsayNode, "topic" | "topics" | "overlay">;
 export const MAX_PUBLICATION_BYTES = 1_048_064;
 /** Messages that wait for a slow reader of one stream. As `EVENT_RING`. */
 const MESSAGE_BUFFER = 1024;
-
-export const topicsSchema = z.object({
-  topics: z.array(
-    z.object({
-      name: z.string(),
-      open: z.boolean(),
-      published: z.number(),
-      waiting: z.number().optional(),
-      delivered: z.number(),
-      subscribers: z.number(),
-      missed: z.number(),
-    }),
-  ),
-});
-
-export type TopicJson = z.output<typeof topicsSchema>["topics"][number];
-
-export const publishedSchema = z.object({ topic: z.string(), bytes: z.number() });
-
-const peer = { name: z.string(), address: z.string() };
-
-export const overlaySchema = z.object({
-  node: z.string(),
-  overlay: z.string(),
-  neighbours: z.array(
-    z.object({ ...peer, push: z.enum(["eager", "lazy"]), backlogBytes: z.number().optional() }),
-  ),
-  passive: z.array(z.object(peer)),
-});
-
-export type OverlayJson = z.output<typeof overlaySchema>;
-
-export const topicMessageSchema = z.discriminatedUnion("type", [
-  /** The first event of every stream. */
-  z.object({ type: z.literal("open"), topic: z.string() }),
-  z.object({
-    type: z.literal("message"),
-    at: z.iso.datetime(),
-    topic: z.string(),
-    origin: z.string(),
-    number: z.number(),
-    hops: z.number(),
-    /** Base64. */
-    payload: z.string(),
-  }),
-  /** The reader was too slow for this many messages, or no node can repair them. */
-  z.object({ type: z.literal("missed"), count: z.number() }),
-]);
-
-export type TopicMessageJson = z.output<typeof topicMessageSchema>;
 
 export function topicRoutes(
   node: TopicNode & { readonly name: string },

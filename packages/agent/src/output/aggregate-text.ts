@@ -3,9 +3,9 @@
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
-import { isAggregateEvent } from "../answers/aggregates.ts";
-import { parsed } from "../answers/type-guards.ts";
-import type { AggregateJson } from "../http/aggregate-routes.ts";
+import { aggregateEventSchema } from "../answers/aggregates.ts";
+import type { AggregateJson } from "../answers/aggregates.ts";
+import { parsed } from "../answers/validation.ts";
 
 /** In the order of `aggregateRow`. */
 export const AGGREGATE_HEAD = ["AGGREGATE", "MEAN", "SUM", "COUNT", "MIN", "MAX", "AGE"] as const;
@@ -46,7 +46,7 @@ export function aggregateLines(result: AggregateJson): string[][] {
 
 /** One of the results that come one after the other, as one line. */
 export function aggregateLine(data: string): { line: string; counts: boolean } | undefined {
-  const event = parsed(data, isAggregateEvent);
+  const event = parsed(data, aggregateEventSchema);
   if (event === undefined || event.type === "open") return undefined;
   if (event.type === "missed") {
     return {

@@ -2,7 +2,7 @@
  * One event as one line for people: time, event, member, reason.
  * @module
  */
-import type { EventJson } from "../http/event-json.ts";
+import type { EventJson } from "../answers/events.ts";
 import { printable } from "@hearsay/terminal/printable";
 
 /** Events that follow another one, which says the same. */

@@ -3,14 +3,15 @@
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
-import { parsed } from "../answers/type-guards.ts";
-import { isRoomChange, isSerfNotice } from "../answers/held.ts";
-import type { RoomJson } from "../http/presence-routes.ts";
-import type { RingJson } from "../http/ring-routes.ts";
+import { roomChangeSchema } from "../answers/presence.ts";
+import type { RoomJson } from "../answers/presence.ts";
+import type { RingJson } from "../answers/rings.ts";
+import { serfNoticeSchema } from "../answers/serf.ts";
+import { parsed } from "../answers/validation.ts";
 
 /** In the columns of the other events; nothing for the first event of a stream, and for unknown ones. */
 export function serfNoticeLine(data: string): string | undefined {
-  const notice = parsed(data, isSerfNotice);
+  const notice = parsed(data, serfNoticeSchema);
   if (notice === undefined || notice.type === "open") return undefined;
   if (notice.type === "missed") {
     const message = `${notice.count} Serf events and queries were skipped because they arrived too fast`;
@@ -33,7 +34,7 @@ export function presentLine({ key, metas }: RoomJson["present"][number]): string
 }
 
 export function roomChangeLines(data: string): { line: string; counts: boolean } | undefined {
-  const change = parsed(data, isRoomChange);
+  const change = parsed(data, roomChangeSchema);
   if (change === undefined) return undefined;
   if (change.type === "error") return { line: printable(change.message), counts: false };
   const lists =

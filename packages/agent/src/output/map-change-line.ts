@@ -3,11 +3,11 @@
  * @module
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
-import { isMapChange } from "../answers/maps.ts";
-import { parsed } from "../answers/type-guards.ts";
+import { mapChangeSchema } from "../answers/maps.ts";
+import { parsed } from "../answers/validation.ts";
 
 export function mapChangeLine(data: string): { line: string; counts: boolean } | undefined {
-  const change = parsed(data, isMapChange);
+  const change = parsed(data, mapChangeSchema);
   if (change === undefined || change.type === "open") return undefined;
   switch (change.type) {
     case "missed":

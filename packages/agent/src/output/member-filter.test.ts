@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { MemberJson } from "../http/member-json.ts";
+import type { MemberJson } from "../answers/members.ts";
 import { memberFilter } from "./member-filter.ts";
 
 const NONE = { states: [], tags: [], names: [] };

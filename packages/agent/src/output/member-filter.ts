@@ -3,7 +3,7 @@
  * @module
  */
 import { expected } from "@hearsay/terminal";
-import type { MemberJson } from "../http/member-json.ts";
+import type { MemberJson } from "../answers/members.ts";
 
 const STATES = [
   "alive",

@@ -3,7 +3,7 @@
  * @module
  */
 import picocolors from "picocolors";
-import type { MemberJson } from "../http/member-json.ts";
+import type { MemberJson } from "../answers/members.ts";
 import { printable } from "@hearsay/terminal/printable";
 import { columns } from "@hearsay/terminal/tables";
 

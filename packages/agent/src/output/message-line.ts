@@ -3,11 +3,11 @@
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
-import { isTopicMessage } from "../answers/topics.ts";
-import { parsed } from "../answers/type-guards.ts";
+import { topicMessageSchema } from "../answers/topics.ts";
+import { parsed } from "../answers/validation.ts";
 
 export function messageLine(data: string): { line: string; counts: boolean } | undefined {
-  const message = parsed(data, isTopicMessage);
+  const message = parsed(data, topicMessageSchema);
   if (message === undefined || message.type === "open") return undefined;
   if (message.type === "missed") {
     return {

@@ -2,7 +2,7 @@
  * The links of one node as a graph for Graphviz: solid lines carry payloads, dashed ones announcements.
  * @module
  */
-import type { OverlayJson } from "../http/topic-routes.ts";
+import type { OverlayJson } from "../answers/topics.ts";
 import { printable } from "@hearsay/terminal/printable";
 
 export function overlayDot({ node, overlay, neighbours, passive }: OverlayJson): string {

@@ -3,8 +3,8 @@
  * @module
  */
 import { printable, printableValue } from "@hearsay/terminal/printable";
-import { isStateChange } from "../answers/state.ts";
-import { parsed } from "../answers/type-guards.ts";
+import { stateChangeSchema } from "../answers/state.ts";
+import { parsed } from "../answers/validation.ts";
 
 const GONE = {
   deleted: "is deleted",
@@ -14,7 +14,7 @@ const GONE = {
 };
 
 export function stateChangeLine(data: string): { line: string; counts: boolean } | undefined {
-  const change = parsed(data, isStateChange);
+  const change = parsed(data, stateChangeSchema);
   if (change === undefined || change.type === "open") return undefined;
   if (change.type === "missed") {
     return {

@@ -2,9 +2,9 @@
  * The cluster as the agent of this page sees it: the members as they are, and what has happened.
  * @module
  */
-import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import type { EventJson } from "../../../agent/src/answers/events.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
 import { isShown } from "./event-entry.ts";
 
 /** Events that the page keeps: enough for a suspicion and a death of 1,000 members. */

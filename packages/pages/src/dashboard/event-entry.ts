@@ -2,7 +2,7 @@
  * An event of the agent as a line of the time line.
  * @module
  */
-import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import type { EventJson } from "../../../agent/src/answers/events.ts";
 import type { ExplanationJson } from "../../../agent/src/http/explain-json.ts";
 import type { TimeLineEntry, Tone } from "../parts/time-line.tsx";
 

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import type { EventJson } from "../../../agent/src/answers/events.ts";
 import { ask, TokenNeeded } from "./api.ts";
 
 export type FeedState = "connecting" | "live" | "stale" | "locked";

@@ -2,7 +2,7 @@
  * Members in groups by the value of a tag, in the order of the table, and found by a search.
  * @module
  */
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 
 export interface Group {
   /** The value of the tag; `undefined` for members without this tag. */

@@ -2,8 +2,7 @@
  * The jobs that this node takes part in, with their runners, and its rings.
  * @module
  */
-import type { JobJson } from "../../../agent/src/http/job-routes.ts";
-import type { RingJson } from "../../../agent/src/http/ring-routes.ts";
+import type { JobJson, RingJson } from "../../../agent/src/answers/rings.ts";
 import { counted, nameList } from "../parts/amounts.ts";
 import { duration } from "../parts/duration.ts";
 import { PagedTable, Section } from "./paged-table.tsx";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import type { EventJson } from "../../../agent/src/answers/events.ts";
 import { latestEntries } from "./latest-events.ts";
 
 function event(type: "suspect" | "fail", name: string, second: number): EventJson {

@@ -2,7 +2,7 @@
  * The latest events as a few lines: what happens to many members at about one time is one line.
  * @module
  */
-import type { EventJson } from "../../../agent/src/http/event-json.ts";
+import type { EventJson } from "../../../agent/src/answers/events.ts";
 import { figure, nameList } from "../parts/amounts.ts";
 import type { TimeLineEntry } from "../parts/time-line.tsx";
 import { eventEntry } from "./event-entry.ts";

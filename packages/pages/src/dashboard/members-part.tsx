@@ -3,7 +3,7 @@
  * @module
  */
 import { useRef, useState } from "preact/hooks";
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import { TimeLine } from "../parts/time-line.tsx";
 import type { Cluster } from "./cluster.ts";
 import { DayStrip } from "./day-strip.tsx";

@@ -3,7 +3,7 @@
  * @module
  */
 import { useState } from "preact/hooks";
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import { counted, figure } from "../parts/amounts.ts";
 import { sharedTag } from "../parts/cluster-sentence.ts";
 import { duration } from "../parts/duration.ts";

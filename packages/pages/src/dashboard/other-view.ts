@@ -3,7 +3,7 @@
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
 import { askJson } from "./api.ts";
 

@@ -6,7 +6,7 @@
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { MemberJson } from "../../../agent/src/http/member-json.ts";
+import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import type { ViewJson } from "../../../agent/src/http/member-views.ts";
 import { nameList } from "../parts/amounts.ts";
 import { askJson } from "./api.ts";

@@ -2,7 +2,7 @@
  * Models for tests of the model and of the view.
  * @module
  */
-import type { MemberJson } from "../../http/member-json.ts";
+import type { MemberJson } from "../../answers/members.ts";
 import { DemoModel } from "../model.ts";
 import type { Observation } from "../model.ts";
 
