@@ -2,7 +2,6 @@ import { fileURLToPath } from "node:url";
 import { configDefaults, defineConfig } from "vitest/config";
 import type { TestProjectInlineConfiguration } from "vitest/config";
 import { isNightly, PATIENCE_MS, sized } from "./scripts/gate.mjs";
-import { plainExports } from "./scripts/plain-exports.mjs";
 
 const packages = fileURLToPath(new URL("./packages/", import.meta.url)).replaceAll("\\", "/");
 const library = `${packages}hearsay/src/`;
@@ -16,6 +15,22 @@ const sources = [
   { find: /^@hearsay\/lab$/, replacement: `${packages}lab/src/index.ts` },
   { find: /^@hearsay\/lab\/crowds$/, replacement: `${packages}lab/src/crowds/index.ts` },
 ];
+
+/**
+ * Node.js imports the library and the simulator itself. Vitest's module runner reads each imported
+ * name through a getter, which slows simulations down. Coverage needs that runner's source maps.
+ */
+const native = process.argv.includes("--coverage")
+  ? {}
+  : {
+      execArgv: [
+        "--enable-source-maps",
+        `--import=${new URL("./scripts/register-sources.mjs", import.meta.url).href}`,
+      ],
+      server: {
+        deps: { external: [/\/packages\/(?:hearsay|simulator)\/src\/.+(?<!\.test)\.ts$/] },
+      },
+    };
 
 /** In `packages/` and `checks/`. The rule for what is slow is in CONTRIBUTING.md. */
 const SLOW = "**/*.slow.test.ts";
@@ -62,7 +77,7 @@ const BUSY = [
 ];
 
 /** They count the traffic of every simulated network in their process, so each gets a process of its own. */
-const METERED = ["map-scale", "subscribers"].map((name) => {
+const METERED = ["maps/map-scale", "topics/subscribers"].map((name) => {
   return `packages/simulator/src/programs/${name}.slow.test.ts`;
 });
 
@@ -85,13 +100,17 @@ const slow: TestProjectInlineConfiguration[] = [
     resolve: { alias: sources },
     test: {
       ...computing,
+      ...native,
       name: "slow",
       include: [`packages/*/src/${SLOW}`, `checks/${SLOW}`],
       exclude: [...exclude, ...PROCESSES, ...METERED, ...BUSY],
     },
   },
   { extends: true, test: { ...computing, name: "fuzz", include: ["fuzz/**/*.test.ts"], exclude } },
-  { extends: true, test: { ...computing, name: "metered", include: METERED, isolate: true } },
+  {
+    extends: true,
+    test: { ...computing, ...native, name: "metered", include: METERED, isolate: true },
+  },
   {
     extends: true,
     test: {
@@ -136,7 +155,6 @@ const nightly: TestProjectInlineConfiguration = {
 if (isNightly) slow.push(nightly);
 
 export default defineConfig(({ mode }) => ({
-  plugins: [plainExports],
   test: {
     reporters: ["default", "./scripts/summary-reporter.mjs"],
     setupFiles: ["./scripts/test-setup.mjs"],

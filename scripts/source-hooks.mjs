@@ -1,0 +1,27 @@
+/**
+ * Module hooks with which Node.js imports the TypeScript sources, compiled in memory.
+ * @see https://nodejs.org/api/module.html#customization-hooks
+ * @module
+ */
+import { readFileSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { transformSync } from "rolldown/utils";
+
+/** @type {import("node:module").LoadHook} */
+export function load(url, context, nextLoad) {
+  if (!url.endsWith(".ts")) return nextLoad(url, context);
+  const file = fileURLToPath(url);
+  const { code, map, errors } = transformSync(file, readFileSync(file, "utf8"), {
+    target: "node20",
+    sourcemap: true,
+    tsconfig: false,
+  });
+  if (errors.length > 0) throw errors[0];
+  const json = JSON.stringify({ ...map, sources: [url], sourcesContent: undefined });
+  const mapUrl = `data:application/json;base64,${Buffer.from(json).toString("base64")}`;
+  return {
+    format: "module",
+    source: `${code}\n//# sourceMappingURL=${mapUrl}`,
+    shortCircuit: true,
+  };
+}
