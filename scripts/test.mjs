@@ -3,30 +3,38 @@
  *
  * Without a file or a project in them, only the quick tests run. The modes `quick` and `slow` are
  * those of `vitest.config.ts`; `npm run test:slow` and `npm run test:all` name theirs.
+ * If they name files, it builds only if one of the files needs a build.
  * A run that leaves a process behind fails.
  * @module
  */
 import { join } from "node:path";
-import { bootstrap, root } from "./bootstrap.mjs";
+import { bootstrap, install, root } from "./bootstrap.mjs";
+import { needsBuild } from "./build-need.mjs";
 import { guardAgainstLeftovers } from "./leftover-processes.mjs";
 import { runChild } from "./run-child.mjs";
 
-bootstrap();
+install();
+// Not at the top of this file: `install` installs vitest.
+const { createVitest, parseCLI } = await import("vitest/node");
 const args = process.argv.slice(2);
-const mode = (await selectsTests(args)) ? [] : ["--mode", "quick"];
+const { filter, options } = parseCLI(["vitest", "run", ...args]);
+const selects = filter.length > 0 || options.project !== undefined || options.mode !== undefined;
+const mode = selects ? [] : ["--mode", "quick"];
+if (filter.length === 0 || (await selectionNeedsBuild())) bootstrap();
+else console.error("No build: the selected tests use only the sources.");
 // `run`: once, never the watch mode, whether or not the output is a terminal.
 const program = join(root, "node_modules", "vitest", "vitest.mjs");
 runChild([program, "run", ...mode, ...args], root, guardAgainstLeftovers());
 
-/**
- * Whether the arguments name files, projects or a mode.
- * @param {readonly string[]} given
- * @returns {Promise<boolean>}
- */
-async function selectsTests(given) {
-  if (given.length === 0) return false;
-  // Not at the top of this file: `bootstrap` installs vitest.
-  const { parseCLI } = await import("vitest/node");
-  const { filter, options } = parseCLI(["vitest", "run", ...given]);
-  return filter.length > 0 || options.project !== undefined || options.mode !== undefined;
+async function selectionNeedsBuild() {
+  // `createVitest` sets variables such as NODE_ENV, which must not affect the build.
+  const variables = new Set(Object.keys(process.env));
+  const vitest = await createVitest("test", { root, watch: false, includeTaskLocation: true });
+  try {
+    const files = await vitest.globTestSpecifications(filter);
+    return files.some(({ moduleId }) => needsBuild(moduleId));
+  } finally {
+    await vitest.close();
+    for (const name of Object.keys(process.env)) if (!variables.has(name)) delete process.env[name];
+  }
 }
