@@ -2,9 +2,9 @@
  * Runs benchmarks one after another, with few rounds each.
  *
  *     npm run bench [-- --go FILE]      the comparisons with Redis, NATS and memberlist, and their table; about eight minutes
- *     npm run bench -- name…            some of them, or: core codec broadcast seal formation sim rumor transport
+ *     npm run bench -- name…            some of them, or: core sim rumor
  *
- * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `cluster.mjs` describes.
+ * The comparisons need `redis-server`, `nats-server` and idle cores. `--go` is the program for memberlist that `membership/cluster.mjs` describes.
  * @see docs/benchmarks.md
  * @module
  */
@@ -13,33 +13,45 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { GOALS_FILE, printGoals } from "./goals.mjs";
+import { GOALS_FILE, printGoals } from "./harness/goals.mjs";
 
 const asked = process.argv.slice(2);
 const go = asked.includes("--go") ? asked.splice(asked.indexOf("--go"), 2) : [];
-const idleFloor = ["--peer", `floor=${join(import.meta.dirname, "idle-floor.mjs")}`];
+const idleFloor = ["--peer", `floor=${join(import.meta.dirname, "membership/idle-floor.mjs")}`];
 
 const COMPARISONS = {
-  sessions: ["sessions.mjs"],
-  keyv: ["adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
-  locks: ["locks.mjs", "rates", "3", "--ms", "1000"],
-  topics: ["topics-brokers.mjs", "10000", "4", "--rounds", "3", "--systems", "hearsay,nats"],
-  idle: ["cluster.mjs", "100", "1", "--rest-only", "--memory", "--together", ...idleFloor, ...go],
-  "large-maps": ["large-maps.mjs"],
-  snapshots: ["snapshots.mjs"],
-  cli: ["cli.mjs", "15", "members", "kv get"],
+  sessions: ["adapters/sessions.mjs"],
+  keyv: ["adapters/adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
+  locks: ["locks/locks.mjs", "rates", "3", "--ms", "1000"],
+  topics: [
+    "messaging/topics-brokers.mjs",
+    "10000",
+    "4",
+    "--rounds",
+    "3",
+    "--systems",
+    "hearsay,nats",
+  ],
+  idle: [
+    "membership/cluster.mjs",
+    "100",
+    "1",
+    "--rest-only",
+    "--memory",
+    "--together",
+    ...idleFloor,
+    ...go,
+  ],
+  "large-maps": ["maps/large-maps.mjs"],
+  snapshots: ["maps/snapshots.mjs"],
+  cli: ["startup/cli.mjs", "15", "members", "kv get"],
 };
 
 const BENCHES = {
   ...COMPARISONS,
-  core: ["core.mjs", "1"],
-  codec: ["codec.mjs", "1"],
-  broadcast: ["broadcast.mjs", "1"],
-  seal: ["seal.mjs", "40"],
-  formation: ["formation.mjs", "5"],
-  sim: ["sim.mjs", "1", "objects-100", "objects-1000", "bytes-100", "sealed-100"],
-  rumor: ["rumor.mjs", "4", "10000", "100000"],
-  transport: ["transport.mjs", "1"],
+  core: ["membership/core.mjs", "1"],
+  sim: ["toolkit/sim.mjs", "1", "objects-100", "objects-1000", "bytes-100", "sealed-100"],
+  rumor: ["toolkit/rumor.mjs", "4", "10000", "100000"],
 };
 
 const unknown = asked.filter((name) => !Object.hasOwn(BENCHES, name));

@@ -1,10 +1,10 @@
-/** The whole application of `bench/hundreds.mjs` on ten nodes in virtual time. It needs a build. */
+/** The whole application of `bench/hundreds/hundreds.mjs` on ten nodes in virtual time. It needs a build. */
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { seeds } from "../scripts/gate.mjs";
 
-const BENCH = fileURLToPath(new URL("../bench/hundreds.mjs", import.meta.url));
+const BENCH = fileURLToPath(new URL("../bench/hundreds/hundreds.mjs", import.meta.url));
 
 function run(...args: string[]): { status: number | null; failures: string[]; start: string[] } {
   const all = [BENCH, "--virtual", "10", "--every", "2", "--rest", "0", ...args];

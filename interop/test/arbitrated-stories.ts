@@ -1,6 +1,6 @@
 /**
  * Real nodes under a real arbiter, while the server or a node is killed or paused. The stories assert
- * safety, and that work continues; `bench/locks.mjs` measures how soon.
+ * safety, and that work continues; `bench/locks/locks.mjs` measures how soon.
  */
 import { sized } from "../../scripts/gate.mjs";
 import { Holders, LEASE_MS, now } from "./holders.ts";

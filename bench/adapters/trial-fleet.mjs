@@ -1,0 +1,143 @@
+/**
+ * The instances of a trial of `adapter-trials.mjs`, as a load balancer and a platform treat them. Also the program of an instance.
+ * @module
+ */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { createRequire } from "node:module";
+import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
+import { isChild } from "../harness/children.mjs";
+import { minimalStore, storeOnRequests } from "./write-floor.mjs";
+
+class Instance {
+  /** Exchanges under way. */
+  busy = new Set();
+  #open = new Map();
+  #count = 0;
+
+  constructor() {
+    this.process = fork(import.meta.filename);
+    this.process.on("message", ({ id, value, error }) => {
+      const { resolve, reject } = this.#open.get(id);
+      this.#open.delete(id);
+      if (error === undefined) resolve(value);
+      else reject(new Error(error));
+    });
+    this.process.on("exit", () => {
+      for (const { reject } of this.#open.values()) reject(new Error("at the killed instance"));
+    });
+  }
+
+  call = (name, ...args) =>
+    new Promise((resolve, reject) => {
+      this.#open.set(++this.#count, { resolve, reject });
+      this.process.send({ id: this.#count, name, args }, (error) => {
+        if (error) reject(new Error("at the killed instance"));
+      });
+    });
+}
+
+export class Fleet {
+  /** Those that get traffic, the oldest first. */
+  #serving = [];
+  #all = [];
+
+  /** @param backend `{ redisPort }`, `{ floor: "sockets" }`, `{ floor: "requests" }`, or nothing for hearsay */
+  constructor(file, backend = {}) {
+    this.file = file;
+    this.backend = backend;
+  }
+
+  instances() {
+    return this.#serving.map(({ call }) => call);
+  }
+
+  /** Starts an instance with a new name. */
+  async add() {
+    const instance = new Instance();
+    const name = `instance-${this.#all.push(instance)}`;
+    const seeds = this.#serving.map(({ address }) => address);
+    instance.address = await instance.call("$open", this.file, name, seeds, this.backend);
+    this.#serving.push(instance);
+  }
+
+  async withPair(number, work) {
+    const pair = [number, number + 1].map((index) => this.#serving[index % this.#serving.length]);
+    const done = work(pair[0].call, pair[1].call);
+    for (const { busy } of pair) busy.add(done);
+    try {
+      return await done;
+    } finally {
+      for (const { busy } of pair) busy.delete(done);
+    }
+  }
+
+  async pause(ms) {
+    const oldest = this.#serving.shift();
+    oldest.process.kill("SIGSTOP");
+    await sleep(ms);
+    oldest.process.kill("SIGCONT");
+    this.#serving.unshift(oldest);
+  }
+
+  kill() {
+    this.#serving.shift().process.kill("SIGKILL");
+  }
+
+  /** Drains the oldest instance, and ends it. */
+  async retire() {
+    const oldest = this.#serving.shift();
+    await Promise.allSettled(oldest.busy);
+    await oldest.call("$close");
+    oldest.process.kill("SIGKILL");
+    await once(oldest.process, "exit");
+  }
+
+  /** User and system time, in µs. */
+  async cpu() {
+    const times = await Promise.all(this.#serving.map(({ call }) => call("$cpu")));
+    return times.reduce((sum, { user, system }) => sum + user + system, 0);
+  }
+
+  end() {
+    for (const { process } of this.#all) process.kill("SIGKILL");
+  }
+}
+
+function serveTrial() {
+  const functions = {
+    $cpu: () => process.cpuUsage(),
+    async $open(file, name, seeds, { redisPort, floor: carrier }) {
+      const { createNode } = createRequire(file)("hearsay");
+      const floor = carrier === "sockets" ? await minimalStore(seeds) : undefined;
+      const node =
+        redisPort || floor ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
+      await node?.start();
+      await node?.ready();
+      const { open } = await import(pathToFileURL(file).href);
+      const opened = await open(
+        carrier === "requests"
+          ? { floor: storeOnRequests(node), name }
+          : { node, redisPort, floor, name },
+      );
+      Object.assign(functions, opened, {
+        async $close() {
+          await opened.close?.();
+          await node?.close();
+        },
+      });
+      return (node ?? floor)?.address;
+    },
+  };
+  process.on("disconnect", () => process.exit());
+  process.on("message", async ({ id, name, args }) => {
+    try {
+      process.send({ id, value: await functions[name](...args) });
+    } catch (error) {
+      process.send({ id, error: error.code ?? error.message });
+    }
+  });
+}
+
+if (isChild()) serveTrial();

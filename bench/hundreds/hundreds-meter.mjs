@@ -1,0 +1,79 @@
+/**
+ * What a node of `hundreds.mjs` costs in one phase. CPU time and memory are those of the processes, divided by the number of nodes.
+ * @module
+ */
+import { sum } from "../harness/children.mjs";
+import { NO_TRAFFIC, tapMachines } from "./hundreds-traffic.mjs";
+import { digits } from "../harness/measure.mjs";
+
+/** A node has one socket for UDP, and one that listens. */
+const BOUND_SOCKETS = 2;
+
+/** Measures the nodes of one process. */
+export class Meter {
+  #emptyBytes = memoryBytes();
+  #sent = tapMachines();
+  /** By name: the traffic at the end of the last phase. */
+  #before = new Map();
+  /** By name: the sockets at each sample of this phase. */
+  #sockets = new Map();
+  #cpu = process.cpuUsage();
+
+  /** Counts the sockets of these nodes. Returns those whose `stats()` disagree with the traffic that was seen. */
+  sample(nodes) {
+    return nodes.filter((node) => {
+      const { streams, totalBytesSent } = node.stats();
+      if (!this.#sockets.has(node.name)) this.#sockets.set(node.name, []);
+      this.#sockets.get(node.name).push(BOUND_SOCKETS + streams);
+      const { work, membership, directory } = this.#sent.get(node.name);
+      return work + membership + directory !== totalBytesSent;
+    });
+  }
+
+  /** Returns the reading of the phase that ends now, and begins the next. */
+  endPhase() {
+    const { user, system } = process.cpuUsage(this.#cpu);
+    const nodes = Array.from(this.#sent, ([name, sent]) => {
+      const before = this.#before.get(name) ?? NO_TRAFFIC;
+      this.#before.set(name, { ...sent });
+      const traffic = Object.entries(sent).map(([key, count]) => [key, count - before[key]]);
+      return { ...Object.fromEntries(traffic), sockets: this.#sockets.get(name) ?? [] };
+    });
+    const bytes = memoryBytes() - this.#emptyBytes;
+    this.#sockets = new Map();
+    this.#cpu = process.cpuUsage();
+    return { nodes, cpuMs: (user + system) / 1000, bytes };
+  }
+}
+
+/** The cells of one phase by their titles, from the readings of all processes. */
+export function cellsOf(readings, size, seconds) {
+  const nodes = readings.flatMap((reading) => reading.nodes);
+  const rate = (field, unit = 1) => digits(sum(nodes, field) / size / seconds / unit);
+  const busiest = (bytesOf) => digits(Math.max(...nodes.map(bytesOf)) / seconds / 1000);
+  const sockets = nodes.flatMap((node) => node.sockets).toSorted((a, b) => a - b);
+  return {
+    work: {
+      s: seconds.toFixed(0),
+      "kB/s": rate("work", 1000),
+      "busiest kB/s": busiest(({ work }) => work),
+      "packets/s": rate("workPackets"),
+      sockets: digits(sockets.reduce((total, count) => total + count, 0) / sockets.length),
+    },
+    members: {
+      "membership kB/s": rate("membership", 1000),
+      "its packets/s": rate("membershipPackets"),
+      "directory kB/s": rate("directory", 1000),
+      "busiest kB/s": busiest(({ membership, directory }) => membership + directory),
+      "most sockets": `${sockets.at(-1)}`,
+      "CPU ms/s": digits(sum(readings, "cpuMs") / size / seconds),
+      "memory MB": digits(sum(readings, "bytes") / size / 1e6),
+    },
+  };
+}
+
+function memoryBytes() {
+  globalThis.gc();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}

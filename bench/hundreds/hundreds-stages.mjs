@@ -1,0 +1,128 @@
+/**
+ * Where `hundreds.mjs` runs its nodes: in virtual time, or on sockets on 127.0.0.1. Both can cut the network.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { createNode } from "hearsay";
+import { udpTcp } from "hearsay/node";
+import { VirtualCluster } from "hearsay/sim";
+import { milliseconds } from "../harness/children.mjs";
+
+export class VirtualStage {
+  startsAtOnce = 50;
+  replacesAtOnce = Infinity;
+  #cluster;
+  /** By name. */
+  #nodes = new Map();
+
+  constructor(seed) {
+    this.#cluster = new VirtualCluster({ seed });
+  }
+
+  run(program) {
+    return this.#cluster.run(program, { within: "1h" });
+  }
+
+  now() {
+    return this.#cluster.now();
+  }
+
+  sleep(ms) {
+    return new Promise((resolve) => this.#cluster.setTimeout(resolve, ms));
+  }
+
+  createNode(name, seeds) {
+    this.#nodes.set(name, this.#cluster.createNode({ name, seeds }));
+    return this.#nodes.get(name);
+  }
+
+  /** The cluster keeps the last node of each name. One that never starts frees the memory of the one that has ended. */
+  forget({ name }) {
+    this.createNode(name);
+  }
+
+  partition(some, others) {
+    const nodesOf = (side) => side.map(({ name }) => this.#nodes.get(name));
+    this.#cluster.partition(nodesOf(some), nodesOf(others));
+  }
+
+  repair() {
+    this.#cluster.repair();
+  }
+}
+
+/** A cut loses datagrams. Streams deliver nothing until the repair, and then all that they have held back, as TCP does. */
+export class SocketStage {
+  /** The nodes share few cores. With more, they would be so late that they suspect each other. */
+  startsAtOnce = 4;
+  replacesAtOnce = 1;
+  /** Addresses of one side of the cut. */
+  #side = new Set();
+  #held = [];
+
+  run(program) {
+    return program();
+  }
+
+  now() {
+    return milliseconds();
+  }
+
+  sleep(ms) {
+    return sleep(ms);
+  }
+
+  createNode(name, seeds) {
+    return createNode({ name, seeds, transport: this.#transport() });
+  }
+
+  forget() {}
+
+  partition(some) {
+    this.#side = new Set(some.map(({ address }) => address));
+  }
+
+  repair() {
+    this.#side = new Set();
+    for (const act of this.#held.splice(0)) act();
+  }
+
+  #transport() {
+    const sockets = udpTcp({ bind: "127.0.0.1:0" });
+    let own;
+    const isCut = (to) => this.#side.has(own) !== this.#side.has(to);
+    return {
+      bind: async (listener) => (own = await sockets.bind(listener)),
+      send: (to, bytes) => isCut(to) || sockets.send(to, bytes),
+      open: (to, listener) => this.#open(sockets, to, listener, () => isCut(to)),
+      close: () => sockets.close(),
+    };
+  }
+
+  /** Only the side that dials knows both addresses, so it holds back both directions. */
+  #open(sockets, to, listener, isCut) {
+    const pass = (act) => void (isCut() ? this.#held.push(act) : act());
+    let [stream, isAborted] = [undefined, false];
+    const tell = (act) => pass(() => isAborted || act());
+    tell(() => {
+      stream = sockets.open(to, {
+        opened: () => tell(() => listener.opened()),
+        chunk: (bytes, isAll) => {
+          const kept = isCut() ? Uint8Array.from(bytes) : bytes;
+          tell(() => listener.chunk(kept, isAll));
+        },
+        writable: () => tell(() => listener.writable()),
+        ended: () => tell(() => listener.ended()),
+        failed: (reason) => tell(() => listener.failed(reason)),
+      });
+    });
+    return {
+      write: (bytes) => pass(() => stream?.write(bytes)),
+      finish: () => pass(() => stream?.finish()),
+      abort: () => {
+        isAborted = true;
+        pass(() => stream?.abort());
+      },
+    };
+  }
+}

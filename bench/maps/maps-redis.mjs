@@ -1,0 +1,235 @@
+/**
+ * A shared map compared with Redis: reads, writes, acknowledged writes, and the time until another process sees a write.
+ *
+ *     npm run build && npm install --no-save ioredis && node bench/maps/maps-redis.mjs [seconds=2] [--bytes 100] [--rounds 5] [--only WORD] [--warm 50000]
+ *         [--holders 3] [--replicas holders−1]
+ *
+ * hearsay: `--holders` processes, each with the map.
+ * Redis: a server with `--replicas` replicas, by default as many copies as hearsay keeps, and two processes with a client each. It starts
+ * `redis-server` on free ports of 127.0.0.1, without persistence, and stops it at the end. Both systems run all the time, and take
+ * turns with each figure. CPU is that of all processes of a system, until half a second after the calls.
+ *
+ * One process reads and writes 1,000 keys: one call after the other, and with 100 calls at a time. An acknowledged write has a copy
+ * at another node (`copies: 1`), or at a replica (`SET`, then `WAIT 1`).
+ * With `copies: "all"` it has one at each other holder, or at each replica. Another process watches the map, or has
+ * Redis notify it of the key, and reads the value: the time is from the call of `set` to the value there.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { startRedis } from "../harness/beside-redis.mjs";
+import { askAll, Child, isChild, milliseconds, option, serve, sum } from "../harness/children.mjs";
+import { printMachine, quantile, spread, table } from "../harness/measure.mjs";
+
+const FILE = fileURLToPath(import.meta.url);
+const KEYS = 1000;
+const AT_ONCE = 100;
+/** Calls between two looks at the clock. */
+const BATCH = 100;
+/** Calls of each kind before the first that is measured; V8 compiles hearsay's path for that long. */
+const WARM_CALLS = 50_000;
+const SIGHTINGS = 300;
+
+const CALLS = [
+  ["reads", "get", 1],
+  ["writes, one at a time", "set", 1],
+  [`writes, ${AT_ONCE} at a time`, "set", AT_ONCE],
+  ["acknowledged writes, one at a time", "keep", 1],
+  [`acknowledged writes, ${AT_ONCE} at a time`, "keep", AT_ONCE],
+  ["writes that all replicas acknowledge", "share", 1],
+];
+
+const SEEN = "ms until another process sees a write";
+
+async function lead(args) {
+  const bytes = Number(option(args, "bytes", 100));
+  const rounds = Number(option(args, "rounds", 5));
+  const only = option(args, "only", "");
+  const warm = Number(option(args, "warm", WARM_CALLS));
+  const holders = Number(option(args, "holders", 3));
+  const replicas = Number(option(args, "replicas", holders - 1));
+  const calls = CALLS.filter(([words]) => words.includes(only));
+  const [seconds = 2] = args.map(Number);
+  printMachine();
+  const systems = [await startNodes(holders), await startServers(replicas)];
+  try {
+    await sleep(2000);
+    for (const system of systems) await warmUp(system, calls, warm, bytes);
+    // By the name of each figure: what each system has reached in each round.
+    const figures = new Map(
+      [...calls.map(([words]) => words), SEEN].map((name) => [name, [[], []]]),
+    );
+    for (let i = 0; i < rounds; i++) {
+      for (const [words, act, atOnce] of calls) {
+        for (const [place, system] of systems.entries()) {
+          const figure = await rateOf(system, { act, atOnce, bytes, seconds });
+          figures.get(words)[place].push(figure);
+        }
+      }
+      for (const [place, system] of systems.entries()) {
+        figures.get(SEEN)[place].push(await sightings(system, bytes));
+      }
+    }
+    const row = (name, ...fields) => {
+      const cells = fields.flatMap((field) => {
+        return figures.get(name).map((all) => spread(all.map((one) => one[field])));
+      });
+      return [name, ...cells];
+    };
+    const heads = ["hearsay", "Redis", "CPU, µs a call: hearsay", "Redis"];
+    table(
+      ["calls a second", ...heads],
+      calls.map(([words]) => row(words, "rate", "cpu")),
+    );
+    table(["", "p50: hearsay", "Redis", "p99: hearsay", "Redis"], [row(SEEN, "p50", "p99")]);
+  } finally {
+    for (const { end } of systems) end();
+  }
+}
+
+/** The engine compiles what runs often: a program that has just started would be measured by that. */
+async function warmUp({ children }, kinds, calls, bytes) {
+  for (const [, act, atOnce] of kinds) {
+    await children[0].ask({ type: "run", act, atOnce, bytes, calls });
+  }
+}
+
+async function startNodes(holders) {
+  const children = Array.from({ length: holders }, () => new Child(FILE));
+  const [first, ...others] = children;
+  const { address } = await first.ask({ type: "start", system: "hearsay" });
+  await askAll(others, { type: "start", system: "hearsay", at: address });
+  return { children, servers: [], end: () => children.forEach((child) => child.end()) };
+}
+
+async function startServers(replicas) {
+  const server = await startRedis("--notify-keyspace-events", "K$");
+  const from = ["--replicaof", `127.0.0.1 ${server.port}`];
+  const servers = [server];
+  while (servers.length <= replicas) {
+    servers.push(await startRedis(...from, "--repl-diskless-load", "on-empty-db"));
+  }
+  const children = Array.from({ length: 2 }, () => new Child(FILE));
+  await askAll(children, { type: "start", system: "redis", at: server.port, replicas });
+  return { children, servers, end: () => [...children, ...servers].forEach((one) => one.end()) };
+}
+
+async function rateOf(system, question) {
+  const before = await cpuOf(system);
+  const { calls, ms } = await system.children[0].ask({ type: "run", ...question });
+  await sleep(500);
+  return { rate: (1000 * calls) / ms, cpu: ((await cpuOf(system)) - before) / calls };
+}
+
+/** Of all its processes since they began, in µs. */
+async function cpuOf({ children, servers }) {
+  const used = await askAll(children, { type: "cpu" });
+  return sum(used, "cpu") + servers.reduce((total, server) => total + server.cpu(), 0);
+}
+
+async function sightings({ children: [writer, watcher] }, bytes) {
+  await watcher.ask({ type: "watch" });
+  await writer.ask({ type: "show", bytes });
+  await sleep(500);
+  const { seen } = await watcher.ask({ type: "seen" });
+  if (seen.length !== SIGHTINGS) throw new Error(`${seen.length} of ${SIGHTINGS} writes were seen`);
+  return { p50: quantile(seen, 0.5), p99: quantile(seen, 0.99) };
+}
+
+/** Each opens its client, and returns how it reads, writes and watches. */
+const clients = {
+  async hearsay(at) {
+    const { bytesEncoding, createNode } = await import("hearsay");
+    const seeds = at === undefined ? [] : [at];
+    const node = createNode({ name: `n${process.pid}`, bind: "127.0.0.1:0", seeds });
+    await node.start();
+    const map = node.map("bench", { encoding: bytesEncoding });
+    await map.ready();
+    return {
+      address: node.address,
+      get: (key) => map.get(key),
+      set: (key, value) => map.set(key, value),
+      keep: (key, value) => map.set(key, value, { copies: 1 }),
+      share: (key, value) => map.set(key, value, { copies: "all" }),
+      watch(onValue) {
+        map.watch(({ key, value }) => {
+          if (key === "shown") onValue(value);
+        });
+      },
+    };
+  },
+  async redis(port, replicas) {
+    const { default: Redis } = await import("ioredis");
+    const client = new Redis({ port, host: "127.0.0.1" });
+    const keepAt = (wanted) => async (key, value) => {
+      const [, copies] = await Promise.all([client.set(key, value), client.wait(wanted, 10_000)]);
+      if (copies < wanted) throw new Error("a replica does not answer");
+    };
+    return {
+      address: port,
+      get: (key) => client.getBuffer(key),
+      set: (key, value) => client.set(key, value),
+      keep: keepAt(1),
+      share: keepAt(replicas),
+      async watch(onValue) {
+        const listener = new Redis({ port, host: "127.0.0.1" });
+        listener.on("message", async (channel) => {
+          onValue(await client.getBuffer(channel.slice("__keyspace@0__:".length)));
+        });
+        await listener.subscribe("__keyspace@0__:shown");
+      },
+    };
+  },
+};
+
+/** A process, from inside. */
+function answersOfChild() {
+  let client;
+  let watches = false;
+  let seen = [];
+  return {
+    async start({ system, at, replicas }) {
+      client = await clients[system](at, replicas);
+      return { address: client.address };
+    },
+    cpu() {
+      const { user, system } = process.cpuUsage();
+      return { cpu: user + system };
+    },
+    async run({ act, atOnce, bytes, seconds = 0, calls: least = 0 }) {
+      const keys = Array.from({ length: KEYS }, (_, i) => `key ${i}`);
+      const value = Buffer.alloc(bytes, 1);
+      if (act === "get") for (const key of keys) await client.set(key, value);
+      const startedAt = milliseconds();
+      const end = startedAt + 1000 * seconds;
+      let calls = 0;
+      const caller = async () => {
+        do {
+          for (let i = 0; i < BATCH; i++) await client[act](keys[calls++ % KEYS], value);
+        } while (milliseconds() < end || calls < least);
+      };
+      await Promise.all(Array.from({ length: atOnce }, caller));
+      return { calls, ms: milliseconds() - startedAt };
+    },
+    async watch() {
+      seen = [];
+      if (watches) return;
+      watches = true;
+      await client.watch((value) => {
+        seen.push(milliseconds() - new DataView(value.buffer, value.byteOffset).getFloat64(0));
+      });
+    },
+    async show({ bytes }) {
+      for (let i = 0; i < SIGHTINGS; i++) {
+        const value = Buffer.alloc(bytes);
+        value.writeDoubleBE(milliseconds());
+        await client.set("shown", value);
+        await sleep(10);
+      }
+    },
+    seen: () => ({ seen }),
+  };
+}
+
+if (isChild()) serve(answersOfChild());
+else await lead(process.argv.slice(2));

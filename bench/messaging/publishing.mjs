@@ -1,0 +1,74 @@
+/**
+ * What the benchmarks of topics share: messages that say when they were sent.
+ *
+ * Latency is from the call of `publish` to the subscriber's handler, by the clock that all processes of a machine share.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { askAll, milliseconds, sum } from "../harness/children.mjs";
+
+/** How long what is on its way may take at the end. */
+const PATIENCE_MS = 20_000;
+const STAMP_BYTES = 8;
+
+/** What a process has received since the last `reset`: answers for `serve`. */
+export class Heard {
+  #latencies = [];
+  #cpu = process.cpuUsage();
+
+  hear({ buffer, byteOffset }) {
+    this.#latencies.push(milliseconds() - new DataView(buffer, byteOffset, 8).getFloat64(0));
+  }
+
+  answers = {
+    reset: () => {
+      this.#latencies = [];
+      this.#cpu = process.cpuUsage();
+    },
+    count: () => ({ heard: this.#latencies.length }),
+    tell: () => {
+      const { user, system } = process.cpuUsage(this.#cpu);
+      return { latencies: this.#latencies, cpu: user + system };
+    },
+  };
+}
+
+/** Asks until so many messages were heard, or `PATIENCE_MS` are over; then for what was heard, and the CPU time of each, in µs. */
+export async function gather(children, wanted) {
+  const end = milliseconds() + PATIENCE_MS;
+  while (sum(await askAll(children, { type: "count" }), "heard") < wanted && milliseconds() < end) {
+    await sleep(100);
+  }
+  const told = await askAll(children, { type: "tell" });
+  const latencies = Float64Array.from(told.flatMap((one) => one.latencies)).sort();
+  const quantile = (share) =>
+    latencies[Math.min(latencies.length - 1, Math.floor(share * latencies.length))];
+  return {
+    heard: latencies.length,
+    p50: quantile(0.5),
+    p99: quantile(0.99),
+    max: quantile(1),
+    cpus: told.map(({ cpu }) => cpu),
+  };
+}
+
+/**
+ * Publishes `count` messages, one each `gapMs`: in bursts, as timers allow. Each burst waits until the one before was taken.
+ * @returns how many were refused
+ */
+export async function publishAll(publish, { count, gapMs, bytes }) {
+  const startedAt = milliseconds();
+  let refused = 0;
+  for (let sent = 0; sent < count;) {
+    const due = Math.min(count, 1 + Math.floor((milliseconds() - startedAt) / gapMs));
+    const burst = [];
+    for (; sent < due; sent++) {
+      const payload = Buffer.alloc(Math.max(STAMP_BYTES, bytes));
+      payload.writeDoubleBE(milliseconds());
+      burst.push(publish(payload).catch(() => refused++));
+    }
+    await Promise.all(burst);
+    await sleep(1);
+  }
+  return refused;
+}
