@@ -13,11 +13,15 @@ import { constants } from "node:os";
  */
 export function runChild(args, cwd, finish = (status) => status) {
   const child = spawn(process.execPath, args, { cwd, stdio: "inherit" });
+  // On Windows, the console sends its events to the child too, and `kill` cannot send a signal.
+  const forward = (/** @type {NodeJS.Signals} */ signal) => {
+    if (process.platform !== "win32") child.kill(signal);
+  };
   // On a terminal, Ctrl-C reaches the child directly. Passing it on would make it look like two,
   // which most programs understand as "now". This process only must not end before its child.
-  process.on("SIGINT", () => process.stdin.isTTY || child.kill("SIGINT"));
-  process.on("SIGTERM", () => child.kill("SIGTERM"));
-  process.on("SIGHUP", () => child.kill("SIGHUP"));
+  process.on("SIGINT", () => process.stdin.isTTY || forward("SIGINT"));
+  process.on("SIGTERM", () => forward("SIGTERM"));
+  process.on("SIGHUP", () => forward("SIGHUP"));
   child.on("error", (error) => {
     process.stderr.write(`${error.message}\n`);
     process.exitCode = 1;

@@ -120,7 +120,13 @@ export class Cluster {
     return true;
   }
 
+  /** Windows has no SIGSTOP. */
+  get canPause(): boolean {
+    return process.platform !== "win32";
+  }
+
   pause(node: DemoNode): boolean {
+    if (!this.canPause) return false;
     if (node.process !== "running" || !this.#signal(node, "SIGSTOP")) return false;
     this.#set(node, "paused");
     return true;
@@ -173,9 +179,11 @@ export class Cluster {
     return value;
   }
 
-  /** Asks it to leave. A paused node could not receive that. */
+  /** Asks a running node to leave. This uses HTTP, because SIGTERM kills a process on Windows. */
   leave(node: DemoNode): boolean {
-    if (node.process !== "running" || !this.#signal(node, "SIGTERM")) return false;
+    if (node.process !== "running" || node.http === undefined) return false;
+    // The exit status shows the result. An agent that misses the request is killed, and shown as failed.
+    new AgentClient(node.http).leave().catch(() => {});
     this.#set(node, "leaving");
     const bound = setTimeout(() => this.#signal(node, "SIGKILL"), LEAVE_TIMEOUT_MS);
     void this.#running.get(node.name)?.process.ended.then(() => clearTimeout(bound));

@@ -27,6 +27,8 @@ export const demoSchema = z.object({
   nodes: z.array(z.object({ name: z.string(), process: z.string() })),
   /** Whether the network is cut in two. */
   isCut: z.boolean(),
+  /** False on Windows. */
+  canPause: z.boolean(),
 });
 
 export type DemoJson = z.output<typeof demoSchema>;
@@ -139,6 +141,7 @@ export class DemoPage {
     return {
       nodes: model.nodes.map(({ name, process }) => ({ name, process })),
       isCut: cluster.isCut,
+      canPause: cluster.canPause,
     };
   }
 

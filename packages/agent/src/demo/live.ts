@@ -200,6 +200,9 @@ class LiveDemo {
   #break(what: "kill" | "pause" | "resume" | "leave"): string {
     const node = this.#model.nodes[this.#selected];
     if (node === undefined) return "No node is selected.";
+    if (what === "pause" && !this.#cluster.canPause) {
+      return "The demo cannot pause a node on Windows: press k to kill it instead.";
+    }
     const pid = node.pid;
     const done = this.#cluster[what](node);
     if (!done) return `${node.name} ${refusal(what, node)}`;
@@ -207,7 +210,7 @@ class LiveDemo {
       kill: `kill -9 ${pid}: ${node.name} crashes without warning.`,
       pause: `kill -STOP ${pid}: ${node.name} is paused.`,
       resume: `kill -CONT ${pid}: ${node.name} resumes.`,
-      leave: `kill -TERM ${pid}: ${node.name} leaves gracefully.`,
+      leave: `hearsay leave: ${node.name} leaves gracefully.`,
     };
     return told[what];
   }

@@ -8,7 +8,7 @@
 import type { MemberJson } from "../answers/members.ts";
 
 /**
- *     starting ──▶ running ──▶ leaving ──▶ left        SIGTERM
+ *     starting ──▶ running ──▶ leaving ──▶ left        POST /v1/leave
  *        │          │    ▲ └─────────────▶ killed      SIGKILL
  *        │          ▼    │
  *        │         paused (SIGSTOP, SIGCONT)

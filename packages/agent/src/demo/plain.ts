@@ -197,7 +197,7 @@ class Story {
   }
 
   async #leave(node: DemoNode): Promise<void> {
-    this.#write(`\nkill -TERM ${node.pid}: ${node.name} leaves gracefully before it exits.`);
+    this.#write(`\nhearsay leave: ${node.name} leaves gracefully before it exits.`);
     this.#focusOn(node);
     if (!this.#cluster.leave(node)) throw new CommandError(`${node.name} had already exited`);
     await this.#allSee(node, "left");

@@ -48,17 +48,18 @@ export function memoryText({ sum, count, mean, min, max }: AggregateJson, from: 
 export const NEXT_STEPS = `Run a cluster by hand, an agent in each of two terminals, and ask it in a third:
 
   npx hearsay agent --name a --bind 127.0.0.1:7950 --http 127.0.0.1:7990
-  npx hearsay agent --name b --bind 127.0.0.1:7951 --http 127.0.0.1:7991 \\
-    --join 127.0.0.1:7950
+  npx hearsay agent --name b --bind 127.0.0.1:7951 --http 127.0.0.1:7991 --join 127.0.0.1:7950
   npx hearsay members --http 127.0.0.1:7990
 `;
 
 /** How to join the cluster that runs now. */
 export function invitation(address: string, http: string): readonly string[] {
+  // The command needs two lines to fit on the screen, and shells continue a line differently.
+  const [terminal, continuation] = process.platform === "win32" ? ["PowerShell", "`"] : ["terminal", "\\"];
   return [
-    "Join this cluster from another terminal, in the same folder:",
+    `Join this cluster from another ${terminal}, in the same folder:`,
     "",
-    "  npx hearsay agent --name me --bind 127.0.0.1:7950 --http 127.0.0.1:7990 \\",
+    `  npx hearsay agent --name me --bind 127.0.0.1:7950 --http 127.0.0.1:7990 ${continuation}`,
     `    --preset local --join ${address}`,
     "",
     "List the members as the new agent sees them, and as an agent of the demo does:",
