@@ -55,7 +55,8 @@ export const NEXT_STEPS = `Run a cluster by hand, an agent in each of two termin
 /** How to join the cluster that runs now. */
 export function invitation(address: string, http: string): readonly string[] {
   // The command needs two lines to fit on the screen, and shells continue a line differently.
-  const [terminal, continuation] = process.platform === "win32" ? ["PowerShell", "`"] : ["terminal", "\\"];
+  const [terminal, continuation] =
+    process.platform === "win32" ? ["PowerShell", "`"] : ["terminal", "\\"];
   return [
     `Join this cluster from another ${terminal}, in the same folder:`,
     "",

@@ -1,10 +1,13 @@
-import { describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { member, someNodes } from "./test/model-samples.ts";
 import type { ViewStyle } from "./line.ts";
 import { renderView } from "./view.ts";
 import type { ViewState } from "./view.ts";
 
 const PLAIN: ViewStyle = { columns: 80, rows: 23, colour: false, unicode: true };
+
+beforeEach(() => void vi.spyOn(process, "platform", "get").mockReturnValue("linux"));
+afterEach(() => void vi.restoreAllMocks());
 
 function view(state: Partial<ViewState>, style: Partial<ViewStyle> = {}): string {
   const model = state.model ?? someNodes(5);
@@ -94,4 +97,9 @@ describe("the view", () => {
     expect(painted).not.toBe(stripped);
     expect(trimmed.join("\n")).toBe(view({ model }));
   });
+});
+
+it("on Windows, the help continues its command as PowerShell does", () => {
+  vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  expect(view({ help: true })).toMatch(/PowerShell[^]*:7990 `\n/u);
 });

@@ -83,7 +83,9 @@ const ACTIONS: Readonly<Record<string, readonly (readonly [action: string, label
 export function NodeButtons({ demo: { state, act }, name }: { demo: Demo; name: string }) {
   const node = state.nodes.find((one) => one.name === name);
   if (node === undefined) return null;
-  const actions = (ACTIONS[node.process] ?? []).filter(([action]) => action !== "pause" || state.canPause);
+  const actions = (ACTIONS[node.process] ?? []).filter(
+    ([action]) => action !== "pause" || state.canPause,
+  );
   return (
     <p class="demo">
       {actions.map(([action, label]) => (
