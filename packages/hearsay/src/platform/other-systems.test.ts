@@ -1,13 +1,20 @@
-/** What macOS and Windows need of snapshots, as far as Linux can play it. */
+/** What macOS and Windows need of snapshots and sockets, as far as Linux can imitate it. */
+import { Socket } from "node:dgram";
+import type { BindOptions } from "node:dgram";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { Server } from "node:net";
+import type { ListenOptions } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { DEAF_LISTENER } from "../api/index.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
+import { udpTcp } from "./udp-tcp.ts";
 
 let top: string;
 beforeEach(() => void (top = mkdtempSync(join(tmpdir(), "hearsay-systems-"))));
+afterEach(() => void vi.restoreAllMocks());
 afterEach(() => rmSync(top, { recursive: true }));
 
 test("where case is folded, Flags and flags have files of their own, and an older file is taken over", async () => {
@@ -23,15 +30,52 @@ test("where case is folded, Flags and flags have files of their own, and an olde
   expect(new Set(readdirSync(top).map((file) => file.toLowerCase())).size).toBe(3);
 });
 
-test("without /proc, a directory with a long path has a lock too", async () => {
-  const directory = join(top, "long".repeat(40));
-  mkdirSync(directory);
-  const [first, second] = [
-    new DirectoryLock(directory, false),
-    new DirectoryLock(directory, false),
-  ];
-  expect([await first.acquire(), await second.acquire()]).toEqual(["held", "taken"]);
-  first.release();
-  expect(await second.acquire()).toBe("held");
-  second.release();
+// Windows has no socket files, and uses `PipeLock`.
+test.skipIf(process.platform === "win32")(
+  "without /proc, a directory with a long path has a lock too",
+  async () => {
+    const directory = join(top, "long".repeat(40));
+    mkdirSync(directory);
+    const [first, second] = [
+      new DirectoryLock(directory, false),
+      new DirectoryLock(directory, false),
+    ];
+    expect([await first.acquire(), await second.acquire()]).toEqual(["held", "taken"]);
+    first.release();
+    expect(await second.acquire()).toBe("held");
+    second.release();
+  },
+);
+
+function bindFreePort(): Promise<string> {
+  const transport = udpTcp({ bind: "127.0.0.1:0" });
+  onTestFinished(() => transport.close());
+  return transport.bind({ datagram() {}, trouble() {}, accept: () => DEAF_LISTENER });
+}
+
+test("port 0 works if Windows has reserved every port that it assigns for TCP", async () => {
+  const listen = vi.spyOn(Server.prototype, "listen");
+  const { bind } = Socket.prototype;
+  const binds = vi.spyOn(Socket.prototype, "bind").mockImplementation(function (
+    this: Socket,
+    options: BindOptions,
+    done,
+  ) {
+    const asked = listen.mock.lastCall?.[0] as ListenOptions;
+    if (asked.port !== 0) return bind.call(this, options, done);
+    this.emit("error", Object.assign(new Error("bind EACCES"), { code: "EACCES" }));
+    return this;
+  });
+  expect(await bindFreePort()).toMatch(/^127\.0\.0\.1:/u);
+  expect(binds.mock.calls.length).toBeGreaterThan(1);
+});
+
+test.each([
+  ["macOS is raised for the largest datagram", 9216, [65_536]],
+  ["Linux is not lowered", 212_992, []],
+])("the send buffer of %s", async (_, size, requested) => {
+  vi.spyOn(Socket.prototype, "getSendBufferSize").mockReturnValue(size);
+  const set = vi.spyOn(Socket.prototype, "setSendBufferSize");
+  await bindFreePort();
+  expect(set.mock.calls.flat()).toEqual(requested);
 });

@@ -2,12 +2,13 @@
  * Datagrams over UDP and streams over TCP at one address: what memberlist has, and what nodes use. Or streams alone.
  * @module
  */
-import { addressPort, parseAddress } from "../core/kernel/index.ts";
+import { randomInt } from "node:crypto";
+import { addressHost, addressPort, parseAddress } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import { noop, pairTransports } from "../api/index.ts";
 import type { DatagramTransport, Transport } from "../api/index.ts";
 import { ifTaken } from "./if-taken.ts";
-import { isDualStack } from "./socket-address.ts";
+import { isDualStack, toAddress } from "./socket-address.ts";
 import { TcpStreams } from "./tcp.ts";
 import type { TcpOptions } from "./tcp.ts";
 import { UdpDatagrams } from "./udp.ts";
@@ -20,6 +21,9 @@ export interface UdpTcpOptions extends UdpOptions, TcpOptions {}
 /** With port 0, how many TCP ports to try until one is free for UDP, too. */
 export const PORT_ATTEMPTS = 16;
 
+/** The dynamic ports of RFC 6335. The end is exclusive. */
+const DYNAMIC_PORTS = [49_152, 65_536] as const;
+
 /**
  * A transport on UDP and TCP.
  *
@@ -30,13 +34,24 @@ export const PORT_ATTEMPTS = 16;
  * @throws HearsayError `ERR_ADDRESS`
  */
 export function udpTcp(options: UdpTcpOptions): Transport {
-  return onFreeFamilies(options, (chosen) =>
-    pairTransports({
-      attempts: addressPort(parseAddress(options.bind)) === 0 ? PORT_ATTEMPTS : 1,
-      streams: () => new TcpStreams(chosen),
+  const wanted = parseAddress(options.bind);
+  return onFreeFamilies(options, (chosen) => {
+    let attempt = 0;
+    return pairTransports({
+      attempts: addressPort(wanted) === 0 ? PORT_ATTEMPTS : 1,
+      streams: () =>
+        new TcpStreams(attempt++ === 0 ? chosen : { ...chosen, bind: withRandomPort(wanted) }),
       datagrams: (at) => new UdpDatagrams({ ...chosen, bind: at }),
-    }),
-  );
+    });
+  });
+}
+
+/**
+ * Windows assigns TCP ports in order, and reserves UDP ports in blocks of hundreds. After one failure, the system's next port would
+ * be in the same block.
+ */
+function withRandomPort(address: Address): Address {
+  return toAddress(addressHost(address), randomInt(...DYNAMIC_PORTS)) as Address;
 }
 
 /**

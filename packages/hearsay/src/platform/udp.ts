@@ -55,7 +55,7 @@ export interface UdpOptions {
 }
 
 /** Room for the largest datagram. */
-const MIN_RECEIVE_BUFFER = 64 << 10;
+const MIN_BUFFER = 64 << 10;
 /**
  * Memory that a slot keeps; larger datagrams get their own for the time of the send. The next power
  * of two above the default packet of 1,400 bytes.
@@ -73,7 +73,7 @@ export const UDP_OPTIONS: OptionTable<UdpLimits> = optionTable<UdpLimits>({
   // The slots take 2 MiB at most.
   maxSendsInFlight: option.integer(1, 1 << 20, 1024),
   // Twice memberlist's `udpRecvBufSize`.
-  receiveBufferBytes: option.integer(MIN_RECEIVE_BUFFER, 1 << 30, 4 << 20),
+  receiveBufferBytes: option.integer(MIN_BUFFER, 1 << 30, 4 << 20),
 });
 
 export class UdpDatagrams implements DatagramTransport {
@@ -148,6 +148,7 @@ export class UdpDatagrams implements DatagramTransport {
     this.#state = "bound";
     this.#listener = listener;
     this.#growReceiveBuffer(socket);
+    this.#growSendBuffer(socket);
     return bound;
   }
 
@@ -198,9 +199,19 @@ export class UdpDatagrams implements DatagramTransport {
     this.#troubles.note(code, "ERR_SOCKET", describe, error);
   }
 
+  /** macOS refuses a datagram that is larger than the send buffer, which has 9,216 bytes by default. */
+  #growSendBuffer(socket: Socket): void {
+    try {
+      if (socket.getSendBufferSize() < MIN_BUFFER) socket.setSendBufferSize(MIN_BUFFER);
+    } catch (error) {
+      const problem = `a send buffer of ${MIN_BUFFER} bytes was refused; lower packetBytes if sends fail with EMSGSIZE`;
+      this.#troubles.note("sendBuffer", "ERR_SOCKET", () => problem, error);
+    }
+  }
+
   /** Linux grants less without an error; BSD and macOS refuse a size above their limit. */
   #growReceiveBuffer(socket: Socket): void {
-    for (let size = this.#wantedBuffer; size >= MIN_RECEIVE_BUFFER; size >>= 1) {
+    for (let size = this.#wantedBuffer; size >= MIN_BUFFER; size >>= 1) {
       try {
         socket.setRecvBufferSize(size);
         break;

@@ -28,7 +28,7 @@ export interface TransportHalves {
   /** Creates a datagram transport that will bind to `at`, the address of the stream transport. */
   datagrams(at: Address): DatagramTransport;
   /**
-   * The number of attempts with new transports if the datagram transport finds the address in use.
+   * The number of attempts with new transports if either transport finds its port in use or reserved.
    * Use more than 1 if the stream transport chooses a free port.
    * @default 1
    */
@@ -69,9 +69,7 @@ class TransportPair implements Transport {
       } catch (error) {
         await this.#closeHalves();
         this.#expect("binding");
-        // Another port is tried only if the program did not ask for a certain one.
-        const taken = error instanceof DatagramsTaken;
-        if (!taken || left <= 1) throw taken ? error.cause : error;
+        if (left <= 1 || !isPortUnavailable(error)) throw error;
       }
     }
   }
@@ -83,10 +81,7 @@ class TransportPair implements Transport {
     this.#expect("binding");
     const datagrams = this.#halves.datagrams(at);
     this.#datagrams = datagrams;
-    const beside = await datagrams.bind(gate).catch((error: unknown) => {
-      const taken = error instanceof HearsayError && error.code === "ERR_ADDRESS_IN_USE";
-      throw taken ? new DatagramsTaken(error) : error;
-    });
+    const beside = await datagrams.bind(gate);
     this.#expect("binding");
     if (beside !== at) {
       const found = `streams are at ${at}, datagrams at ${beside}`;
@@ -141,12 +136,9 @@ class TransportPair implements Transport {
   }
 }
 
-/** Distinguishes a taken datagram address from a taken stream address. */
-class DatagramsTaken extends Error {
-  override readonly cause: HearsayError;
-
-  constructor(cause: HearsayError) {
-    super("the address of the datagram transport is in use", { cause });
-    this.cause = cause;
-  }
+/** Windows reports a port that it has reserved with `EACCES`. */
+function isPortUnavailable(error: unknown): boolean {
+  if (!(error instanceof HearsayError)) return false;
+  const cause = error.cause as { readonly code?: unknown } | undefined;
+  return error.code === "ERR_ADDRESS_IN_USE" || cause?.code === "EACCES";
 }
