@@ -7,6 +7,8 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  renameSync,
+  utimesSync,
 } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -67,6 +69,28 @@ test.skipIf(isWindows)("a process that was killed leaves a socket, but no lock",
   expect(readdirSync(directory)).toEqual([".lock-000000000000"]);
   expect(await lockOf().acquire()).toBe("held");
   expect(readdirSync(directory)).toHaveLength(1);
+});
+
+test.skipIf(isWindows).each([
+  ["is running", "taken"],
+  ["has exited", "held"],
+  ["ran before the last boot", "held"],
+])("on macOS, if a socket refuses and its process %s, the lock is %s", async (state, outcome) => {
+  const [first, second] = [
+    new DirectoryLock(directory, false),
+    new DirectoryLock(directory, false),
+  ];
+  locks.push(second);
+  await first.acquire();
+  const [name = ""] = readdirSync(directory);
+  // The file outlives its listener, and then refuses connections as a full backlog does.
+  renameSync(join(directory, name), join(directory, "kept"));
+  first.release();
+  const { pid } = state === "has exited" ? spawnSync(process.execPath, ["--version"]) : process;
+  const socket = join(directory, name.replace(`p${process.pid}`, `p${pid}`));
+  renameSync(join(directory, "kept"), socket);
+  if (state === "ran before the last boot") utimesSync(socket, 1, 1);
+  expect(await second.acquire()).toBe(outcome);
 });
 
 test.skipIf(isWindows)("a competitor that never answers does not hang a start", async () => {

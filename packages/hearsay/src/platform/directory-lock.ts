@@ -19,6 +19,7 @@ import os from "node:os";
 import { join, resolve as resolvePath } from "node:path";
 import { RESPONSE_MS } from "../core/kernel/index.ts";
 import { noop } from "../api/index.ts";
+import { hasExited } from "./host-process.ts";
 import { realTime } from "./real-time.ts";
 
 /** `unguarded`: sockets do not work in this directory, so nothing keeps other processes out. */
@@ -49,7 +50,7 @@ const MAX_QUESTIONS = 100;
 
 export class DirectoryLock {
   readonly #directory: string;
-  readonly #name = `${PREFIX}${crypto.randomBytes(6).toString("hex")}`;
+  readonly #name: string;
   #server: Server | undefined;
   /** Keeps a short path to a directory with a long one. */
   #handle: FileHandle | undefined;
@@ -60,6 +61,9 @@ export class DirectoryLock {
 
   constructor(directory: string, hasProc: boolean = process.platform === "linux") {
     this.#hasProc = hasProc;
+    // Names have the same length in all versions, so that another lock's path fits if this one does.
+    const suffix = hasProc ? "" : `p${process.pid}`;
+    this.#name = PREFIX + crypto.randomBytes(6).toString("hex").slice(suffix.length) + suffix;
     this.#directory = directory;
   }
 
@@ -149,6 +153,7 @@ export class DirectoryLock {
       // Another user's socket of 0.3 or earlier cannot be asked. It is almost always left over from a run under that user.
       if (code === "EACCES" || code === "EPERM") return "gone";
       if (code === "ECONNREFUSED") {
+        if (await this.#mayBePaused(other)) return "held";
         // Its process has exited without closing it. No other socket ever has this name, so it does no harm if it cannot be removed.
         await disk.rm(join(this.#directory, other), { force: true }).catch(noop);
         return "gone";
@@ -156,6 +161,17 @@ export class DirectoryLock {
     }
     if (answer === "" && !isPaused) return "silent";
     return answer === "choosing" ? "choosing" : "held";
+  }
+
+  /**
+   * macOS and BSD also refuse a connection if the backlog of a paused process is full, whereas Linux reports `EAGAIN`. On those
+   * systems, a socket's name ends with its process id. An id from before the last boot means nothing.
+   */
+  async #mayBePaused(other: string): Promise<boolean> {
+    const pid = Number(/p(\d+)$/u.exec(other)?.[1] ?? 0);
+    if (this.#hasProc || pid === 0 || hasExited(pid)) return false;
+    const stats = await disk.stat(join(this.#directory, other)).catch(() => undefined);
+    return stats !== undefined && stats.mtimeMs > realTime.wallMs() - os.uptime() * 1000;
   }
 
   #path(name: string): string {
