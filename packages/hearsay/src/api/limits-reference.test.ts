@@ -21,7 +21,10 @@ interface Limit {
 
 function limitsOf(folder: string): Limit[] {
   const files = readdirSync(new URL(folder, packages), { recursive: true, encoding: "utf8" });
-  const sources = files.filter((file) => file.endsWith(".ts") && !LEFT_OUT.test(file)).toSorted();
+  const sources = files
+    .map((file) => file.replaceAll("\\", "/"))
+    .filter((file) => file.endsWith(".ts") && !LEFT_OUT.test(file))
+    .toSorted();
   return sources.flatMap((file) => {
     const path = `${folder}${file}`;
     const constants = readSource(path).matchAll(

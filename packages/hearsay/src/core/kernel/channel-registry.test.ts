@@ -22,9 +22,11 @@ test("the docs name the letters of programs", () => {
 
 test("no protocol of the library has a letter that is not in the registry", () => {
   const folder = new URL("../../", import.meta.url);
-  const sources = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) => {
-    return file.endsWith(".ts") && !/\.test\.ts$|(^|\/)test\/|^core\/kernel\//.test(file);
-  });
+  const sources = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .map((file) => file.replaceAll("\\", "/"))
+    .filter((file) => {
+      return file.endsWith(".ts") && !/\.test\.ts$|(^|\/)test\/|^core\/kernel\//.test(file);
+    });
   expect(sources.length).toBeGreaterThan(300);
   const elsewhere = sources.filter((file) => {
     return /\bchannel\("|as Channel\b/.test(readFileSync(new URL(file, folder), "utf8"));

@@ -10,9 +10,10 @@ import { choose } from "./choose.ts";
 let top: string;
 beforeEach(() => {
   top = realpathSync(mkdtempSync(join(tmpdir(), "hearsay-releases-")));
-  vi.stubEnv("TMPDIR", top);
+  for (const name of ["TMPDIR", "TEMP"]) vi.stubEnv(name, top);
 });
 afterEach(() => {
+  vi.restoreAllMocks();
   vi.unstubAllEnvs();
   rmSync(top, { recursive: true });
 });
@@ -23,8 +24,9 @@ function deploy(release: number, link?: string, inside = ""): string {
   mkdirSync(join(folder, inside), { recursive: true });
   writeFileSync(join(folder, inside, "package.json"), "{}");
   if (link !== undefined) {
-    rmSync(join(top, link), { force: true });
-    symlinkSync(folder, join(top, link));
+    rmSync(join(top, link), { force: true, recursive: true });
+    // On Windows, a junction needs no privilege. Other systems ignore the type.
+    symlinkSync(folder, join(top, link), "junction");
   }
   return join(folder, inside);
 }
@@ -58,4 +60,13 @@ test("a release finds one that was started by the link's path, or before the lin
 test("a release that the link does not lead to stays apart", async () => {
   await find(1, deploy(1, "current"));
   expect(await find(2, deploy(10), { PWD: join(top, "current") })).toEqual(["2"]);
+});
+
+test.each([
+  ["win32", ["1", "2"]],
+  ["linux", ["2"]],
+] as const)("on %s, a path that differs only in case finds %j", async (platform, found) => {
+  vi.spyOn(process, "platform", "get").mockReturnValue(platform);
+  await find(1, deploy(1, undefined, "Shop"));
+  expect(await find(2, deploy(1, undefined, "SHOP"))).toEqual(found);
 });

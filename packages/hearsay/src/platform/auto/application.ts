@@ -32,6 +32,8 @@ export function applicationFolder({ env, script, cwd }: Launch): string {
  * Other paths of an application's folder, through a link that each deployment moves to its release.
  * After `cd current`, the system reports the working directory with the link resolved. A shell
  * keeps the link in `PWD`; systemd does not, so a link named `current` is also looked for.
+ *
+ * Windows ignores case, and reports a path as the terminal spelled it, so the lower-case paths are added there.
  */
 export function linksTo(folder: string, { env }: Launch): string[] {
   const links = foldersAbove(folder).map((above) => join(above, "current"));
@@ -42,6 +44,9 @@ export function linksTo(folder: string, { env }: Launch): string[] {
     const leadsHere = target !== undefined && `${folder}${sep}`.startsWith(`${target}${sep}`);
     return leadsHere ? join(link, relative(target, folder)) : [];
   });
+  if (process.platform === "win32") {
+    paths.push(...[folder, ...paths].map((path) => path.toLowerCase()));
+  }
   return [...new Set(paths)].filter((path) => path !== folder);
 }
 
