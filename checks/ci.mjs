@@ -88,6 +88,7 @@ const nightly = [
   check("installs", "checks/installs/check.mjs"),
   check("agent installs", "checks/installs/agent.mjs"),
   check("release", "checks/installs/release.mjs"),
+  check("windows", "checks/windows.mjs"),
   check("site", "checks/site.mjs"),
   check("coverage", "checks/coverage.mjs"),
 ];
