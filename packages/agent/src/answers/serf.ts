@@ -18,8 +18,6 @@ export const distancesSchema = z.object({
   members: z.array(z.object({ name: z.string(), rttMs: z.number() })).describe("nearest first"),
 });
 
-export type DistancesJson = z.output<typeof distancesSchema>;
-
 const NOTICE = {
   at: z.iso.datetime(),
   name: z.string(),
