@@ -104,6 +104,7 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       const services = postgres(server.pool({ user: "my app" }), options).connect("shop");
       await expect(claim(services, "a")).rejects.toMatchObject(failure("postgresSchema({ role })"));
       await admin.query(postgresSchema(options));
+      await admin.query('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA "Own-1" FROM PUBLIC');
       await expect(claim(services, "a")).rejects.toMatchObject(failure("postgresSchema({ role })"));
       await admin.query(postgresSchema({ ...options, role: "my app" }));
       const changes = await follow(services);
@@ -187,6 +188,77 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
       const version = await arbiter.swap("job", undefined, "1");
       await admin.query("DROP VIEW hearsay_arbiter, hearsay_nodes");
       expect(await arbiter.read("job")).toEqual({ version, value: "1" });
+    });
+  });
+
+  describe("where default privileges open the schema public", () => {
+    const rolesWithAccess = () =>
+      column(`SELECT rolname::text FROM pg_roles WHERE rolname IN ('anon', 'worker', 'chosen') AND (
+        has_table_privilege(oid, 'hearsay_arbiter', 'SELECT, UPDATE') OR
+        has_table_privilege(oid, 'hearsay_nodes', 'SELECT, UPDATE')) ORDER BY 1`);
+    const installOld = () => claim(previous.postgres(admin).connect("shop"), "old");
+    const ways: [string, () => Promise<unknown>][] = [
+      ["postgres(pool)", () => connect().arbiter.read("a")],
+      ["postgresSchema()", () => admin.query(postgresSchema())],
+      [
+        "the separate providers",
+        () =>
+          Promise.all([
+            postgresArbiter(admin).read("a"),
+            postgresDiscovery(admin).find(registration("a:1")),
+          ]),
+      ],
+    ];
+
+    // PostgREST logs in as `authenticator`, and switches to `anon`.
+    beforeAll(() =>
+      admin.query(`CREATE ROLE anon; CREATE ROLE authenticator LOGIN NOINHERIT IN ROLE anon;
+        CREATE ROLE chosen; CREATE ROLE "the workers"; CREATE ROLE worker LOGIN IN ROLE "the workers"`),
+    );
+    beforeEach(() =>
+      admin.query(`GRANT USAGE ON SCHEMA public TO PUBLIC;
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO anon, "the workers"`),
+    );
+
+    test.each(ways)("new views of %s are private", async (_, use) => {
+      await admin.query("ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO PUBLIC");
+      await use();
+      expect(await rolesWithAccess()).toEqual([]);
+    });
+
+    test.each(ways)("%s closes the views of 0.4, whose nodes keep their access", async (_, use) => {
+      await installOld();
+      await admin.query(`GRANT SELECT, INSERT, UPDATE ON hearsay_arbiter TO chosen;
+        ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE ALL ON TABLES FROM anon`);
+      expect(await rolesWithAccess()).toEqual(["anon", "chosen", "worker"]);
+      await use();
+      expect(await rolesWithAccess()).toEqual(["chosen", "worker"]);
+      const old = previous.postgres(server.pool({ user: "worker" })).connect("shop");
+      expect(await old.arbiter.swap("a", undefined, "1")).toBeDefined();
+      expect(await old.discovery.find(registration("b:1"))).toContain("b:1");
+    });
+
+    test("views that return after a drop stay closed", async () => {
+      const { arbiter } = connect();
+      await arbiter.read("a");
+      await admin.query("DROP VIEW hearsay_arbiter, hearsay_nodes");
+      await arbiter.read("a");
+      expect(await rolesWithAccess()).not.toContain("anon");
+    });
+
+    test("a node that does not own the views reports the statement that closes them", async () => {
+      await installOld();
+      await admin.query('GRANT USAGE ON SCHEMA hearsay TO "the workers"');
+      const database = postgres(server.pool({ user: "worker" }));
+      const node = createNode({ name: "a", bind: "127.0.0.1:0", database });
+      const messages: string[] = [];
+      node.on("trouble", ({ error }) => messages.push(error.message));
+      await node.start();
+      const statement = await vi
+        .waitUntil(() => /REVOKE [^.]*/u.exec(messages.join())?.[0], { timeout: 30_000 })
+        .finally(() => node.close());
+      await admin.query(statement);
+      expect(await rolesWithAccess()).toEqual(["worker"]);
     });
   });
 

@@ -56,7 +56,7 @@ export class RowCalls implements Subsystem {
       }
       case "databaseRestored": {
         const message =
-          "the database was restored from a backup, or has lost commits in a failover. Durable maps reload and lose the writes since then: check for numbers of add() that were given out already. If there was no restore, check that all nodes use the same database";
+          "the database was restored from a backup, has lost commits in a failover, or was replaced by a logical replica. Durable maps reload, and lose any writes that the database lacks: check for numbers of add() that were given out already. A replica that had caught up lacks none. If none of this happened, check that all nodes use the same database";
         this.#node.trouble(new HearsayError("ERR_DATABASE", message, { received: "restored" }));
         return true;
       }

@@ -34,7 +34,9 @@ test.each([[undefined], [{ rowCount: 0 }], [[[], 0]]])("%j is no result", async 
 
 test("statements that nothing waits for are limited, until the database answers", async () => {
   const waiting: ((rows: unknown) => void)[] = [];
-  const arbiter = postgresArbiter(() => new Promise((resolve) => void waiting.push(resolve)));
+  const arbiter = postgresArbiter(() => new Promise((resolve) => void waiting.push(resolve)), {
+    table: "leases",
+  });
   const giveUp = async (): Promise<void> => {
     const controller = new AbortController();
     const read = arbiter.read("a", { signal: controller.signal });

@@ -70,13 +70,25 @@ BEGIN
     ${RAISE_LOST_TABLES};
   END IF;${body}
 END `;
-    return `CREATE OR REPLACE FUNCTION ${schema}.${name}(known int, in_cluster text, ${parameters})
+    return `CREATE OR REPLACE FUNCTION ${signature(schema, name, parameters)}
 RETURNS text LANGUAGE plpgsql ${settings} AS ${quote(source)};`;
   };
-  return [writeOne, write, readOne, read, load, changes, cleanUp, claimTick]
-    .map((part) => define(part(schema)))
-    .concat(adoption(schema, quote))
-    .join("\n\n");
+  return definitions(schema).map(define).concat(adoption(schema, quote)).join("\n\n");
+}
+
+/** The functions that nodes call. The schema may also contain functions of the application. */
+export function functionSignatures(schema: string): string[] {
+  return definitions(schema).map(({ name, parameters }) => signature(schema, name, parameters));
+}
+
+function definitions(schema: string): Definition[] {
+  return [writeOne, write, readOne, read, load, changes, cleanUp, claimTick].map((part) =>
+    part(schema),
+  );
+}
+
+function signature(schema: string, name: string, parameters: string): string {
+  return `${schema}.${name}(known int, in_cluster text, ${parameters})`;
 }
 
 /** Rows that a restore copies into a live table have old transaction IDs, which no poll would find. */

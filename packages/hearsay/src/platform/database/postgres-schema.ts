@@ -6,10 +6,16 @@
 import { ARBITER_COLUMNS } from "../arbiters/postgres-statements.ts";
 import { NODE_COLUMNS } from "../discovery/postgres.ts";
 import { DURABLE_COMMIT } from "../services/postgres-database.ts";
-import { MIGRATION_LOCK, tableBehindView } from "../services/postgres-default-tables.ts";
+import { tableBehindView } from "../services/postgres-default-tables.ts";
 import { SQLSTATE } from "../services/postgres-errors.ts";
 import { quotedName } from "../services/postgres-options.ts";
-import { lacksRows, postgresFunctions, RAISE_LOST_TABLES } from "./postgres-functions.ts";
+import { MIGRATION_LOCK } from "../services/postgres-view-grants.ts";
+import {
+  functionSignatures,
+  lacksRows,
+  postgresFunctions,
+  RAISE_LOST_TABLES,
+} from "./postgres-functions.ts";
 import type { Quote } from "./postgres-functions.ts";
 import { POSTGRES_SCHEMA_OPTIONS } from "./postgres-options.ts";
 import type { PostgresSchemaOptions } from "./postgres-options.ts";
@@ -38,6 +44,9 @@ export function postgresSchema(options: PostgresSchemaOptions = {}): string {
   if (role === undefined) return sql;
   const grantee = quotedName(role);
   return `${sql}
+GRANT EXECUTE ON FUNCTION
+  ${functionSignatures(schema).join(",\n  ")}
+  TO ${grantee};
 GRANT USAGE ON SCHEMA ${schema} TO ${grantee};
 GRANT SELECT ON ${schema}.migrations TO ${grantee};
 GRANT SELECT, INSERT, UPDATE, DELETE

@@ -44,6 +44,6 @@ test("each call is one statement, which has its strings only as parameters", asy
   await rows.changes("secret", 1);
   await rows.cleanUp(1);
   await claimTick({ ring: "secret", key: "secret", claimant: "secret", keepMs: 1 });
-  // Six calls, and one check that the tables exist.
-  expect(texts).toEqual(Array.from({ length: 7 }, () => expect.not.stringContaining("secret")));
+  // Six calls, one check that the tables exist, and one statement that protects the views.
+  expect(texts).toEqual(Array.from({ length: 8 }, () => expect.not.stringContaining("secret")));
 });

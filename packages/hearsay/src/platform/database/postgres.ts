@@ -3,15 +3,17 @@
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
-import type { Database, DatabaseServices } from "../../core/kernel/index.ts";
+import type { AbortOptions, Database, DatabaseServices } from "../../core/kernel/index.ts";
 import { arbiterIn } from "../arbiters/postgres.ts";
 import { discoveryIn } from "../discovery/postgres.ts";
 import { PostgresDatabase } from "../services/postgres-database.ts";
 import type { PostgresQuery } from "../services/postgres-database.ts";
+import { protectViews } from "../services/postgres-default-tables.ts";
 import { quotedName } from "../services/postgres-options.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { lacksRows } from "./postgres-functions.ts";
 import { leasesElsewhere } from "./postgres-leases.ts";
+import { openViews } from "./postgres-open-views.ts";
 import { POSTGRES_OPTIONS } from "./postgres-options.ts";
 import type { PostgresOptions } from "./postgres-options.ts";
 import { recordsIn } from "./postgres-records.ts";
@@ -44,10 +46,14 @@ export function postgres(
       exists: `SELECT 1 AS found WHERE NOT ${lacksRows(schema)}`,
       statement: migrationStatement(schema, true),
     },
+    protect: protectViews("arbiter", "nodes"),
     grant,
     setUp: grant,
   });
   const givenArbiter = settings.arbiter && arbiterIn(pool, settings.arbiter);
+  const findMistake = async (abort: AbortOptions): Promise<Error | undefined> =>
+    (givenArbiter ? undefined : await leasesElsewhere(database, settings.schema, abort)) ??
+    openViews(database, abort);
   return {
     name: "PostgreSQL",
     connect(cluster = ""): DatabaseServices {
@@ -73,9 +79,7 @@ export function postgres(
           cleanUp: (...args) => writing(rows.cleanUp(...args)),
         },
         schema: settings.schema,
-        ...(givenArbiter === undefined && {
-          findMistake: (abort) => reading(leasesElsewhere(database, settings.schema, abort)),
-        }),
+        findMistake: (abort) => reading(findMistake(abort)),
         claimTick: (...args) => writing(claimTick(...args)),
       };
     },

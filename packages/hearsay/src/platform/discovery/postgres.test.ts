@@ -22,6 +22,7 @@ test("a node registers before it lists its cluster, and texts are escaped both w
       expect.stringMatching(/^INSERT INTO "hearsay_nodes"/u),
       ["50%0025", "192.0.2.1:7946", "a", "60000"],
     ],
+    [expect.stringContaining("REVOKE"), []],
     [expect.stringContaining('SELECT address FROM "hearsay_nodes"'), ["50%0025"]],
   ]);
 });
@@ -30,7 +31,10 @@ test("a peek registers nothing, and the first lookup after it still lists expire
   const pool = poolWith([{ address: "192.0.2.2:7946" }]);
   const provider = postgresDiscovery(pool);
   expect(await provider.peek?.(queryOf())).toEqual(["192.0.2.2:7946"]);
-  expect(pool.statements).toEqual([[expect.stringMatching(/^SELECT .* expires >= now/u), [""]]]);
+  expect(pool.statements).toEqual([
+    [expect.stringMatching(/^SELECT .* expires >= now/u), [""]],
+    [expect.stringContaining("REVOKE"), []],
+  ]);
   await provider.find(queryOf());
   expect(pool.statements.at(-1)?.[0]).not.toContain("expires");
 });

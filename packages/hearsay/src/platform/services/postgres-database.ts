@@ -89,6 +89,7 @@ export class PostgresDatabase {
   readonly #abandoned = new Set<Run>();
   #hasExisted = false;
   #successes = 0;
+  #protection: Promise<void> | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
@@ -130,6 +131,20 @@ export class PostgresDatabase {
     }, options);
   }
 
+  /** Resolves once the objects' statement `protect` has been tried. */
+  protect(): Promise<void> {
+    return (this.#protection ??= this.#protect());
+  }
+
+  async #protect(): Promise<void> {
+    const { protect } = this.#objects;
+    try {
+      if (protect !== undefined) await this.#query(protect, []);
+    } catch {
+      // The node works without it, and the next start of any node tries again.
+    }
+  }
+
   #attempt(run: Run): void {
     const { statement, values } = run;
     const resolve = (result: unknown): void => this.#onResult(run, result);
@@ -150,10 +165,12 @@ export class PostgresDatabase {
   #onResult(run: Run, result: unknown): void {
     try {
       const rows = rowsOf(result);
+      const isFirst = this.#successes === 0;
       if (rows[0]?.["standby"] === "true") void this.#leaveStandby().then(run.reject);
       else if (this.#hasExisted || this.#successes++ % LOOK_EVERY !== 0) run.resolve(rows);
       else
         this.#look()
+          .then(() => (isFirst ? this.protect() : undefined))
           .then(() => run.resolve(rows))
           .catch(run.reject);
     } catch (error) {
@@ -239,7 +256,13 @@ export class PostgresDatabase {
 function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {
   const pool = source as { readonly query: PostgresQuery } | undefined;
   if (typeof pool?.query === "function") return (text, values) => pool.query(text, values);
-  if (typeof source === "function") return source;
+  if (typeof source === "function") {
+    // The `sql` of postgres.js and of Bun is a template tag, which cannot be called with a string.
+    const { unsafe } = source as { readonly unsafe?: PostgresQuery };
+    return typeof unsafe === "function"
+      ? (text, values) => unsafe.call(source, text, values)
+      : source;
+  }
   // Only the type: a connection string, which is the likely mistake, has a password.
   throw optionError("database", "a pool of pg, or a function (text, values)", typeof source);
 }

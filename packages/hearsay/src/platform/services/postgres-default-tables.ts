@@ -7,19 +7,26 @@
  */
 import { tableObjects } from "./postgres-errors.ts";
 import type { PostgresObjects } from "./postgres-errors.ts";
-
-/** The advisory lock of all statements that create tables: "hearsay" in ASCII. */
-export const MIGRATION_LOCK = "29384913928675705";
-
-type TableName = "arbiter" | "nodes";
+import { MIGRATION_LOCK, revokeFromOutsiders } from "./postgres-view-grants.ts";
+import type { TableName } from "./postgres-view-grants.ts";
 
 /** PL/pgSQL that creates the table `schema.name` and its view, unless the view's name is taken. */
 export function tableBehindView(schema: string, name: TableName, columns: string): string {
+  const createView = `CREATE VIEW hearsay_${name} AS SELECT * FROM ${schema}.${name};`;
   return `
 IF to_regclass('hearsay_${name}') IS NULL THEN
-  CREATE TABLE IF NOT EXISTS ${schema}.${name} ${columns};
-  CREATE VIEW hearsay_${name} AS SELECT * FROM ${schema}.${name};
-END IF;`;
+  IF to_regclass('${schema}.${name}') IS NULL THEN
+    CREATE TABLE IF NOT EXISTS ${schema}.${name} ${columns};
+    ${createView}${revokeFromOutsiders([name], "new")}
+  ELSE
+    ${createView}
+  END IF;
+END IF;${revokeFromOutsiders([name], "used")}`;
+}
+
+/** The statement that closes views which an earlier version has created. */
+export function protectViews(...names: TableName[]): string {
+  return doBlock(revokeFromOutsiders(names, "used"));
 }
 
 /**
@@ -40,6 +47,10 @@ IF current_schema() = 'public' AND current_user <> 'hearsay' THEN
 IF to_regnamespace('hearsay') IS NULL THEN CREATE SCHEMA hearsay; END IF;${tableBehindView("hearsay", name, columns)}
 END IF;
 END`;
-  // Sequelize takes dollar quotes for parameters.
-  return { ...objects, prepare: `DO '${block.replaceAll("'", "''")}'` };
+  return { ...objects, prepare: doBlock(block), protect: protectViews(name) };
+}
+
+/** Sequelize takes dollar quotes for parameters. */
+function doBlock(block: string): string {
+  return `DO '${block.replaceAll("'", "''")}'`;
 }

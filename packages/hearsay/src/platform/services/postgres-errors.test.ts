@@ -35,7 +35,7 @@ test.each([
 ])("a statement runs again when %s has created the missing table", async (_, code) => {
   const { arbiter, texts } = failing(NO_TABLE, undefined, code);
   expect(await arbiter.read("a")).toEqual({ version: "1", value: "v" });
-  expect(texts.slice(2)).toEqual([expect.stringMatching(/^CREATE TABLE/u), texts[0]]);
+  expect(texts.slice(2, 4)).toEqual([expect.stringMatching(/^CREATE TABLE/u), texts[0]]);
 });
 
 test("a lost connection creates no plain table, which would hide the records", async () => {
@@ -59,9 +59,17 @@ test("the record of a standby is not believed", async () => {
   });
 });
 
+test("the template tag of postgres.js is called through its method unsafe", async () => {
+  const sql = Object.assign(() => Promise.reject(new Error("NOT_TAGGED_CALL")), {
+    unsafe: async (_: string, values: string[]) => [{ version: "1", value: values[1] }],
+  });
+  expect(await postgresArbiter(sql).read("a")).toEqual({ version: "1", value: "a" });
+});
+
 const missing = Object.assign(new Error("no such table"), { code: NO_TABLE });
 
 test.each([
+  ["Bun", { code: "ERR_POSTGRES_SERVER_ERROR", errno: NO_TABLE }],
   ["Drizzle", { cause: missing }],
   ["Sequelize", { parent: missing, original: missing }],
   ["Prisma's engine", { code: "P2010", meta: { code: NO_TABLE } }],

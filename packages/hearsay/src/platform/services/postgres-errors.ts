@@ -30,6 +30,8 @@ export interface PostgresObjects {
   readonly create: string;
   /** Runs before `create`, and may create the objects in a safer place. The server may refuse it. */
   readonly prepare?: string;
+  /** Revokes privileges that other roles should not have. Runs once, after the first successful statement. */
+  readonly protect?: string;
   /** `statement` replaces `create` once the query `exists` has returned a row. */
   readonly repair?: { readonly exists: string; readonly statement: string };
   /** What an administrator runs if privileges are missing. */
@@ -63,7 +65,7 @@ export function driverError(error: unknown): { message: string; code: string | u
   for (let depth = 0; depth <= WRAPPER_DEPTH; depth++) {
     const objects = level.filter((each) => typeof each === "object" && each !== null);
     for (const each of objects as Record<string, unknown>[]) {
-      const code = each["originalCode"] ?? each["code"];
+      const code = codeOf(each);
       const message = each["originalMessage"] ?? each["message"];
       if (typeof code === "string") {
         found = { code, message: typeof message === "string" ? message : found.message };
@@ -116,6 +118,11 @@ export function resultError(received: string): ServiceFailure {
     received,
     cure: "let the query function return { rows } or an array of rows",
   });
+}
+
+function codeOf({ originalCode, code, errno }: Record<string, unknown>): unknown {
+  // Bun's client has one `code` for all errors of the server.
+  return originalCode ?? (code === "ERR_POSTGRES_SERVER_ERROR" ? errno : code);
 }
 
 function cureOf(code: string | undefined, objects: PostgresObjects): string {
