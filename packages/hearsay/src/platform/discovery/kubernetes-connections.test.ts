@@ -80,7 +80,7 @@ test("a watch reports an exit without polling, and ends when the node withdraws"
   await provider.find(queryOf());
   const response = await watch(0);
   expect(response.req.url).toBe(
-    "/api/v1/namespaces/shop/pods?labelSelector=app%3Dshop&resourceVersion=1&watch=true",
+    "/api/v1/namespaces/shop/pods?labelSelector=app%3Dshop&resourceVersion=1&watch=true&allowWatchBookmarks=true",
   );
   expect(await hasExited()).toBe(false);
   // The event is longer than a TLS record, so it arrives in parts.
@@ -112,14 +112,32 @@ test("after a refused watch, a pod is read at most every 200 ms, and its absence
 test.each([
   ["ends", (response: ServerResponse) => response.end()],
   ["loses its connection", (response: ServerResponse) => response.destroy()],
-])("a watch that %s is replaced by polling until the next lookup", async (_, end) => {
+])("a watch that %s is resumed when a pod is polled", async (_, end) => {
   const { api, provider, hasExited, watch } = await start();
   await provider.find(queryOf());
   api.pod = EXITED;
   end(await watch(0));
   await expect.poll(() => hasExited()).toBe(true);
+  expect((await watch(1)).req.url).toContain("resourceVersion=1&");
+});
+
+const AT_VERSION = { metadata: { resourceVersion: "last" } };
+
+test.each([
+  ["a change", 200, { type: "MODIFIED", object: AT_VERSION }, /Version=last&/u],
+  ["a bookmark", 200, { type: "BOOKMARK", object: AT_VERSION }, /Version=last&/u],
+  ["an outage", 503, {}, /Version=1&/u],
+  ["an expired version", 200, { type: "ERROR", object: { code: 410 } }, /Version=(?!1&)\d/u],
+  ["the status 410", 410, {}, /Version=(?!1&)\d/u],
+])("after %s, the next watch replays what the server still has", async (_, status, event, url) => {
+  const { api, provider, hasExited, watch } = await start();
   await provider.find(queryOf());
-  expect((await watch(1)).req.url).toContain("resourceVersion=2");
+  (await watch(0)).writeHead(status).end(`${JSON.stringify(event)}\n`);
+  await expect.poll(async () => (await provider.find(queryOf()), api.watches.length)).toBe(2);
+  const next = await watch(1);
+  expect(next.req.url).toMatch(url);
+  next.write(`${JSON.stringify({ type: "DELETED", object: EXITED })}\n`);
+  await expect.poll(() => hasExited()).toBe(true);
 });
 
 test.each([

@@ -16,7 +16,8 @@ interface ApiObject {
   readonly metadata?: { readonly continue?: string; readonly resourceVersion?: string };
   readonly items?: readonly Pod[];
   readonly message?: string;
-  readonly object?: Pod | null;
+  readonly type?: string;
+  readonly object?: (Pod & Pick<ApiObject, "metadata">) | null;
 }
 
 /** Pods in one answer, at first. Most have up to 10 kB, but sidecars and many variables can make them far larger. */
@@ -29,6 +30,10 @@ export class Pods {
   readonly #namespace: string;
   readonly #observe: (pod: Pod) => void;
   #pagePods = PAGE_PODS;
+  /** The latest list, while its pods are to be watched. */
+  #listed: { readonly labelSelector: string; readonly version: string } | undefined;
+  /** Where the next watch continues. A new list cannot replace the events since then, because it omits deleted pods. */
+  #watchedVersion: string | undefined;
   /** The latest watch, until it ends normally or is due for renewal. */
   #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
 
@@ -58,7 +63,9 @@ export class Pods {
         continue;
       }
       for (const pod of pods) this.#observe(pod);
-      if (metadata?.resourceVersion) this.#keepWatching(labelSelector, metadata.resourceVersion);
+      if (metadata?.resourceVersion)
+        this.#listed = { labelSelector, version: metadata.resourceVersion };
+      this.#keepWatching();
       return pods;
     }
   }
@@ -69,30 +76,50 @@ export class Pods {
     return pod;
   }
 
-  /** Reads a pod that may have been deleted. */
+  /** Reads a pod that may have been deleted, and resumes a watch that has ended. */
   async refresh(name: string, abort: AbortOptions): Promise<void> {
     this.#observe((await this.#get(`/${encodeURIComponent(name)}`, abort, true)) as Pod);
+    this.#keepWatching();
   }
 
   stopWatching(): void {
     this.#watch?.stop();
     this.#watch = undefined;
+    this.#listed = undefined;
   }
 
   /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
-  #keepWatching(labelSelector: string, resourceVersion: string): void {
+  #keepWatching(): void {
+    if (this.#listed === undefined) return;
     if (this.#watch !== undefined && realTime.now() < this.#watch.until) return;
-    this.stopWatching();
-    const query = new URLSearchParams({ labelSelector, resourceVersion, watch: "true" });
+    this.#watch?.stop();
+    const query = new URLSearchParams({
+      labelSelector: this.#listed.labelSelector,
+      resourceVersion: (this.#watchedVersion ??= this.#listed.version),
+      watch: "true",
+      // Bookmarks keep the version from expiring while no pod changes.
+      allowWatchBookmarks: "true",
+    });
     const stop = this.#api.watch(`${this.#path}?${query}`, {
-      line: (line) => this.#observe(parse(line)?.object ?? {}),
+      line: (line) => this.#onEvent(parse(line) ?? {}),
       end: (status) => {
         watch.isOpen = false;
+        if (status === 410) this.#watchedVersion = undefined;
         if (status !== 403 && this.#watch === watch) this.#watch = undefined;
       },
     });
     const watch = { until: realTime.now() + WATCH_MS, isOpen: true, stop };
     this.#watch = watch;
+  }
+
+  #onEvent({ type, object }: ApiObject): void {
+    if (type === "ERROR") {
+      // The server cannot replay from this version, so the next watch starts at the latest list.
+      this.#watchedVersion = undefined;
+      return;
+    }
+    this.#watchedVersion = object?.metadata?.resourceVersion ?? this.#watchedVersion;
+    if (type !== "BOOKMARK") this.#observe(object ?? {});
   }
 
   /** Halves the size of this page and all later ones until the answer fits. */
