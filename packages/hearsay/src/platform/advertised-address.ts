@@ -8,13 +8,9 @@ import type { Address } from "../core/kernel/index.ts";
 import { defaultInterface } from "./default-route.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
-
-/**
- * The used fields of `os.networkInterfaces()`. Programs without `@types/node` lack Node's own type.
- */
-type Interfaces = Readonly<
-  Record<string, readonly { readonly address: string; readonly internal: boolean }[] | undefined>
->;
+import { essential } from "./essentials.ts";
+import { visibleInterfaces } from "./probes.ts";
+import type { Interfaces } from "./probes.ts";
 
 /** The chosen address, and the candidates. */
 export interface AdvertisedAddress {
@@ -50,10 +46,10 @@ export interface RankedAddress {
  */
 export function chooseAddress(
   bound: Address,
-  interfaces: Interfaces = os.networkInterfaces(),
+  interfaces: Interfaces = visibleInterfaces(),
   routed: string | undefined = defaultInterface(familyOf(bound)),
 ): AdvertisedAddress {
-  if (addressBytes(bound).some((byte) => byte !== 0)) return { address: bound, others: [] };
+  if (!isWildcard(bound)) return { address: bound, others: [] };
   const family = familyOf(bound);
   const port = addressPort(bound);
   const [first, ...others] = rankedAddresses(family, port, interfaces, routed);
@@ -70,7 +66,7 @@ export function chooseAddress(
 export function rankedAddresses(
   family: Family,
   port: number,
-  interfaces: Interfaces = os.networkInterfaces(),
+  interfaces: Interfaces = visibleInterfaces(),
   routed: string | undefined = defaultInterface(family),
 ): RankedAddress[] {
   const rankOf = ({ interfaceName, isPrivate, isVirtual }: RankedAddress): number =>
@@ -89,12 +85,28 @@ export function rankedAddresses(
     .toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** The address alone: see `chooseAddress`. */
+/**
+ * The address alone: see `chooseAddress`.
+ * @throws HearsayError `ERR_PLATFORM` for a wildcard, if the system refuses to list its interfaces
+ */
 export function advertisableAddress(
   bound: Address,
-  interfaces: Interfaces = os.networkInterfaces(),
+  interfaces: Interfaces = isWildcard(bound) ? requiredInterfaces() : {},
 ): Address {
   return chooseAddress(bound, interfaces).address;
+}
+
+function isWildcard(address: Address): boolean {
+  return addressBytes(address).every((byte) => byte === 0);
+}
+
+/** A fallback to loopback would silently hide the node from other machines. */
+function requiredInterfaces(): Interfaces {
+  return essential(
+    "to choose its address, the node needs the list of network interfaces",
+    "Set the option `advertise`, or bind to one address. Under systemd, you can instead add AF_NETLINK to RestrictAddressFamilies",
+    () => os.networkInterfaces(),
+  );
 }
 
 /** RFC 1918, 6598 (shared), 4193 (unique local) are private; 3927 and fe80::/10 are link-local. */

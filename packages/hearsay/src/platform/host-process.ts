@@ -14,6 +14,7 @@ import type { Address } from "../core/kernel/index.ts";
 import type { HostProcess } from "../api/index.ts";
 import { isLoopback } from "./auto/network.ts";
 import { systemCode } from "./socket-error.ts";
+import { probe, visibleHostname } from "./probes.ts";
 
 /** The fields of `/proc/PID/stat` that are read. */
 interface ProcessStat {
@@ -65,22 +66,22 @@ export function hasExited(pid: number, start = ""): boolean {
 
 /** Empty if the system has no such namespaces, or hides them. */
 export function namespaceOf(kind: "net" | "pid" | "time"): string {
-  return attempt(() => fs.readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
+  return probe(() => fs.readlinkSync(`/proc/self/ns/${kind}`)) ?? "";
 }
 
 /** Identifies the running kernel, or is `undefined` if nothing does. */
 function machineOf(address: Address): string | undefined {
   const isLocal = isLoopback(address);
   if (process.platform === "linux") {
-    const boot = attempt(() => fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
+    const boot = probe(() => fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8"));
     // Virtual machines that are cloned from a memory snapshot share the boot id, but not their address.
     return boot ? `${boot} ${isLocal ? "loopback" : addressHost(address)}` : undefined;
   }
   // Other systems have jails or zones, which hide running processes.
   if (!isLocal || (process.platform !== "darwin" && process.platform !== "win32")) return undefined;
   // A tunnel can join the loopback addresses of two machines with the same name.
-  const home = attempt(() => fs.statSync(os.homedir()));
-  return home && [os.hostname(), home.ino, home.birthtimeMs].join(" ");
+  const home = probe(() => fs.statSync(os.homedir()));
+  return home && [visibleHostname(), home.ino, home.birthtimeMs].join(" ");
 }
 
 /** `undefined` also if /proc shows another PID namespace, where the id means another process. */
@@ -90,7 +91,7 @@ function statOf(pid: number): ProcessStat | undefined {
 }
 
 function readStat(pid: string): ProcessStat | undefined {
-  const text = attempt(() => fs.readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
+  const text = probe(() => fs.readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
   // The second field is the name of the program, which may contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
   const [state, threads, start] = [fields[0], fields[17], fields[19]];
@@ -100,12 +101,4 @@ function readStat(pid: string): ProcessStat | undefined {
 
 function digest(parts: readonly string[]): string {
   return crypto.createHash("sha256").update(parts.join("\n")).digest("hex").slice(0, 20);
-}
-
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
 }

@@ -5,7 +5,6 @@
  */
 import dgram from "node:dgram";
 import fs from "node:fs";
-import os from "node:os";
 import { addressHost, addressPort, parseIp } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { HostNetworks } from "../api/index.ts";
@@ -14,6 +13,7 @@ import type { RankedAddress } from "./advertised-address.ts";
 import { maxDatagramBytes } from "./auto/network.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
+import { isVisible, visibleHostname } from "./probes.ts";
 
 /**
  * `undefined` if a node that binds `host` has no choice.
@@ -33,7 +33,7 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
   });
   const named = namedAfterHost(rivals);
   const first = named[0] ?? best;
-  const possible = named.length > 0 && fs.existsSync("/.dockerenv") ? named : rivals;
+  const possible = named.length > 0 && isVisible("/.dockerenv") ? named : rivals;
   const others = candidates.filter((candidate) => candidate !== first);
   return {
     addresses: [first.address, ...others.map(({ address }) => address)],
@@ -55,7 +55,7 @@ function namedAfterHost(candidates: readonly RankedAddress[]): RankedAddress[] {
   } catch {
     return [];
   }
-  const name = os.hostname();
+  const name = visibleHostname();
   const ips = hosts.split("\n").flatMap((line) => {
     const [ip = "", ...names] = line.replace(/#.*/u, "").trim().split(/\s+/u);
     return names.includes(name) ? [toAddress(ip, 0)] : [];

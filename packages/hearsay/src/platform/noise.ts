@@ -6,6 +6,7 @@ import crypto from "node:crypto";
 import type { JsonWebKey, KeyObject } from "node:crypto";
 import { NONCE_BYTES, TAG_BYTES } from "../core/codec/index.ts";
 import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "../core/codec/index.ts";
+import { withAlgorithm } from "./essentials.ts";
 
 export const nodeNoise: NoisePrimitives = {
   keyPair,
@@ -13,6 +14,33 @@ export const nodeNoise: NoisePrimitives = {
   hmac: (key, data) => crypto.createHmac("sha256", key).update(data).digest(),
   cipher: (key) => new AesGcm(key),
 };
+
+/** The primitives of one node, which checks them when it starts. */
+export function checkedNoise(): NoisePrimitives {
+  let isSupported = false;
+  return {
+    ...nodeNoise,
+    checkSupport() {
+      if (!isSupported) runAlgorithms();
+      isSupported = true;
+    },
+  };
+}
+
+/** OpenSSL can list an algorithm that its active provider refuses, so only a run is proof. */
+function runAlgorithms(): void {
+  const secret = withAlgorithm("X25519", () => {
+    const pair = keyPair();
+    const shared = pair.dh(pair.publicKey);
+    if (shared === undefined) throw new Error("the key agreement failed");
+    return shared;
+  });
+  const empty = new Uint8Array();
+  const key = withAlgorithm("HMAC-SHA256", () => nodeNoise.hmac(secret, empty));
+  withAlgorithm("AES-GCM", () =>
+    new AesGcm(key).encrypt(0, empty, empty, new Uint8Array(TAG_BYTES), 0),
+  );
+}
 
 /** Node's types know no pair of which only one key is encoded. */
 type Generate = (type: string, options: object) => { publicKey: JsonWebKey; privateKey: KeyObject };

@@ -12,12 +12,12 @@ import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
 import { hostProcess } from "./host-process.ts";
 import { hostNetworks } from "./networks.ts";
-import { nodeNoise } from "./noise.ts";
+import { checkedNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
-import { chooseAddress } from "./advertised-address.ts";
+import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnusedSecret } from "./unused-secret.ts";
 import { nativeUtf8 } from "./utf8.ts";
@@ -33,9 +33,9 @@ export function nodePorts(): Ports {
     resolver: new DnsResolver(),
     aead: nodeAead,
     nonces: new PooledNonces(),
-    noise: nodeNoise,
+    noise: checkedNoise(),
     keyOfSecret,
-    advertisable: (bound) => chooseAddress(bound).address,
+    advertisable: advertisableAddress,
     otherAddresses: (bound) => chooseAddress(bound).others,
     networks: hostNetworks,
     transport: (host, port, tcpOnly) => {

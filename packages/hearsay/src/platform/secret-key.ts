@@ -4,7 +4,10 @@
  * @module
  */
 import crypto from "node:crypto";
+import { withAlgorithm } from "./essentials.ts";
 
 export function keyOfSecret(secret: string): Uint8Array {
-  return new Uint8Array(crypto.hkdfSync("sha256", secret, "hearsay", "gossip key", 32));
+  return new Uint8Array(
+    withAlgorithm("HKDF", () => crypto.hkdfSync("sha256", secret, "hearsay", "gossip key", 32)),
+  );
 }

@@ -12,6 +12,7 @@
  * @module
  */
 import disk from "node:fs/promises";
+import { constants } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { HearsayError, HOUR_MS, optionError } from "../core/kernel/index.ts";
@@ -39,6 +40,7 @@ export class SnapshotFiles implements SnapshotStore {
   readonly #lock: DirectoryLock | PipeLock;
   readonly #foldsCase: boolean;
   #writes = 0;
+  #hasWarned = false;
   /** While the directory is this process's. */
   #isReady = false;
   #preparing: Promise<void> | undefined;
@@ -84,10 +86,10 @@ export class SnapshotFiles implements SnapshotStore {
     const path = this.#path(map);
     const temporary = `${path}.${process.pid}-${++this.#writes}.new`;
     try {
-      const file = await disk.open(temporary, "wx", OWNER_ONLY);
+      const file = await disk.open(temporary, writeFlags(constants.O_EXCL), OWNER_ONLY);
       try {
         await writeAll(file, pieces);
-        await file.sync();
+        await this.#flush(() => file.sync());
       } finally {
         await file.close();
       }
@@ -107,11 +109,11 @@ export class SnapshotFiles implements SnapshotStore {
     const path = this.#path(map);
     // Without the lock, another process may be appending to the same file.
     if (!this.#isReady || !(await exists(path))) return false;
-    const file = await disk.open(path, "a", OWNER_ONLY);
+    const file = await disk.open(path, writeFlags(constants.O_APPEND), OWNER_ONLY);
     try {
       if ((await file.stat()).size !== length) return false;
       await writeAll(file, pieces);
-      await file.datasync();
+      await this.#flush(() => file.datasync());
       return true;
     } catch (error) {
       // The next attempt can then append too, which needs less room than a rewrite.
@@ -185,18 +187,37 @@ export class SnapshotFiles implements SnapshotStore {
     return join(this.directory, fileOf(map, this.#foldsCase));
   }
 
+  /** The permission model of Node.js 26 disables `fsync`. `writeFlags` replaces it for files, but nothing does for directories. */
+  async #flush(sync: () => Promise<void>): Promise<void> {
+    try {
+      await sync();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ERR_ACCESS_DENIED") throw error;
+      if (this.#hasWarned) return;
+      this.#hasWarned = true;
+      const message = `the permission model of Node.js disables fsync, so a power failure can undo the latest snapshots and votes in ${this.directory}. A crash of the process cannot. For full durability, run without --permission or use a database`;
+      process.emitWarning(message, { type: "HearsayWarning", code: "ERR_SNAPSHOT" });
+    }
+  }
+
   /**
    * Makes a rename survive a power cut. Errors are ignored: not all file systems support this, and
    * the snapshot is intact either way.
    */
   async #syncDirectory(): Promise<void> {
     const directory = await disk.open(this.directory, "r").catch(() => undefined);
-    await directory?.sync().catch(noop);
+    if (directory !== undefined) await this.#flush(() => directory.sync()).catch(noop);
     await directory?.close();
   }
 }
 
 const TEMPORARY_FILE = /\.map\.\d+-\d+\.new$/u;
+
+/** With `O_SYNC`, a file is on the disk before its rename, even where `fsync` is disabled. */
+function writeFlags(mode: number): number {
+  const sync = process.permission === undefined ? 0 : constants.O_SYNC;
+  return constants.O_WRONLY | constants.O_CREAT | mode | sync;
+}
 
 async function exists(path: string): Promise<boolean> {
   try {

@@ -2,12 +2,12 @@
  * Warns about a node that is open to the network although the deployment has provided a secret.
  * @module
  */
-import os from "node:os";
 import { addressHost } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { UnencryptedNode } from "../api/index.ts";
 import { isLoopback } from "./auto/network.ts";
 import { toAddress } from "./socket-address.ts";
+import { visibleInterfaces } from "./probes.ts";
 
 const VARIABLES = ["HEARSAY_SECRET", "HEARSAY_SECRET_FILE"];
 
@@ -29,7 +29,7 @@ export function warnOfUnusedSecret({ name, bound, hasOwnTransport }: Unencrypted
 }
 
 function isOnThisMachine(bound: Address): boolean {
-  const own = Object.values(os.networkInterfaces()).flatMap((infos = []) => infos);
+  const own = Object.values(visibleInterfaces()).flatMap((infos = []) => infos);
   return ["0.0.0.0", "::", ...own.map(({ address }) => address)].some((ip) => {
     const address = toAddress(ip, 0);
     return address !== undefined && addressHost(address) === addressHost(bound);

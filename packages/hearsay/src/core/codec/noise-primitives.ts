@@ -9,6 +9,8 @@ export const NOISE_KEY_BYTES = 32;
 
 /** @internal */
 export interface NoisePrimitives {
+  /** @throws HearsayError `ERR_PLATFORM` if the platform lacks one of the algorithms */
+  checkSupport?(): void;
   /** A new random key pair. */
   keyPair(): NoiseKeyPair;
   hash(data: Uint8Array): Uint8Array;

@@ -52,6 +52,8 @@ export class StreamEnvelope {
   readonly #shared: Shared;
 
   constructor(rule: LabelRule = NO_LABEL, sealing?: Sealing) {
+    // Otherwise a node would start, and fail only when it meets its first peer.
+    sealing?.noise?.checkSupport?.();
     this.#rule = rule;
     this.#sealing = sealing;
     this.#shared = { count: 0, ...(sealing?.noise && { budget: new HandshakeBudget() }) };

@@ -57,8 +57,8 @@ export type ErrorCode =
    */
   | "ERR_DISCOVERY"
   /**
-   * A setting of PM2, Railway or Fly.io turns a graceful shutdown into a crash. The message
-   * names the setting to change.
+   * The platform lacks something that the node needs, such as X25519, or a setting of PM2, Railway
+   * or Fly.io turns a graceful shutdown into a crash. The message names the remedy.
    */
   | "ERR_PLATFORM"
   /** Tags and metadata together exceed 512 bytes. Shorten them, or put the data into `node.state`. */

@@ -8,8 +8,7 @@
  * @module
  */
 import crypto from "node:crypto";
-import fs from "node:fs";
-import os from "node:os";
+import { dirname } from "node:path";
 import { HearsayError, parseIp } from "../../core/kernel/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 import { DEFAULT_PORT, MAKE_SECRET, providerOf, secretsIn } from "../../api/index.ts";
@@ -26,6 +25,7 @@ import { platformOf } from "./platforms.ts";
 import type { Platform } from "./platforms.ts";
 import { testPlatformOf, testRunName } from "./test-run.ts";
 import { withVariables } from "./variables.ts";
+import { isVisible, probe, visibleHostname } from "../probes.ts";
 
 export interface Chosen<Metadata> {
   readonly options: NodeOptions<Metadata>;
@@ -70,7 +70,7 @@ export function choose<Metadata>(
       doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
       isAddressGuessed: given.advertise === undefined && parseIp(platform.ip ?? "") === undefined,
       watch: (timeoutMs, report) => {
-        const host = { env: launch.env, folder: applicationFolder(launch), isNetworked: !isLocal };
+        const host = { env: launch.env, folder: folderOf(launch), isNetworked: !isLocal };
         return watchSettings(host, timeoutMs, report);
       },
     },
@@ -115,7 +115,7 @@ function providerIn(source: Source["source"], option: string): Discovery | undef
 
 /** Nodes without a secret in common could not read each other, so they are not listed to each other. */
 function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
-  const application = cluster === undefined ? applicationFolder(launch) : `the cluster ${cluster}`;
+  const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
   const run = testRunName(launch);
   const secrets = typeof secret === "string" ? secretsIn(secret) : [];
   const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
@@ -125,6 +125,12 @@ function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
   );
   const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
   return localDiscovery(identities, name, [application, run].join("\n"));
+}
+
+/** A sandbox can refuse the search for a `package.json`, and the main script's folder counts then. */
+function folderOf(launch: Launch): string {
+  const main = launch.env["pm_exec_path"] || launch.script;
+  return probe(() => applicationFolder(launch)) ?? (main ? dirname(main) : launch.cwd);
 }
 
 /** Listens on both families, and announces one. */
@@ -159,11 +165,11 @@ function requireSecret(
 
 /** New for each process: old and new ones overlap in a deployment, and several may share a machine. */
 function nameOf({ instance }: Platform): string {
-  const machine = (instance || os.hostname().split(".")[0] || "node").slice(0, 40);
+  const machine = (instance || visibleHostname().split(".")[0] || "node").slice(0, 40);
   return `${machine}-${crypto.randomBytes(4).toString("hex")}`;
 }
 
 /** Docker and Podman leave these files. */
 function isContainer(): boolean {
-  return ["/.dockerenv", "/run/.containerenv"].some((path) => fs.existsSync(path));
+  return ["/.dockerenv", "/run/.containerenv"].some((path) => isVisible(path));
 }

@@ -3,12 +3,12 @@
  * @module
  */
 import fs from "node:fs";
-import os from "node:os";
 import { addressHost, parseIp, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { chooseAddress } from "../advertised-address.ts";
 import { familyOf, toAddress } from "../socket-address.ts";
 import type { Family } from "../socket-address.ts";
+import { visibleInterfaces } from "../probes.ts";
 
 /** Bytes of the headers of IP and UDP. */
 const HEADER_BYTES = { 4: 28, 6: 48 } as const;
@@ -36,7 +36,7 @@ export function isLoopback(text: string): boolean {
 export function maxDatagramBytes(address: Address): number | undefined {
   const host = addressHost(address);
   const [name] =
-    Object.entries(os.networkInterfaces()).find(([, infos = []]) => {
+    Object.entries(visibleInterfaces()).find(([, infos = []]) => {
       return infos.some((info) => addressHost(toAddress(info.address, 0) ?? address) === host);
     }) ?? [];
   if (name === undefined) return undefined;

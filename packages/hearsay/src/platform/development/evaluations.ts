@@ -9,6 +9,7 @@
 import fs from "node:fs";
 import type { CallSite, Frame } from "./call-site.ts";
 import { ModuleContext } from "./module-context.ts";
+import { probe } from "../probes.ts";
 
 /** A job, handler, subscriber or listener that a module has added to a node. */
 export interface Registration {
@@ -35,7 +36,7 @@ export class Evaluation {
   constructor({ file, hash }: Frame) {
     this.file = file;
     this.hash = hash;
-    this.editedAt = fs.statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    this.editedAt = probe(() => fs.statSync(file))?.mtimeMs ?? 0;
   }
 
   add(registration: Registration): void {
@@ -111,7 +112,7 @@ export function mayBeCached({ frames, library }: CallSite): boolean {
 /** The application's own code caches across reloads in the global object. */
 export function usesGlobals(frames: readonly Frame[]): boolean {
   return frames.some(({ file }) => {
-    const source = fs.existsSync(file) ? fs.readFileSync(file, "utf8") : "";
+    const source = probe(() => fs.readFileSync(file, "utf8")) ?? "";
     return /\bglobalThis\b|\bglobal(?:\.\w|\[| as )|\bhot\??\.data\b/u.test(source);
   });
 }
