@@ -7,12 +7,12 @@
  */
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
-import { TIERS } from "../scripts/bundle/declaration-file.mjs";
-import { COMMENTS, DeclarationTree } from "../scripts/bundle/declaration-tree.mjs";
+import { TIERS } from "./declaration-file.mjs";
+import { COMMENTS, DeclarationTree } from "./declaration-tree.mjs";
 
 /**
- * @typedef {import("../scripts/bundle/declaration-file.mjs").Declaration} Declaration
- * @typedef {import("../scripts/bundle/declaration-file.mjs").Tier} Tier
+ * @typedef {import("./declaration-file.mjs").Declaration} Declaration
+ * @typedef {import("./declaration-file.mjs").Tier} Tier
  *
  * @typedef {object} ApiName
  * @property {string} name
@@ -114,14 +114,14 @@ export function reportsOf(entryPoints) {
     const sections = TIERS.flatMap((tier) => names.filter((one) => one.tier === tier)).map(
       (one) => {
         const { name, tier, isDeprecated, declaration } = one;
-        const title = `## ${name}: ${kindOf(one)}, ${tier}${isDeprecated ? ", deprecated" : ""}`;
+        const title = `## ${name}: ${kindOf(one)}, ${tier}${isDeprecated && isOffered(tier) ? ", deprecated" : ""}`;
         const home = homes.get(declaration);
         const isHome = home?.specifier === specifier && home.name === name;
         return `${title}\n${isHome ? textOf(declaration) : `${home?.name} of ${home?.specifier}`}`;
       },
     );
     // Programs cannot import these, but depend on them: base classes, and the types of options and results.
-    const offered = names.filter(({ tier }) => tier === "stable" || tier === "building-block");
+    const offered = names.filter(({ tier }) => isOffered(tier));
     const reached = [...tree.shownWith(offered.map(({ declaration }) => declaration))]
       .filter((declaration) => !printed.has(declaration))
       .toSorted((a, b) => byText(a.name, b.name) || byText(textOf(a), textOf(b)));
@@ -134,6 +134,9 @@ export function reportsOf(entryPoints) {
   });
   return new Map(reports);
 }
+
+/** @type {(tier: Tier) => boolean} */
+export const isOffered = (tier) => tier === "stable" || tier === "building-block";
 
 /** @param {ApiName} name */
 function kindOf({ declaration, isType }) {

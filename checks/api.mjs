@@ -7,7 +7,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { entryPointsOf, reportsOf } from "./api-report.mjs";
+import { entryPointsOf, isOffered, reportsOf } from "./api-report.mjs";
 import { reportFindings, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
@@ -45,6 +45,24 @@ export function checkExplicit(entries) {
       return { file, line: lineAt(text, index), rule: "export-star", message };
     }),
   );
+}
+
+/**
+ * Editors ignore `@internal`, so the library's internal exports must be deprecated.
+ * @param {readonly EntryPoint[]} entryPoints
+ * @returns {Finding[]}
+ */
+export function checkDeprecated(entryPoints) {
+  return entryPoints
+    .filter(({ specifier }) => specifier.startsWith("hearsay"))
+    .flatMap(({ source, names }) =>
+      names
+        .filter(({ tier, isDeprecated }) => !isOffered(tier) && !isDeprecated)
+        .map(({ name }) => {
+          const message = `${name} is in no public tier; mark its export as @deprecated`;
+          return { file: source, line: 1, rule: "internal-export", message };
+        }),
+    );
 }
 
 const IMPORT =
@@ -128,6 +146,7 @@ if (runsAs(import.meta.url)) {
   reportFindings("api", made.size + entries.size + docs.size, [
     ...checkReports(made, readFiles("api")),
     ...checkExplicit(entries),
+    ...checkDeprecated(entryPoints),
     ...checkRecommended(docs, entryPoints),
   ]);
 }

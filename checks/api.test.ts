@@ -2,10 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { asDeprecated, withHiddenMembers } from "../scripts/bundle/declaration-hiding.mjs";
-import { DeclarationTree } from "../scripts/bundle/declaration-tree.mjs";
+import { DeclarationTree } from "./declaration-tree.mjs";
 import { namesOf, reportsOf } from "./api-report.mjs";
-import { checkExplicit, checkRecommended, checkReports } from "./api.mjs";
+import { checkDeprecated, checkExplicit, checkRecommended, checkReports } from "./api.mjs";
 
 const ENTRY = `/** @tier stable */
 export { HearsayNode } from "../node.ts";
@@ -75,6 +74,11 @@ test("a report that is missing or left over fails the check", () => {
   expect([...checkReports(one, none), ...checkReports(none, one)]).toHaveLength(2);
 });
 
+test("an internal export must be deprecated", () => {
+  expect(checkDeprecated(libraryOf())).toHaveLength(1);
+  expect(checkDeprecated(libraryOf(ENTRY.replace("SIZE", "/** @deprecated */ SIZE")))).toEqual([]);
+});
+
 test("an unknown tier is refused", () => {
   expect(() => libraryOf(ENTRY.replace("stable", "firm"))).toThrow("got firm");
 });
@@ -91,27 +95,4 @@ node.start();
 node.held;`;
   const findings = checkRecommended(new Map([["page.md", page]]), libraryOf());
   expect(findings.map(({ line }) => line)).toEqual([2, 4]);
-});
-
-test("published declarations hide internal and advanced members, and deprecate only the internal ones", () => {
-  const members = `/** @internal Why. */
-constructor(a: A);
-/** @internal Why. */
-static of<T>(a: T): void;
-/** Looks. @advanced */
-look?(): void;
-/** Runs. */
-run(): void;
-`;
-  expect(withHiddenMembers(members)).toContain(`constructor(a: A);
-/** @deprecated Internal. */
-static [hidden.of]<T>(a: T): void;
-/** Looks. @advanced */
-[hidden.look]?(): void;
-/** Runs. */
-run(): void;
-`);
-  expect(asDeprecated("/** Why. */\ntype A = 1;")).toBe(
-    "/** @deprecated Internal. */\ntype A = 1;",
-  );
 });

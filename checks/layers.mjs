@@ -61,7 +61,7 @@ export const library = {
     ["entry"],
   ],
   entries:
-    /^(?:entry\/(?:loading\/)?[^/]+|(?:api|platform|core\/[^/]+|protocols\/(?:serf|[^/]+\/[^/]+))\/index)\.ts$/u,
+    /^(?:entry\/[^/]+|(?:api|platform|core\/[^/]+|protocols\/(?:serf|[^/]+\/[^/]+))\/index)\.ts$/u,
 };
 
 /**

@@ -3,7 +3,7 @@
  * `node checks/site.mjs --built` to look at what was built last.
  *
  * Chromium opens pages from a server on loopback; whatever a page wants from another host is a failure. Without Chromium only the
- * build is checked. The site's tools also bring TypeScript's language service, so `completions.mjs` runs here.
+ * build is checked.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -13,7 +13,6 @@ import { basename, extname, join, normalize, sep } from "node:path";
 import { chromium } from "playwright-core";
 import { lacksProgram } from "../scripts/gate.mjs";
 import { entryPointsOf, homesOf } from "./api-report.mjs";
-import { checkCompletions } from "./completions.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
@@ -177,7 +176,6 @@ if (runsAs(import.meta.url)) {
     assertions.that(status === 0, "the site builds");
   }
   checkFiles(assertions);
-  checkCompletions(assertions);
   if (!lacksProgram("chromium")) {
     const { stdout } = spawnSync("sh", ["-c", "command -v chromium"], { encoding: "utf8" });
     await read(stdout.trim(), assertions);

@@ -6,7 +6,6 @@
  * @module
  */
 import {
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -16,7 +15,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
@@ -57,8 +56,6 @@ async function checkTarballs(assertions) {
     for (const { manifest, tarball } of packages) {
       reportFigure(`the pack of ${manifest.name}`, inKb(statSync(tarball).size));
     }
-    const imported = [...importedFiles().values()].join("");
-    reportFigure('the code that `import "hearsay"` reads', inKb(imported.length));
     const versions = [
       lab.manifest.version,
       lab.manifest.dependencies?.["hearsay"],
@@ -80,21 +77,6 @@ async function checkTarballs(assertions) {
 
 const inKb = (/** @type {number} */ bytes) => `${Math.round(bytes / 1000)} kB`;
 
-/** The files that `import "hearsay"` reads before a node starts: their code, by path. */
-export function importedFiles() {
-  const files = new Map([[join(root, "packages/hearsay/dist/index.js"), ""]]);
-  // A map grows while it is walked.
-  for (const file of files.keys()) {
-    const code = readFileSync(file, "utf8");
-    files.set(file, code);
-    for (const [, path = ""] of code.matchAll(/(?:from|import)"(\.[^"]+)"/gu)) {
-      const other = join(dirname(file), path);
-      if (!files.has(other)) files.set(other, "");
-    }
-  }
-  return files;
-}
-
 /**
  * The size of a folder's files when a web server compresses them.
  * @param {string} folder
@@ -111,11 +93,9 @@ export function compressedKb(folder) {
  * @param {Packed} packed
  * @param {Assertions} assertions
  */
-async function inspect({ folder, manifest, tarball, files }, assertions) {
+async function inspect({ manifest, tarball, files }, assertions) {
   const { name } = manifest;
-  // Where the compiler writes to build/, dist/ is what scripts/bundle.mjs has made, in a folder that it empties first.
-  const isBundled = existsSync(join(root, folder, "build"));
-  const misfits = unwanted(files, (path) => isBundled || existsSync(join(root, folder, path)));
+  const misfits = unwanted(files);
   assertions.that(misfits.length === 0, `${name} ships only what users need`, misfits.join("\n"));
   for (const file of ["package.json", "README.md", "LICENSE", "CHANGELOG.md"]) {
     assertions.that(files.includes(file), `${name} ships ${file}`);
@@ -143,18 +123,12 @@ async function inspect({ folder, manifest, tarball, files }, assertions) {
 /**
  * The files of a tarball that must not be there, each with the reason.
  * @param {readonly string[]} files
- * @param {(path: string) => boolean} hasSource Whether a path exists in the package's folder.
  * @returns {string[]}
  */
-export function unwanted(files, hasSource) {
+export function unwanted(files) {
   return files.flatMap((file) => {
     if (/\.test\.|(?:^|\/)test\//u.test(file)) return [`${file}: a test`];
     if (file.endsWith(".tsbuildinfo")) return [`${file}: the compiler's notes`];
-    if (/\.[cm]?tsx?$/u.test(file) && !file.endsWith(".d.ts")) return [`${file}: a source`];
-    const source = /^dist\/(?<path>.+?)\.(?:d\.ts|js|js\.map)$/u.exec(file)?.groups?.["path"];
-    if (source !== undefined && !hasSource(`src/${source}.ts`)) {
-      return [`${file}: left over from a source that is gone; npm run clean, then build`];
-    }
     return [];
   });
 }

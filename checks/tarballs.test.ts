@@ -5,8 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { compressedKb, entryPoints, unwanted } from "./tarballs.mjs";
 
-const sources = new Set(["src/index.ts", "src/kernel/time.ts"]);
-const misfits = (...files: string[]) => unwanted(files, (path) => sources.has(path));
+const misfits = (...files: string[]) => unwanted(files);
 
 test("what the build wrote and the papers of a package are wanted", () => {
   const files = ["dist/index.js", "dist/index.js.map", "dist/index.d.ts", "dist/kernel/time.js"];
@@ -16,11 +15,7 @@ test("what the build wrote and the papers of a package are wanted", () => {
 test.each([
   ["dist/kernel/time.test.js", "a test"],
   ["dist/kernel/test/clock.js", "a test"],
-  ["src/index.ts", "a source"],
-  ["dist/page.tsx", "a source"],
   ["dist/core.tsbuildinfo", "the compiler's notes"],
-  ["dist/gone.js", "left over"],
-  ["dist/gone.d.ts", "left over"],
 ])("%s is %s and unwanted", (file, reason) => {
   expect(misfits(file)).toEqual([expect.stringContaining(`${file}: ${reason}`)]);
 });

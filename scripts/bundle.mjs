@@ -1,32 +1,38 @@
 /**
- * Bundles `build/`, the output of the compiler, into `dist/`, which the packages publish.
- *
- *     packages/hearsay/dist   a file for each subpath and shared ones, for `import` and for `require`; declarations
- *     packages/lab/dist       index.js, a file for what each command needs, and the modules that its threads load
- *     packages/agent/dist     hearsay.js, and the same: everything inside but @hearsay/lab; page/ has the dashboard,
- *                             and bytecode/ has the compiled code of commands
- *     packages/adapters/dist  a file for each subpath, for `import` and for `require`; declarations
- *
- * A package whose `dist/` is newer than its sources is skipped. `npm run build` runs this after the
- * compiler. Arguments choose some of the parts: `node scripts/bundle.mjs agent pages`.
+ * Writes the `dist/` of each package, unless it is up to date. `npm run build` runs this after the compiler. Arguments choose some of
+ * the parts: `node scripts/bundle.mjs agent pages`.
+ * @see docs/decisions/0020-bundled-entry-points.md
  * @module
  */
-import { bundleAdapters } from "./bundle/adapters.mjs";
-import { bundleAgent } from "./bundle/agent.mjs";
-import { bundleLab } from "./bundle/lab.mjs";
-import { bundleLibrary } from "./bundle/library.mjs";
-import { bundlePages } from "./bundle/pages.mjs";
+import { rmSync, statSync } from "node:fs";
+import { filesIn, inPackages, write } from "./bundle/files.mjs";
+import { adapters, agent, lab, library } from "./bundle/packages.mjs";
+import { playground } from "./bundle/pages.mjs";
 
-const parts = {
-  library: bundleLibrary,
-  lab: bundleLab,
-  agent: bundleAgent,
-  adapters: bundleAdapters,
-  pages: bundlePages,
-};
-const chosen = process.argv.slice(2);
-const unknown = chosen.filter((name) => !(name in parts));
-if (unknown.length > 0) throw new Error(`unknown parts of the bundle: ${unknown.join(", ")}`);
-for (const [name, bundle] of Object.entries(parts)) {
-  if (chosen.length === 0 || chosen.includes(name)) await bundle();
+const LIBRARY = ["hearsay", "simulator"];
+/** Each part is made `from` the sources of some packages, and written into the first of them. */
+const PARTS = new Map([
+  ["library", { bundle: library, from: LIBRARY }],
+  ["lab", { bundle: lab, from: ["lab", "terminal"] }],
+  ["agent", { bundle: agent, from: ["agent", "terminal", "pages", ...LIBRARY] }],
+  ["adapters", { bundle: adapters, from: ["adapters"] }],
+  ["pages", { bundle: playground, from: ["pages", "lab", ...LIBRARY] }],
+]);
+
+/** @type {(file: string) => number} */
+const changedAt = (file) => statSync(inPackages(file), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : PARTS.keys()) {
+  const part = PARTS.get(name);
+  if (part === undefined) throw new Error(`unknown part of the bundle: ${name}`);
+  const inputs = [
+    "../package-lock.json",
+    ...filesIn("../scripts/bundle"),
+    ...part.from.flatMap((folder) => filesIn(`${folder}/src`)),
+  ];
+  const dist = `${part.from[0]}/dist`;
+  if (Math.max(...inputs.map(changedAt)) <= changedAt(`${dist}/.built`)) continue;
+  rmSync(inPackages(dist), { recursive: true, force: true });
+  await part.bundle();
+  write(`${dist}/.built`, "");
 }

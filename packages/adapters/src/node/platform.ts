@@ -21,7 +21,8 @@ export const PROCESS: Platform = {
   now: () => realTime.now(),
   wallMs: () => realTime.wallMs(),
   setTimeout(callback, ms) {
-    const timer = inLoadContext(() => realTime.setTimeout(callback, ms)).unref();
+    const timer = inLoadContext(() => realTime.setTimeout(callback, ms));
+    timer.unref();
     return () => realTime.clearTimeout(timer);
   },
 };

@@ -1,8 +1,8 @@
 /**
  * The dashboard's files, which the build of packages/pages writes into one JSON file.
  *
- * The published handler has a plain `require` of that file in place of this module, so that a program's own bundler includes the
- * dashboard (scripts/bundle/agent.mjs).
+ * The published handler has the contents of that file in place of this module, so that a program's own bundler includes the
+ * dashboard (scripts/bundle/packages.mjs).
  * @module
  */
 import { readFileSync } from "node:fs";

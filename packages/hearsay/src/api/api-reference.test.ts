@@ -161,10 +161,7 @@ function section({ title, intro, from }: Group): string {
   expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
   const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
     const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
-    return [
-      `\`${call}\``,
-      does.replace(" @advanced", "<br>_Advanced: editors do not suggest it._"),
-    ];
+    return [`\`${call}\``, does.replace(" @advanced", "<br>_Advanced._")];
   });
   return [`## ${title}`, intro, table(["call", "description"], rows)].join("\n\n");
 }

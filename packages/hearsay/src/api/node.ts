@@ -112,6 +112,7 @@ export class HearsayNode<Metadata = unknown> {
   );
   readonly #life: Lifecycle;
   readonly #resolver: Ports["resolver"];
+  readonly #onCall: Ports["onCall"];
   #examining: Promise<NodeReport> | undefined;
 
   constructor(options: ResolvedNodeOptions<Metadata>, ports: Ports) {
@@ -119,6 +120,7 @@ export class HearsayNode<Metadata = unknown> {
     this.#clock = ports.clock;
     this.#life = new Lifecycle(options, ports);
     this.#resolver = ports.resolver;
+    this.#onCall = ports.onCall;
     this.keys = new NodeKeys(
       this.#life.wire.keyring,
       options.wire.encryption?.secrets !== undefined,
@@ -184,6 +186,7 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_STATE`; `ERR_TENANT` if two protocols of the node have the same name or channel id
    */
   start(): Promise<void> {
+    this.#onCall?.("start");
     return this.#life.calls.run(() => this.#life.start());
   }
 
@@ -223,6 +226,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`
    */
   close(options: AbortOptions & { readonly timeoutMs?: number } = {}): Promise<void> {
+    this.#onCall?.("close");
     return this.#life.calls.run(async () => {
       const { timeoutMs = this.#options.closeTimeoutMs } = checkOptions(options);
       NODE_OPTIONS.rows.closeTimeoutMs.parse("timeoutMs", timeoutMs);
@@ -248,13 +252,13 @@ export class HearsayNode<Metadata = unknown> {
     return shutdown.hooks.add(name, () => calls.detached(end));
   }
 
-  /** @internal Like `onClose`, for hearsay's own packages. Such a hook does not change the automatic shutdown as the program's hooks do. */
+  /** @internal Like `onClose`, for hearsay's own packages. Such a hook does not change the automatic shutdown as the program's hooks do. @deprecated Internal. */
   addLibraryHook(name: string, end: () => unknown, hook: LibraryHook = {}): Unsubscribe {
     const { calls, shutdown } = this.#life;
     return shutdown.hooks.add(name, () => calls.detached(end), hook);
   }
 
-  /** @internal Counts a wait of an adapter as a pending call, until the returned function is called. */
+  /** @internal Counts a wait of an adapter as a pending call, until the returned function is called. @deprecated Internal. */
   addPendingCall(): () => void {
     let end!: () => void;
     void this.#life.calls.run(() => new Promise<void>((resolve) => (end = resolve)));
@@ -294,6 +298,7 @@ export class HearsayNode<Metadata = unknown> {
    *   stops
    */
   stop(options: AbortOptions = {}): Promise<void> {
+    this.#onCall?.("stop");
     return this.#life.calls.abortable(
       () => this.#life.calls.detached(() => this.#life.shutdown.stop()),
       options,
@@ -512,6 +517,7 @@ export class HearsayNode<Metadata = unknown> {
    *   aborts
    */
   ready(options: AbortOptions = {}): Promise<ReadyBy> {
+    this.#onCall?.("ready");
     return this.#life.calls.run(() => this.#life.subsystems.readiness.ready(options), options);
   }
 
@@ -608,6 +614,7 @@ export class HearsayNode<Metadata = unknown> {
     type: T,
     listener: (event: Extract<HearsayEvent, { type: T }>) => void,
   ): Unsubscribe {
+    this.#onCall?.("on");
     return this.#life.emitter.on(type, listener);
   }
 
@@ -698,6 +705,7 @@ export class HearsayNode<Metadata = unknown> {
     name: string | RequestDefinition<Value, Answer, any, AnswerInput>,
     fn: RequestHandler<Value, NoInfer<Written<Answer, AnswerInput>>>,
   ): Unsubscribe {
+    this.#onCall?.("handle");
     return this.#life.subsystems.need("requests").handle(...this.#defined.nameAndHandler(name, fn));
   }
 
@@ -718,6 +726,7 @@ export class HearsayNode<Metadata = unknown> {
     value?: NoInfer<Written<Value, Input>>,
     options: RequestOptions = {},
   ): Promise<Answer> {
+    this.#onCall?.("request");
     const requests = this.#life.subsystems.need("requests");
     const call = (): Promise<Answer> =>
       this.#defined.request(name, value, options, (text, sent) =>
@@ -798,6 +807,7 @@ export class HearsayNode<Metadata = unknown> {
    *   many channels are open; `ERR_STATE` after `stop`
    */
   channel<T = unknown>(name: string, listener: ChannelListener<T> = {}): ReliableChannel<T> {
+    this.#onCall?.("channel");
     return this.#life.subsystems.need("channels").open(name, listener);
   }
 
@@ -809,6 +819,7 @@ export class HearsayNode<Metadata = unknown> {
    *   presence
    */
   presence<Meta = unknown>(room: string): Presence<Meta> {
+    this.#onCall?.("presence");
     return new Presence(room, this.#life.subsystems.need("presence"));
   }
 
@@ -826,6 +837,7 @@ export class HearsayNode<Metadata = unknown> {
     name: string | ValueDefinition<"topic", T, Input>,
     options: TopicOptions<T> = {},
   ): Topic<T, Input> {
+    this.#onCall?.("topic");
     return this.#life.subsystems.need("topics").open(...nameAndOptions("topic", name, options));
   }
 
@@ -856,6 +868,7 @@ export class HearsayNode<Metadata = unknown> {
    *   many aggregates are defined; `ERR_STATE` with the option `aggregates: false`
    */
   aggregate(name: string, value: AggregateValue, options: AggregateOptions = {}): Aggregate {
+    this.#onCall?.("aggregate");
     return this.#life.subsystems.need("aggregates").define(name, value, options);
   }
 
@@ -881,6 +894,7 @@ export class HearsayNode<Metadata = unknown> {
     name: string | ValueDefinition<"map", V, Input>,
     options: MapOptions<V> = {},
   ): ReplicatedMap<V, Input> {
+    this.#onCall?.("map");
     return this.#life.subsystems.need("maps").map(...nameAndOptions("map", name, options));
   }
 
@@ -890,6 +904,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError as `map` does
    */
   set(name: string): ReplicatedSet {
+    this.#onCall?.("set");
     return this.#life.subsystems.need("maps").set(name);
   }
 
@@ -898,6 +913,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError as `map` does
    */
   counter(name: string): ReplicatedCounter {
+    this.#onCall?.("counter");
     return this.#life.subsystems.need("maps").counter(name);
   }
 
@@ -926,6 +942,7 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_QUEUE_FULL` if too many rings are open
    */
   ring(name: string, options: RingOptions = {}): Ring {
+    this.#onCall?.("ring");
     return this.#life.subsystems.need("rings").open(name, options);
   }
 
@@ -937,6 +954,7 @@ export class HearsayNode<Metadata = unknown> {
    *   `ERR_QUEUE_FULL` if there are too many jobs; `ERR_STATE` with the option `requests: false`
    */
   single(name: string, fn: SingleFunction, options: SingleOptions = {}): SingleJob {
+    this.#onCall?.("single");
     return this.#life.subsystems.need("singles").add(name, fn, options);
   }
 
@@ -954,6 +972,7 @@ export class HearsayNode<Metadata = unknown> {
     fn: (run: SingleRun) => Result | Promise<Result>,
     options: LockOptions = {},
   ): Promise<Result> {
+    this.#onCall?.("lock");
     return this.#life.calls.run(
       () => this.#life.subsystems.need("locks").run(name, fn, options),
       options,
@@ -966,6 +985,7 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError as `lock` does
    */
   acquireLock(name: string, options: LockOptions = {}): Promise<HeldLock> {
+    this.#onCall?.("acquireLock");
     return this.#life.calls.run(
       () => this.#life.subsystems.need("locks").acquire(name, options),
       options,
@@ -981,7 +1001,7 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.need("rings").views();
   }
 
-  /** @internal The agent opens rings for as long as its clients are connected. */
+  /** @internal The agent opens rings for as long as its clients are connected. @deprecated Internal. */
   get openRings(): Pick<
     Rings,
     "open" | "defaultPolicy" | "find" | "followed" | "lend" | "takeBack"
@@ -1005,14 +1025,14 @@ export class HearsayNode<Metadata = unknown> {
     return this.#life.subsystems.maps?.views() ?? [];
   }
 
-  /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. */
+  /** @internal For an agent that exits without a leave. Resolves with the names of the maps that could not be transferred. @deprecated Internal. */
   handOverMaps(limitMs: number): Promise<readonly string[]> {
     return this.#life.calls.run(
       async () => (await this.#life.subsystems.maps?.handOn(limitMs)) ?? [],
     );
   }
 
-  /** @internal Lets the agent make the views one by one, because each view lists all replicas. */
+  /** @internal Lets the agent make the views one by one, because each view lists all replicas. @deprecated Internal. */
   heldMaps(): { readonly name: string; view(): MapView }[] {
     return this.#life.subsystems.maps?.held() ?? [];
   }

@@ -45,23 +45,40 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   AVERAGING_CHANNEL,
+  /** @deprecated Internal. */
   AVERAGING_MESSAGES,
+  /** @deprecated Internal. */
   isValue,
+  /** @deprecated Internal. */
   LARGEST_VALUE,
+  /** @deprecated Internal. */
   MAX_AGGREGATE_NAME,
+  /** @deprecated Internal. */
   MAX_AGGREGATES,
+  /** @deprecated Internal. */
   MAX_BUCKETS,
 } from "../protocols/state/aggregation/index.ts";
 export {
+  /** @deprecated Internal. */
   PUSH_SUM_CHANNEL,
+  /** @deprecated Internal. */
   PUSH_SUM_MESSAGES,
 } from "../../../simulator/src/research/aggregation/index.ts";
 export type {
+  /** @deprecated Internal. */
   Absent,
+  /** @deprecated Internal. */
   AveragingMessage,
+  /** @deprecated Internal. */
   Elsewhere,
+  /** @deprecated Internal. */
   Exchange,
+  /** @deprecated Internal. */
   Holding,
 } from "../protocols/state/aggregation/index.ts";
-export type { Half } from "../../../simulator/src/research/aggregation/index.ts";
+export type {
+  /** @deprecated Internal. */
+  Half,
+} from "../../../simulator/src/research/aggregation/index.ts";

@@ -51,30 +51,54 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   ANTI_ENTROPY_CHANNEL,
+  /** @deprecated Internal. */
   ANTI_ENTROPY_MESSAGES,
+  /** @deprecated Internal. */
   fingerprintOf,
+  /** @deprecated Internal. */
   FingerprintTree,
+  /** @deprecated Internal. */
   HASHER,
+  /** @deprecated Internal. */
   MAX_STORE_NAME,
+  /** @deprecated Internal. */
   NO_SLOT,
+  /** @deprecated Internal. */
   RangeComparison,
+  /** @deprecated Internal. */
   ROW_RANGES,
+  /** @deprecated Internal. */
   sameFingerprint,
+  /** @deprecated Internal. */
   turnOf,
 } from "../protocols/maps/anti-entropy/index.ts";
 export type {
+  /** @deprecated Internal. */
   AntiEntropyMessage,
+  /** @deprecated Internal. */
   Confirmed,
+  /** @deprecated Internal. */
   DeltaPart,
+  /** @deprecated Internal. */
   Fingerprint,
+  /** @deprecated Internal. */
   HostedStore,
+  /** @deprecated Internal. */
   News,
+  /** @deprecated Internal. */
   Offer,
+  /** @deprecated Internal. */
   RangeOptions,
+  /** @deprecated Internal. */
   RangeReply,
+  /** @deprecated Internal. */
   RangeStore,
+  /** @deprecated Internal. */
   Talk,
+  /** @deprecated Internal. */
   TalkPart,
+  /** @deprecated Internal. */
   WordCounts,
 } from "../protocols/maps/anti-entropy/index.ts";

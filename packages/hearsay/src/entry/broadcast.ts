@@ -58,15 +58,24 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   MAIL_CHANNEL,
+  /** @deprecated Internal. */
   MAX_PAYLOAD_BYTES,
+  /** @deprecated Internal. */
   MAX_TOPIC_BYTES,
+  /** @deprecated Internal. */
   resolveOrderOptions,
+  /** @deprecated Internal. */
   resolveRepairConfig,
+  /** @deprecated Internal. */
   RUMOR_CHANNEL,
 } from "../protocols/topics/broadcast/index.ts";
 export type {
+  /** @deprecated Internal. */
   HeldPublication,
+  /** @deprecated Internal. */
   LogDigest,
+  /** @deprecated Internal. */
   RumorMessage,
 } from "../protocols/topics/broadcast/index.ts";

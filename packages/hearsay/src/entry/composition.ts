@@ -26,10 +26,20 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   borrowedLetter,
+  /** @deprecated Internal. */
   EXCHANGE_OPENER,
+  /** @deprecated Internal. */
   LINK_OPENER,
+  /** @deprecated Internal. */
   MAX_PEERS,
+  /** @deprecated Internal. */
   Outgoing,
 } from "../core/composition/index.ts";
-export type { SavedNode, SavedPeers } from "../core/composition/index.ts";
+export type {
+  /** @deprecated Internal. */
+  SavedNode,
+  /** @deprecated Internal. */
+  SavedPeers,
+} from "../core/composition/index.ts";

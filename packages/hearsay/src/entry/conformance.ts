@@ -39,6 +39,12 @@ export type {
 } from "../../../simulator/src/conformance/index.ts";
 
 /** @tier private For the fuzzer. */
-export { AgreementProtocol } from "../protocols/locks/agreement/index.ts";
+export {
+  /** @deprecated Internal. */
+  AgreementProtocol,
+} from "../protocols/locks/agreement/index.ts";
 /** @tier private For the fuzzer. */
-export { Exits } from "../protocols/membership/exits/index.ts";
+export {
+  /** @deprecated Internal. */
+  Exits,
+} from "../protocols/membership/exits/index.ts";

@@ -50,23 +50,39 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   emptiedRow,
+  /** @deprecated Internal. */
   joinSaved,
+  /** @deprecated Internal. */
   MERGE_ROOM,
+  /** @deprecated Internal. */
   readSnapshot,
+  /** @deprecated Internal. */
   rowsField,
+  /** @deprecated Internal. */
   siblingField,
+  /** @deprecated Internal. */
   SNAPSHOT_FORMAT,
+  /** @deprecated Internal. */
   snapshotPieces,
+  /** @deprecated Internal. */
   sumRow,
 } from "../protocols/maps/crdt/index.ts";
 export type {
+  /** @deprecated Internal. */
   AbsorbedSum,
+  /** @deprecated Internal. */
   AgedRow,
+  /** @deprecated Internal. */
   ReplacedWrite,
+  /** @deprecated Internal. */
   SavedStability,
+  /** @deprecated Internal. */
   Snapshot,
+  /** @deprecated Internal. */
   SnapshotForm,
+  /** @deprecated Internal. */
   SnapshotHead,
 } from "../protocols/maps/crdt/index.ts";
 

@@ -41,16 +41,25 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   HEARTBEAT_CHANNEL,
+  /** @deprecated Internal. */
   HEARTBEAT_MESSAGES,
+  /** @deprecated Internal. */
   LARGEST_HEARTBEAT,
+  /** @deprecated Internal. */
   MAX_SUSPECTS,
 } from "../protocols/membership/detection/index.ts";
 export type {
+  /** @deprecated Internal. */
   Heartbeat,
+  /** @deprecated Internal. */
   HeartbeatMessage,
+  /** @deprecated Internal. */
   Heartbeats,
+  /** @deprecated Internal. */
   SuspectRow,
+  /** @deprecated Internal. */
   SuspicionReport,
 } from "../protocols/membership/detection/index.ts";
 

@@ -13,9 +13,7 @@
  * @module
  */
 import { makeProcessNode, sharedProcessNode } from "../platform/process-nodes.ts";
-import type { Construct } from "../platform/process-nodes.ts";
-import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
-import type { NodeOptions } from "../api/index.ts";
+import type { HearsayNode, NodeOptions } from "../api/index.ts";
 
 /** @tier stable */
 export { quantileOf } from "../protocols/state/aggregation/index.ts";
@@ -191,9 +189,6 @@ export type {
   StateWatchOptions,
 } from "../api/index.ts";
 
-const construct: Construct = (options, ports) =>
-  new HearsayNode(resolveNodeOptions(options), ports);
-
 /**
  * Creates a node that communicates over UDP and TCP. Without a `name`, the node chooses its own
  * name and address, and discovers the other instances of your program; see docs/discovery.md. The
@@ -203,7 +198,7 @@ const construct: Construct = (options, ports) =>
 export function createNode<Metadata = unknown>(
   options: Partial<NodeOptions<Metadata>> = {},
 ): HearsayNode<Metadata> {
-  return makeProcessNode(options, construct);
+  return makeProcessNode(options);
 }
 
 /**
@@ -216,5 +211,5 @@ export function createNode<Metadata = unknown>(
  *   options
  */
 export function sharedNode(options?: Partial<NodeOptions>): HearsayNode {
-  return sharedProcessNode(options, construct);
+  return sharedProcessNode(options);
 }

@@ -88,64 +88,126 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   abortable,
+  /** @deprecated Internal. */
   addressBytes,
+  /** @deprecated Internal. */
   addressParts,
+  /** @deprecated Internal. */
   CHANNEL_REGISTRY,
+  /** @deprecated Internal. */
   channelBit,
+  /** @deprecated Internal. */
   checkSignal,
+  /** @deprecated Internal. */
   ChunkOfPart,
+  /** @deprecated Internal. */
   cutText,
+  /** @deprecated Internal. */
   formatChannels,
+  /** @deprecated Internal. */
   includesChannels,
+  /** @deprecated Internal. */
   invariant,
+  /** @deprecated Internal. */
   isNamed,
+  /** @deprecated Internal. */
   isWithin,
+  /** @deprecated Internal. */
   joinChannels,
+  /** @deprecated Internal. */
   MAX_NAME_BYTES,
+  /** @deprecated Internal. */
   nearestName,
+  /** @deprecated Internal. */
   ORIGIN_SILENT_MS,
+  /** @deprecated Internal. */
   parseChannels,
+  /** @deprecated Internal. */
   parseCidr,
+  /** @deprecated Internal. */
   parseIp,
+  /** @deprecated Internal. */
   protocolOf,
+  /** @deprecated Internal. */
   registeredChannel,
+  /** @deprecated Internal. */
   SEEN_WINDOW,
+  /** @deprecated Internal. */
   SeenOrigins,
+  /** @deprecated Internal. */
   shortIp,
+  /** @deprecated Internal. */
   Slab,
+  /** @deprecated Internal. */
   splitHostPort,
+  /** @deprecated Internal. */
   STREAMS_ONLY,
+  /** @deprecated Internal. */
   Throttle,
+  /** @deprecated Internal. */
   unknownMemberWords,
+  /** @deprecated Internal. */
   untilAborted,
 } from "../core/kernel/index.ts";
 export type {
+  /** @deprecated Internal. */
   AddressParts,
+  /** @deprecated Internal. */
   AddressRange,
+  /** @deprecated Internal. */
   Brand,
+  /** @deprecated Internal. */
   HostPort,
+  /** @deprecated Internal. */
   RegisteredChannel,
+  /** @deprecated Internal. */
   RegisteredProtocol,
+  /** @deprecated Internal. */
   SavedRng,
+  /** @deprecated Internal. */
   SavedSeenOrigins,
+  /** @deprecated Internal. */
   SavedSeenWindow,
 } from "../core/kernel/index.ts";
 
 /** @tier private For the adapters and the agent. */
 export {
+  /** @deprecated Internal. */
   CONVERGENCE_MS,
+  /** @deprecated Internal. */
   DAY_MS,
+  /** @deprecated Internal. */
   describeThrown,
+  /** @deprecated Internal. */
   HOUR_MS,
+  /** @deprecated Internal. */
   MINUTE_MS,
+  /** @deprecated Internal. */
   option,
+  /** @deprecated Internal. */
   optionTable,
+  /** @deprecated Internal. */
   OUTAGE_MS,
+  /** @deprecated Internal. */
   REPORT_INTERVAL_MS,
+  /** @deprecated Internal. */
   RESPONSE_MS,
+  /** @deprecated Internal. */
   Waiters,
+  /** @deprecated Internal. */
   waitFor,
+  /** @deprecated Internal. */
   within,
 } from "../core/kernel/index.ts";
-export type { OptionRow, OptionTable, PendingWait, WaitDeadline } from "../core/kernel/index.ts";
+export type {
+  /** @deprecated Internal. */
+  OptionRow,
+  /** @deprecated Internal. */
+  OptionTable,
+  /** @deprecated Internal. */
+  PendingWait,
+  /** @deprecated Internal. */
+  WaitDeadline,
+} from "../core/kernel/index.ts";

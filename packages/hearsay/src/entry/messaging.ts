@@ -18,9 +18,20 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   BROADCAST,
+  /** @deprecated Internal. */
   DIRECT,
+  /** @deprecated Internal. */
   MESSAGING_CHANNEL,
+  /** @deprecated Internal. */
   MESSAGING_MESSAGES,
 } from "../protocols/messages/messaging/index.ts";
-export type { Broadcast, Direct, MessagingMessage } from "../protocols/messages/messaging/index.ts";
+export type {
+  /** @deprecated Internal. */
+  Broadcast,
+  /** @deprecated Internal. */
+  Direct,
+  /** @deprecated Internal. */
+  MessagingMessage,
+} from "../protocols/messages/messaging/index.ts";

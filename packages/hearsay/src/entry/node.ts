@@ -21,11 +21,31 @@ export {
 export type { Lookup, TcpOptions, UdpOptions, UdpTcpOptions } from "../platform/index.ts";
 
 /** @tier internal */
-export { advertisableAddress, chooseAddress } from "../platform/index.ts";
-export type { AdvertisedAddress } from "../platform/index.ts";
+export {
+  /** @deprecated Internal. */
+  advertisableAddress,
+  /** @deprecated Internal. */
+  chooseAddress,
+} from "../platform/index.ts";
+export type {
+  /** @deprecated Internal. */
+  AdvertisedAddress,
+} from "../platform/index.ts";
 
 /** @tier private For the adapters. */
-export { asPromise } from "../api/calls/listener.ts";
-export { TimeSlice } from "../api/calls/time-slice.ts";
-export { inLoadContext } from "../platform/load-context.ts";
-export { realTime } from "../platform/real-time.ts";
+export {
+  /** @deprecated Internal. */
+  asPromise,
+} from "../api/calls/listener.ts";
+export {
+  /** @deprecated Internal. */
+  TimeSlice,
+} from "../api/calls/time-slice.ts";
+export {
+  /** @deprecated Internal. */
+  inLoadContext,
+} from "../platform/load-context.ts";
+export {
+  /** @deprecated Internal. */
+  realTime,
+} from "../platform/adapter-time.ts";

@@ -66,10 +66,15 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   HYPARVIEW,
+  /** @deprecated Internal. */
   HYPARVIEW_CHANNEL,
+  /** @deprecated Internal. */
   PEER_SAMPLING,
+  /** @deprecated Internal. */
   PEER_SAMPLING_CHANNEL,
+  /** @deprecated Internal. */
   RANDOM_LINKS,
 } from "../protocols/topics/overlay/index.ts";
 

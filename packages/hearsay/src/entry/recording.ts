@@ -34,13 +34,21 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   Answers,
+  /** @deprecated Internal. */
   handled,
+  /** @deprecated Internal. */
   headOf,
+  /** @deprecated Internal. */
   lineOf,
+  /** @deprecated Internal. */
   Outputs,
+  /** @deprecated Internal. */
   readPlain,
+  /** @deprecated Internal. */
   stateOf,
+  /** @deprecated Internal. */
   writePlain,
 } from "../core/recording/index.ts";
 

@@ -152,30 +152,53 @@ export type { MapsConfig } from "../protocols/maps/replication/index.ts";
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   advertisedAddress,
+  /** @deprecated Internal. */
   checkEventBuffer,
+  /** @deprecated Internal. */
   checkNodeOptions,
+  /** @deprecated Internal. */
   checkTags,
+  /** @deprecated Internal. */
   DEAF_LISTENER,
+  /** @deprecated Internal. */
   decodeMetadata,
+  /** @deprecated Internal. */
   DEFAULT_EVENT_BUFFER,
+  /** @deprecated Internal. */
   Emitter,
+  /** @deprecated Internal. */
   encodeMetadata,
+  /** @deprecated Internal. */
   ENGINE,
+  /** @deprecated Internal. */
   INERT_STREAM,
+  /** @deprecated Internal. */
   Maps,
+  /** @deprecated Internal. */
   MEMORY_DATAGRAM_BYTES,
+  /** @deprecated Internal. */
   MEMORY_QUEUE_LENGTH,
+  /** @deprecated Internal. */
   MEMORY_STREAM_BYTES,
+  /** @deprecated Internal. */
   METADATA_TAG,
+  /** @deprecated Internal. */
   NO_SNAPSHOTS,
+  /** @deprecated Internal. */
   resolveMaps,
 } from "../api/index.ts";
 export type {
+  /** @deprecated Internal. */
   Blueprint,
+  /** @deprecated Internal. */
   CheckedNodeOptions,
+  /** @deprecated Internal. */
   Engine,
+  /** @deprecated Internal. */
   ResolvedMaps,
+  /** @deprecated Internal. */
   ResolvedNodeOptions,
 } from "../api/index.ts";
 

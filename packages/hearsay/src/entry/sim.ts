@@ -127,31 +127,55 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   commandText,
+  /** @deprecated Internal. */
   distributionOf,
+  /** @deprecated Internal. */
   hearPassage,
+  /** @deprecated Internal. */
   MAX_CROWD,
+  /** @deprecated Internal. */
   parseCommand,
+  /** @deprecated Internal. */
   Roster,
+  /** @deprecated Internal. */
   runScenarioWith,
+  /** @deprecated Internal. */
   Secrets,
 } from "../../../simulator/src/index.ts";
 export type {
+  /** @deprecated Internal. */
   ClusterCommand,
+  /** @deprecated Internal. */
   HeldSecrets,
+  /** @deprecated Internal. */
   LineRunner,
+  /** @deprecated Internal. */
   LinkCommand,
+  /** @deprecated Internal. */
   LookCommand,
+  /** @deprecated Internal. */
   NodeCommand,
+  /** @deprecated Internal. */
   NodeEnvelopes,
+  /** @deprecated Internal. */
   OnOpened,
+  /** @deprecated Internal. */
   Passage,
+  /** @deprecated Internal. */
   PassageListener,
+  /** @deprecated Internal. */
   ScenarioCommand,
+  /** @deprecated Internal. */
   ScenarioLine,
+  /** @deprecated Internal. */
   SecretCounts,
+  /** @deprecated Internal. */
   ShapeCommand,
+  /** @deprecated Internal. */
   StoryWire,
+  /** @deprecated Internal. */
   TimeCommand,
 } from "../../../simulator/src/index.ts";
 

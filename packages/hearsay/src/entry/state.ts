@@ -23,18 +23,29 @@ export type {
 
 /** @tier internal */
 export {
+  /** @deprecated Internal. */
   GossipTargets,
+  /** @deprecated Internal. */
   LEAST_PACKET_BYTES,
+  /** @deprecated Internal. */
   STATE_CHANNEL,
 } from "../protocols/state/scuttlebutt/index.ts";
 export type {
+  /** @deprecated Internal. */
   DeltaEntry,
+  /** @deprecated Internal. */
   OwnerDelta,
+  /** @deprecated Internal. */
   StateAck,
+  /** @deprecated Internal. */
   StateAck2,
+  /** @deprecated Internal. */
   StateDigest,
+  /** @deprecated Internal. */
   StateMessage,
+  /** @deprecated Internal. */
   StateSyn,
+  /** @deprecated Internal. */
   TargetPorts,
 } from "../protocols/state/scuttlebutt/index.ts";
 

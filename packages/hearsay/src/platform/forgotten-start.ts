@@ -3,29 +3,12 @@
  * @module
  */
 import type { HearsayNode } from "../api/index.ts";
-import { intercept } from "./intercept.ts";
 import { realTime } from "./real-time.ts";
 
 /** The time from the first use of a node to the warning. */
 const START_MS = 5000;
-/** Methods that may be called before `start()`, and take effect after it. */
-const USES = [
-  "ready",
-  "single",
-  "lock",
-  "acquireLock",
-  "handle",
-  "request",
-  "channel",
-  "presence",
-  "ring",
-  "topic",
-  "map",
-  "set",
-  "counter",
-  "aggregate",
-  "on",
-] as const;
+/** After one of these calls, the program has not forgotten its node. */
+const LIFECYCLE_CALLS = new Set(["start", "close", "stop"]);
 
 const expectations = new WeakMap<HearsayNode, (use: string) => void>();
 /** The warnings that are due. A node that has not started keeps no process alive, so they are also due when the process exits. */
@@ -43,32 +26,20 @@ export function watchForStart(node: HearsayNode): void {
     pending.add(warn);
   };
   const end = (): void => {
-    firstUse ??= "";
     realTime.clearTimeout(timer);
     if (pending.delete(warn) && pending.size === 0) process.off("beforeExit", warnOfAll);
     expectations.delete(node);
-    // Deleting any but the last property would turn the node into a slow dictionary.
-    for (const restore of restorers.splice(0).toReversed()) restore();
   };
   const warn = (): void => {
     end();
     const message = `the program has called ${firstUse}(), but has not started the node ${node.name}, so its jobs, handlers and adapters do nothing and ready() does not settle. Call start() on the node that createNode() returned`;
     process.emitWarning(message, { type: "HearsayWarning", code: "ERR_STATE" });
   };
-  const before = (name: string, act: (name: string) => void): (() => void) =>
-    intercept(node, name, (original) => (...args) => {
-      act(name);
-      return original(...args);
-    });
-  const restorers = [
-    ...USES.map((name) => before(name, expect)),
-    ...["start", "close", "stop"].map((name) => before(name, end)),
-  ];
-  expectations.set(node, expect);
+  expectations.set(node, (use) => (LIFECYCLE_CALLS.has(use) ? end() : expect(use)));
 }
 
-/** Reports a use that is no method of the node. */
-export function expectStart(node: HearsayNode, use: string): void {
+/** Reports that the program has called a method of the node, or `sharedNode`. */
+export function noteCall(node: HearsayNode, use: string): void {
   expectations.get(node)?.(use);
 }
 

@@ -4,11 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
-import * as whole from "../entry/index.ts";
-import * as deferred from "../entry/loading/deferred.ts";
+import * as entry from "../entry/index.ts";
 import { addressPort } from "../core/kernel/index.ts";
-import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
-import { makeProcessNode } from "./process-nodes.ts";
+import type { HearsayNode } from "../api/index.ts";
+import * as choosing from "./auto/choose.ts";
 import { followFakeTime } from "./test/fake-time.ts";
 
 let top: string;
@@ -38,10 +37,7 @@ function kept(node: HearsayNode): HearsayNode {
   return node;
 }
 
-test.each([
-  ["Node", deferred],
-  ["a bundler", whole],
-])("as %s loads it, sharedNode starts one node, and a new one after its end", async (_, entry) => {
+test("sharedNode starts one node, and a new one after its end", async () => {
   const node = kept(entry.sharedNode());
   expect(await node.ready()).toBe("first");
   expect(node.address).toMatch(/^127\.0\.0\.1:/u);
@@ -51,17 +47,17 @@ test.each([
 });
 
 test("sharedNode takes its options once, and refuses other options later", async () => {
-  const node = kept(whole.sharedNode({ tags: { role: "web" }, admit: () => true }));
+  const node = kept(entry.sharedNode({ tags: { role: "web" }, admit: () => true }));
   await node.ready();
   expect(node.local.tags.get("role")).toBe("web");
-  expect(whole.sharedNode()).toBe(node);
-  expect(whole.sharedNode({ admit: () => true, tags: { role: "web" } })).toBe(node);
-  expect(() => whole.sharedNode({ tags: { role: "db" } })).toThrow(/exists with other options/u);
-  expect(() => whole.sharedNode("web" as never)).toThrow(/options/u);
+  expect(entry.sharedNode()).toBe(node);
+  expect(entry.sharedNode({ admit: () => true, tags: { role: "web" } })).toBe(node);
+  expect(() => entry.sharedNode({ tags: { role: "db" } })).toThrow(/exists with other options/u);
+  expect(() => entry.sharedNode("web" as never)).toThrow(/options/u);
 });
 
 test("a shared node that is closed while it starts leaves no unhandled rejection", async () => {
-  const node = deferred.sharedNode();
+  const node = entry.sharedNode();
   const ready = node.ready().catch((error: unknown) => error);
   await node.close();
   expect(await ready).toMatchObject({ code: "ERR_STATE" });
@@ -71,10 +67,10 @@ test("the program's first node is shared, with one warning if it is never starte
   followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   const [first] = [
-    kept(whole.createNode({ name: "a", discovery: "auto" })),
-    kept(whole.createNode()),
+    kept(entry.createNode({ name: "a", discovery: "auto" })),
+    kept(entry.createNode()),
   ];
-  expect([whole.sharedNode() === first, deferred.sharedNode() === first]).toEqual([true, true]);
+  expect(entry.sharedNode()).toBe(first);
   vi.advanceTimersByTime(4999);
   expect(warnings).toEqual([]);
   vi.advanceTimersByTime(1);
@@ -93,7 +89,7 @@ test.each([
 ])("%s() without start() causes one warning after 5 s", (method, use) => {
   followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  const node = kept(whole.createNode({ ...LOOPBACK, name: "a" }));
+  const node = kept(entry.createNode({ ...LOOPBACK, name: "a" }));
   vi.advanceTimersByTime(60_000);
   void use(node);
   node.topic("news");
@@ -108,7 +104,7 @@ test.each([
 test("a process that would exit earlier is warned at once, unless the node was started or stopped", async () => {
   const before = process.listeners("beforeExit");
   const [started, stopped] = ["a", "b", "c"].map((name) => {
-    const node = kept(whole.createNode({ ...LOOPBACK, name }));
+    const node = kept(entry.createNode({ ...LOOPBACK, name }));
     node.on("join", () => {});
     return node;
   });
@@ -124,7 +120,7 @@ test("under Jest, a node that a test file leaves open is stopped after the file'
   const listeners: ((event: { name: string }) => unknown)[] = [];
   vi.stubGlobal(Symbol.for("EVENT_HANDLERS"), listeners);
   vi.stubEnv("JEST_WORKER_ID", "1");
-  const node = kept(whole.createNode({ ...LOOPBACK, name: "a" }));
+  const node = kept(entry.createNode({ ...LOOPBACK, name: "a" }));
   await node.start();
   const emit = (name: string) => Promise.all(listeners.map((listener) => listener({ name })));
   await emit("run_describe_finish");
@@ -134,8 +130,8 @@ test("under Jest, a node that a test file leaves open is stopped after the file'
 });
 
 test.each([
-  ["sharedNode", whole.sharedNode],
-  ["createNode", whole.createNode],
+  ["sharedNode", entry.sharedNode],
+  ["createNode", entry.createNode],
 ] as const)(
   "without Vitest's isolation, %s() warns once of a shared node that an earlier file left open",
   async (_, call) => {
@@ -143,9 +139,9 @@ test.each([
     const { filepath } = worker;
     expect(filepath).toMatch(/process-nodes\.test\.ts$/u);
     onTestFinished(() => void (worker.filepath = filepath));
-    await whole.createNode().stop();
+    await entry.createNode().stop();
     worker.filepath = "a.test.ts";
-    kept(whole.sharedNode());
+    kept(entry.sharedNode());
     kept(call());
     expect(warnings).toEqual([]);
     worker.filepath = "b.test.ts";
@@ -161,14 +157,17 @@ test.each([
 );
 
 test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
-  const first = kept(whole.createNode({ ...LOOPBACK, name: "first" }));
+  const first = kept(entry.createNode({ ...LOOPBACK, name: "first" }));
   await first.start();
   // The port of the first node stands for the usual one.
-  const bind = first.address;
-  const second = makeProcessNode({ name: "second", discovery: "auto" }, (options, ports) => {
-    const { preset, membership } = LOOPBACK;
-    return new HearsayNode(resolveNodeOptions({ ...options, preset, membership, bind }), ports);
+  const { choose } = choosing;
+  const spy = vi.spyOn(choosing, "choose").mockImplementation((given, launch) => {
+    const chosen = choose(given, launch);
+    return { ...chosen, options: { ...chosen.options, bind: first.address } };
   });
+  onTestFinished(() => spy.mockRestore());
+  const { preset, membership } = LOOPBACK;
+  const second = entry.createNode({ name: "second", discovery: "auto", preset, membership });
   await kept(second).start();
   expect(addressPort(second.address)).not.toBe(addressPort(first.address));
   const heard: string[] = [];
@@ -180,7 +179,7 @@ test("a node that has not asked for a port takes a free one if the usual one is 
 
 test("a trouble of a node with discovery is a warning of the process if nothing listens", async () => {
   const discovery = { name: "a list", find: () => Promise.reject(new Error("it is gone")) };
-  await kept(whole.createNode({ ...LOOPBACK, discovery })).start();
+  await kept(entry.createNode({ ...LOOPBACK, discovery })).start();
   await expect
     .poll(() => warnings[0])
     .toEqual([

@@ -3,24 +3,19 @@
  * @module
  */
 import { checkOptions, HearsayError } from "../core/kernel/index.ts";
-import type { HearsayNode, NodeOptions, Ports, SimulatedNodes } from "../api/index.ts";
+import { HearsayNode, resolveNodeOptions } from "../api/index.ts";
+import type { NodeOptions, Ports, SimulatedNodes } from "../api/index.ts";
 import { choose } from "./auto/choose.ts";
 import { withNetworkDefaults } from "./auto/network-defaults.ts";
 import { closeOnSignals } from "./automatic-shutdown.ts";
 import { reloads } from "./development/reloads.ts";
-import { expectStart, watchForStart } from "./forgotten-start.ts";
+import { noteCall, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "./if-taken.ts";
 import { describeOptions } from "./option-description.ts";
 import { nodePorts } from "./ports.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "./weak-secret.ts";
-
-/** The entry of the package decides when the protocols are loaded. @internal */
-export type Construct = <Metadata>(
-  options: NodeOptions<Metadata>,
-  ports: Ports,
-) => HearsayNode<Metadata>;
 
 /** A program may load the library twice, and a development server loads it again after each change. */
 const SHARED = Symbol.for("hearsay.node");
@@ -32,14 +27,17 @@ const globals = globalThis as { [SHARED]?: HearsayNode | undefined; [SIMULATED]?
 /** @internal */
 export function makeProcessNode<Metadata>(
   given: Partial<NodeOptions<Metadata>>,
-  construct: Construct,
 ): HearsayNode<Metadata> {
   if (typeof given !== "object" || given === null) return construct(given, nodePorts());
   const simulated = globals[SIMULATED]?.createNode(given as Partial<NodeOptions>);
   if (simulated !== undefined) return simulated as HearsayNode<Metadata>;
   const options = given as Partial<NodeOptions>;
   const create = (replaced?: HearsayNode): HearsayNode => {
-    const node = newNode(options, construct, replaced);
+    const node: HearsayNode = newNode(
+      options,
+      { ...nodePorts(), onCall: (method) => noteCall(node, method) },
+      replaced,
+    );
     watchForStart(node);
     stopAfterTestFile(node);
     return node;
@@ -48,19 +46,16 @@ export function makeProcessNode<Metadata>(
 }
 
 /** If the new node cannot start, the rejection is left unhandled on purpose: it terminates the process. @internal */
-export function sharedProcessNode(
-  given: Partial<NodeOptions> | undefined,
-  construct: Construct,
-): HearsayNode {
+export function sharedProcessNode(given: Partial<NodeOptions> | undefined): HearsayNode {
   if (given !== undefined) checkOptions(given);
   const simulated = globals[SIMULATED]?.sharedNode(given);
   if (simulated !== undefined) return simulated;
   warnOfEarlierTestFile(globals[SHARED]);
   const development = reloads();
-  const start = (): HearsayNode => startSharedNode(given ?? {}, construct);
+  const start = (): HearsayNode => startSharedNode(given ?? {});
   const node = globals[SHARED] ?? development?.outside(start) ?? start();
   if (given !== undefined) checkSameOptions(node, given);
-  expectStart(node, "sharedNode");
+  noteCall(node, "sharedNode");
   development?.shared(node);
   return node;
 }
@@ -73,16 +68,14 @@ function checkSameOptions(node: HearsayNode, given: Partial<NodeOptions>): void 
   throw new HearsayError("ERR_STATE", message);
 }
 
-function startSharedNode(given: Partial<NodeOptions>, construct: Construct): HearsayNode {
+function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
   const defaults = {
     discovery: given.discovery ?? "auto",
     closeOnSignals: given.closeOnSignals ?? true,
   };
-  const node = newNode({ ...given, ...defaults }, (options, ports) => {
-    const onSignal: Ports["onSignal"] = (close, isByDefault, managed) =>
-      closeOnSignals(close, isByDefault, managed, true);
-    return construct(options, { ...ports, onSignal });
-  });
+  const onSignal: Ports["onSignal"] = (close, isByDefault, managed) =>
+    closeOnSignals(close, isByDefault, managed, true);
+  const node = newNode({ ...given, ...defaults }, { ...nodePorts(), onSignal });
   const description = describeOptions(given);
   const value = (others: object): boolean => describeOptions(others) === description;
   Object.defineProperty(node, HAS_OPTIONS, { value });
@@ -95,12 +88,7 @@ function startSharedNode(given: Partial<NodeOptions>, construct: Construct): Hea
 }
 
 /** @param replaced a node that is about to close, and whose successor is shared in its place */
-function newNode(
-  given: Partial<NodeOptions>,
-  construct: Construct,
-  replaced?: HearsayNode,
-): HearsayNode {
-  const ports = nodePorts();
+function newNode(given: Partial<NodeOptions>, ports: Ports, replaced?: HearsayNode): HearsayNode {
   const named = given as NodeOptions;
   const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
   if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
@@ -119,6 +107,10 @@ function newNode(
   warnOfEarlierTestFile(globals[SHARED]);
   if (globals[SHARED] === undefined || globals[SHARED] === replaced) share(node);
   return node;
+}
+
+function construct<Metadata>(options: NodeOptions<Metadata>, ports: Ports): HearsayNode<Metadata> {
+  return new HearsayNode(resolveNodeOptions(options), ports);
 }
 
 function share(node: HearsayNode): void {

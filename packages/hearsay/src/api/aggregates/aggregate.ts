@@ -18,7 +18,7 @@ import type { Calls } from "../calls/calls.ts";
 
 /** What an aggregate needs of its node. */
 export interface AggregatePorts {
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly calls: Calls;
   /** The machine's result; `undefined` while the node does not run. */
   result(inProgress: boolean): AggregateResult | undefined;
@@ -151,14 +151,14 @@ export class Aggregate {
     this.#ports.withdraw();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver(event: Aggregated): void {
     this.#waiting.resolve(event.result);
     this.#emitter.emit(event);
     this.renew();
   }
 
-  /** @internal Repeats the request for results, which expires after some epochs. */
+  /** @internal Repeats the request for results, which expires after some epochs. @deprecated Internal. */
   renew(): void {
     if (this.#readers > 0 || this.#waiting.size > 0) this.#ports.want();
   }
@@ -168,7 +168,7 @@ export class Aggregate {
     this.#ports.want();
   }
 
-  /** @internal Ends every iterator. */
+  /** @internal Ends every iterator. @deprecated Internal. */
   end(error: Error): void {
     this.#ended ??= error;
     this.#waiting.reject(error);

@@ -107,7 +107,7 @@ export class ReliableChannel<T = unknown> {
     return this.#ports.calls.abortable(() => this.whenReady(), options);
   }
 
-  /** `ready` for the node itself, which is not a call of the program. @internal */
+  /** `ready` for the node itself, which is not a call of the program. @internal @deprecated Internal. */
   async whenReady(): Promise<void> {
     await this.#until(() => this.#isNodeReady());
     await this.#until(() => this.#conversations().every(({ otherNumber }) => otherNumber !== 0));
@@ -165,7 +165,7 @@ export class ReliableChannel<T = unknown> {
     return this.#ports.calls.run(() => (this.#closing ??= this.#close()));
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver(event: Exclude<ChannelsEvent, { type: "memberFlushed" }>): void {
     if (event.type === "channelValue") return this.#calls.add(event);
     if (event.type === "channelUp") this.#calls.add(event);
@@ -173,7 +173,7 @@ export class ReliableChannel<T = unknown> {
     this.wake();
   }
 
-  /** @internal Resolves when each conversation has handled what it has now, or has ended. */
+  /** @internal Resolves when each conversation has handled what it has now, or has ended. @deprecated Internal. */
   async handled(member?: string): Promise<void> {
     if (this.#error !== undefined) throw this.#error;
     if (this.#buffered !== undefined) await this.#until(() => this.#buffered === undefined);
@@ -187,14 +187,14 @@ export class ReliableChannel<T = unknown> {
     });
   }
 
-  /** @internal Something may have happened that a call waits for. */
+  /** @internal Something may have happened that a call waits for. @deprecated Internal. */
   wake(): void {
     if (this.#buffered !== undefined && this.#isNodeReady())
       this.#sendBuffered(this.#buffered.values);
     for (const [waiter, isOver] of this.#waits) if (isOver()) waiter.resolve();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   end(error: Error): void {
     this.#error ??= error;
     this.#calls.close();
@@ -207,7 +207,7 @@ export class ReliableChannel<T = unknown> {
     for (const waiter of this.#waits.keys()) waiter.reject(error);
   }
 
-  /** `send` or `publish` for the node itself, which is not a call of the program. @internal */
+  /** `send` or `publish` for the node itself, which is not a call of the program. @internal @deprecated Internal. */
   async post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);

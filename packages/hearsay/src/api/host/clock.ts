@@ -145,6 +145,8 @@ export interface Ports {
   readonly unref?: (onIdle: () => void) => UnreferencedHandles;
   /** Describes the process of a node that announces `address`. `bound` is `undefined` for a transport of the program. @internal */
   readonly process?: (address: Address, bound: Address | undefined) => HostProcess;
+  /** Learns of calls that start or end the node, or wait for its start, to warn about a forgotten `start()`. @internal */
+  readonly onCall?: (method: string) => void;
   /** Calls `last` just before the process exits, until the returned function is called. @internal */
   readonly onExit?: (last: () => void) => () => void;
   /** @default a table in JavaScript */

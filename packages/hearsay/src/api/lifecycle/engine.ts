@@ -1,6 +1,5 @@
 /**
- * The code that only a running node needs: the driver and all protocols. It is more than half of the library. A node gets it with
- * its options and does not import it, so that `import "hearsay"` can leave it for later.
+ * The options of a node as `hearsay/runtime` exports them. Nodes do not use `ENGINE`; it remains because 0.2 exported it.
  * @module
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
@@ -42,7 +41,7 @@ export const ENGINE: Engine = {
  * @internal
  */
 export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNodeOptions<Metadata> {
-  /** The engine, or a function that loads it. */
+  /** Has no effect. */
   readonly engine: Engine | (() => Promise<Engine>);
 }
 

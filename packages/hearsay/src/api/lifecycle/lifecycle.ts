@@ -9,11 +9,13 @@
  *
  * @module
  */
+import { StreamEnvelope } from "../../core/codec/index.ts";
 import { HearsayError, LazySet } from "../../core/kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
 import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
-import type { Driver } from "../host/driver.ts";
+import { chooseOwnAddress } from "../discovery/own-address.ts";
+import { Driver } from "../host/driver.ts";
 import type { UnreferencedHandles } from "../host/managed-node.ts";
 import { Emitter } from "../events/emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
@@ -23,10 +25,13 @@ import { noop } from "../noop.ts";
 import { composeWire } from "./node-wire.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { OpenCommands } from "../events/open-commands.ts";
+import { settle } from "../events/outcomes.ts";
 import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
-import type { Engine, ResolvedNodeOptions } from "./engine.ts";
+import type { ResolvedNodeOptions } from "./engine.ts";
+import { logChosenAddress, reportConflict, reportRefusal } from "./reports.ts";
+import { compose } from "./running-node.ts";
 import type { RunningNode } from "./running-node.ts";
 import { knowsOthers } from "./seeds.ts";
 import type { JoinResult } from "./seeds.ts";
@@ -221,10 +226,8 @@ export class Lifecycle implements ShutdownNode {
 
   async #start(): Promise<void> {
     try {
-      const given = this.#options.engine;
-      const engine = typeof given === "function" ? await given() : given;
       if (this.#isStopped()) throw stopped();
-      const search = engine.chooseOwnAddress(
+      const search = chooseOwnAddress(
         this.#options,
         this.#ports,
         this.#troubles,
@@ -232,7 +235,7 @@ export class Lifecycle implements ShutdownNode {
       );
       const own = search && (await search);
       if (this.#isStopped()) throw stopped();
-      this.#driver = this.#makeDriver(engine);
+      this.#driver = this.#makeDriver();
       const driver = this.#driver;
       if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
       const bound = await driver.bind();
@@ -245,9 +248,9 @@ export class Lifecycle implements ShutdownNode {
         checkList: own?.checkList,
       };
       const options = { ...this.#options, ...own };
-      this.#running = engine.compose(options, this.#ports, this.wire, driver, bound, host);
+      this.#running = compose(options, this.#ports, this.wire, driver, bound, host);
       this.#state = "running";
-      this.#begin(engine, this.#running, bound, options);
+      this.#begin(this.#running, bound, options);
     } catch (error) {
       const wasStopped = this.#isStopped();
       this.#state = "stopped";
@@ -258,7 +261,7 @@ export class Lifecycle implements ShutdownNode {
     }
   }
 
-  #begin(engine: Engine, running: RunningNode, bound: Address, options: Options): void {
+  #begin(running: RunningNode, bound: Address, options: Options): void {
     const { driver, machine, handler, seeds, warnings } = running;
     const { advertise, discovery, logger, transport, wire } = options;
     driver.start(machine, handler);
@@ -275,7 +278,7 @@ export class Lifecycle implements ShutdownNode {
       this.#ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
     }
     const isChosen = advertise === undefined && address !== bound;
-    if (isChosen) engine.logChosenAddress(logger, this.#ports, bound, address);
+    if (isChosen) logChosenAddress(logger, this.#ports, bound, address);
     if (discovery !== undefined) logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
     const doubt = this.#ports.choice?.doubt;
@@ -334,20 +337,20 @@ export class Lifecycle implements ShutdownNode {
     );
   }
 
-  #makeDriver(engine: Engine): Driver {
+  #makeDriver(): Driver {
     const { bind, transport, tcpOnly, wire } = this.#options;
     const { clock, rng } = this.#ports;
     const { envelope, sealing } = this.wire;
-    return new engine.Driver({
+    return new Driver({
       transport: transport ?? this.#ports.transport(bind.host, bind.port, tcpOnly),
       clock,
       rng,
       envelope,
-      streams: new engine.StreamEnvelope(wire.label, sealing),
+      streams: new StreamEnvelope(wire.label, sealing),
       allows: wire.allows,
-      onEvent: (event) => this.#onEvent(engine, event),
+      onEvent: (event) => this.#onEvent(event),
       onTrouble: (error) => this.trouble(error),
-      onRefused: (reason, from) => engine.reportRefusal(this.#troubles, reason, from),
+      onRefused: (reason, from) => reportRefusal(this.#troubles, reason, from),
     });
   }
 
@@ -370,8 +373,8 @@ export class Lifecycle implements ShutdownNode {
     await this.#driver?.stop();
   }
 
-  #onEvent(engine: Engine, event: NodeEvent): void {
-    if (engine.settle(event as Outcome, this.#commands)) return;
+  #onEvent(event: NodeEvent): void {
+    if (settle(event as Outcome, this.#commands)) return;
     if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
     if (event.type === "processWanted") {
       return void this.#running?.exits.check((event as ProcessWanted).process);
@@ -379,6 +382,6 @@ export class Lifecycle implements ShutdownNode {
     if (this.subsystems.deliver(event)) return;
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);
-    if (emitted.type === "conflict") engine.reportConflict(this.#troubles, emitted);
+    if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What a running node reports about its address and about strangers. It is a part of the engine, so an import does not read it.
+ * What a running node reports about its address and about strangers.
  * @module
  */
 import { describeRefusal } from "../../protocols/membership/diagnosis/index.ts";

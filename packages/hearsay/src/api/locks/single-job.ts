@@ -133,7 +133,7 @@ export class SingleJob {
     return this.stop();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   get view(): JobView {
     const { name, runner } = this;
     return {
@@ -143,18 +143,18 @@ export class SingleJob {
     };
   }
 
-  /** @internal Whether it is reported to have no runner. */
+  /** @internal Whether it is reported to have no runner. @deprecated Internal. */
   get isHalted(): boolean {
     return this.#idle.isReported;
   }
 
-  /** @internal Its halt, unless that is the halt of its ring. */
+  /** @internal Its halt, unless that is the halt of its ring. @deprecated Internal. */
   get ownHalt(): OwnHalt | undefined {
     const halt = this.isHalted && !this.#ports.group.isHalted ? this.view.halt : undefined;
     return halt && { kind: "job", name: this.name, ...halt };
   }
 
-  /** @internal Ends the job, for a node that ends. */
+  /** @internal Ends the job, for a node that ends. @deprecated Internal. */
   endAsWork(): Work {
     this.#isOver = true;
     this.#attempt?.controller.abort(

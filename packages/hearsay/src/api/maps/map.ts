@@ -381,7 +381,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
   }
 
-  /** @internal For the dashboard: the stored JSON of a key if the schema is asynchronous, and otherwise `undefined`. */
+  /** @internal For the dashboard: the stored JSON of a key if the schema is asynchronous, and otherwise `undefined`. @deprecated Internal. */
   unvalidated(key: string): unknown[] | undefined {
     const schema = this.#schema;
     const stored = this.contents?.values(key) ?? [];
@@ -389,7 +389,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
-  /** @internal Resolves when the calls that wait for an asynchronous schema have been made. */
+  /** @internal Resolves when the calls that wait for an asynchronous schema have been made. @deprecated Internal. */
   get validating(): Promise<void> | undefined {
     return this.#calls.pending;
   }
@@ -398,6 +398,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * @internal Opening the map again can add missing options: `holdAll` opens maps without an
    * encoding.
    * @throws HearsayError `ERR_OPTION`
+   * @deprecated Internal.
    */
   form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
     const known = this.#form;

@@ -78,7 +78,7 @@ const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
 
 /** What a shared value needs of its node. */
 export interface SharedPorts {
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly calls: Calls;
   readonly kind: KindLabel;
   /**
@@ -100,7 +100,7 @@ export interface SharedPorts {
   store(): MapStore | undefined;
   holders(): readonly string[];
   ready(options: AbortOptions): Promise<void>;
-  /** @internal */
+  /** @internal @deprecated Internal. */
   isLoading?(): boolean;
   /** This node no longer holds it. */
   close(options: CloseOptions): Promise<void>;
@@ -224,7 +224,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return inspection(`Replicated${type}`, { name, state, size });
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
     this.#changes += changes.length;
     for (const written of this.#clearings) {
@@ -244,7 +244,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.ports.calls.run(() => this.closeNow(options));
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   protected async closeNow(options: CloseOptions): Promise<void> {
     CLOSE_OPTIONS.resolve(options);
     if (this.#ended !== undefined) return;
@@ -252,7 +252,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     await this.ports.close(options);
   }
 
-  /** @internal Ends every iterator. Later writes are refused with the first reason. */
+  /** @internal Ends every iterator. Later writes are refused with the first reason. @deprecated Internal. */
   end(reason: string): void {
     this.#ended ??= reason;
     this.#emitter.close();
@@ -287,7 +287,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   protected readonly countWrite = (): void => void this.#writes++;
 
   /** Returns a promise if there is something to wait for. */

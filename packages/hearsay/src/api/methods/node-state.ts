@@ -83,7 +83,7 @@ export interface StateView {
 
 /** What the state needs of its node. */
 export interface NodeStatePorts {
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly calls: Calls;
   /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
   machine(): ThreeWayExchange;
@@ -190,7 +190,7 @@ export class NodeState implements Subsystem {
     return [...this.eachMember()];
   }
 
-  /** @internal The same one by one, because each reads all keys of its member. */
+  /** @internal The same one by one, because each reads all keys of its member. @deprecated Internal. */
   *eachMember(): IterableIterator<StateView> {
     const exchange = this.#ports.machine();
     for (const { owner: member, generation, version } of exchange.digests()) {
@@ -200,7 +200,7 @@ export class NodeState implements Subsystem {
     }
   }
 
-  /** @internal The keys of a member, without reading their values. */
+  /** @internal The keys of a member, without reading their values. @deprecated Internal. */
   keysOf(member: string): string[] {
     return this.#ports
       .machine()
@@ -248,10 +248,10 @@ export class NodeState implements Subsystem {
     return this.changes();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   start(): void {}
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver(event: NodeEvent): boolean {
     if (event.type === "stateDefended") {
       this.#ports.defended((event as StateDefended).generation);
@@ -272,7 +272,7 @@ export class NodeState implements Subsystem {
     if (decoded !== undefined) this.#emitter.emit({ type: "set", member, key, ...decoded });
   }
 
-  /** @internal Ends every iterator. */
+  /** @internal Ends every iterator. @deprecated Internal. */
   close(): void {
     this.#emitter.close();
   }

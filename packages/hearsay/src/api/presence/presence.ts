@@ -106,7 +106,7 @@ export class Presence<Meta = unknown> {
     return keys.map((key) => this.get(key) as Present<Meta>);
   }
 
-  /** @internal In no order. The agent lists a large room in parts. */
+  /** @internal In no order. The agent lists a large room in parts. @deprecated Internal. */
   keys(): string[] {
     return this.#node.table.keys(this.room);
   }

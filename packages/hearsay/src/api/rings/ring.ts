@@ -84,9 +84,9 @@ const MAX_OWNERS = 65_536;
 export class Ring {
   /** The name of the ring. */
   readonly name: string;
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly options: ResolvedRingOptions;
-  /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal */
+  /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal @deprecated Internal. */
   allowsLocks = false;
   readonly #rings: RingContext;
   readonly #group: Group | undefined;
@@ -248,39 +248,39 @@ export class Ring {
     return rank === -1 ? most : rank;
   }
 
-  /** @internal What its members agree on. */
+  /** @internal What its members agree on. @deprecated Internal. */
   get group(): Group {
     return this.#group as Group;
   }
 
-  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. */
+  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. @deprecated Internal. */
   get leaseMs(): number {
     return this.group.leaseMs;
   }
 
-  /** @internal Why this node names no owner for any key. */
+  /** @internal Why this node names no owner for any key. @deprecated Internal. */
   get refusal(): Refused<NoOwnerReason> | undefined {
     return this.#current().view.refusal;
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   get view(): RingView {
     return ringViewOf(this.group, this.#watch.forMs);
   }
 
-  /** @internal Its halt, once that is reported as a `trouble` event. */
+  /** @internal Its halt, once that is reported as a `trouble` event. @deprecated Internal. */
   get lastingHalt(): OwnHalt | undefined {
     const halt = this.#watch.isReported ? this.#halt : undefined;
     return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
   }
 
-  /** @internal Members may have changed: invalidates the cached owners. */
+  /** @internal Members may have changed: invalidates the cached owners. @deprecated Internal. */
   expire(): void {
     this.#isSeenStale = true;
     this.#leased?.expire();
   }
 
-  /** @internal Informs the watchers of what has changed. */
+  /** @internal Informs the watchers of what has changed. @deprecated Internal. */
   refresh(): void {
     if (this.#isEnded || this.#rings.host.running === undefined) return;
     const { rule } = this.options;
@@ -295,7 +295,7 @@ export class Ring {
     if (change !== undefined) this.#emitter.emit(change);
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   end(error: Error): void {
     this.#isEnded = true;
     this.#watch.set(false);

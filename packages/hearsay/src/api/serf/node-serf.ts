@@ -310,7 +310,7 @@ export class NodeSerf implements Subsystem {
 
   start(): void {}
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver(event: NodeEvent): boolean {
     const serfEvent = event as SerfLayerEvent;
     switch (serfEvent.type) {
@@ -333,7 +333,7 @@ export class NodeSerf implements Subsystem {
     }
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   close(): void {
     this.#emitter.close();
   }

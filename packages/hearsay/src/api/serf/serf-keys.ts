@@ -48,7 +48,7 @@ export interface KeyChanges {
 export interface KeyRules {
   readonly verifyIncoming: boolean;
   readonly verifyOutgoing: boolean;
-  /** Present if the keys are derived from a secret. @internal */
+  /** Present if the keys are derived from a secret. @internal @deprecated Internal. */
   readonly secrets?: readonly string[];
 }
 
@@ -137,7 +137,7 @@ export class SerfKeys {
     if (this.#keyring !== undefined) this.#changes = changes;
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   answer(query: string, payload: Uint8Array): Uint8Array | undefined {
     const action = ACTIONS.get(query);
     if (action === undefined) return undefined;

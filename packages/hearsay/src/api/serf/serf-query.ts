@@ -108,26 +108,26 @@ export class SerfQuery implements AsyncIterable<SerfAnswer> {
     for (const from of this.#acks) this.#onAck(from);
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   handleAck(from: string): void {
     this.#acks.push(from);
     this.#onAck(from);
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   handleAnswer(answer: SerfAnswer): void {
     this.#answers.push(answer);
     this.#readers.resolve();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   end(unanswered: readonly string[]): void {
     this.#unanswered = unanswered;
     this.#outcome = {};
     this.#readers.resolve();
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   fail(error: unknown): void {
     this.#outcome = { error };
     this.#readers.resolve();

@@ -62,9 +62,9 @@ export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<Subs
 
 /** The node that has opened a topic. */
 export interface TopicOwner {
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly calls: Calls;
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly tracing?: Tracing | undefined;
   readonly publications: {
     /** Sends bytes at once, or resolves when the links have taken them. */
@@ -119,7 +119,7 @@ interface TopicSchema<T> {
 /** A publish/subscribe topic, returned by `node.topic`. See docs/topics.md. */
 export class Topic<T = unknown, Input = any> {
   readonly name: string;
-  /** @internal */
+  /** @internal @deprecated Internal. */
   readonly options: ResolvedTopicOptions<T>;
   readonly #owner: TopicOwner;
   readonly #schema: TopicSchema<T> | undefined;
@@ -266,17 +266,17 @@ export class Topic<T = unknown, Input = any> {
     };
   }
 
-  /** @internal Resolves when the publications that wait for an asynchronous schema have been sent. */
+  /** @internal Resolves when the publications that wait for an asynchronous schema have been sent. @deprecated Internal. */
   get validating(): Promise<void> | undefined {
     return this.#schema?.outgoing.pending;
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliver({ origin, number, hops, payload, ageMs = 0, trace }: Delivered): void {
     if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops, trace);
   }
 
-  /** @internal */
+  /** @internal @deprecated Internal. */
   deliverRun({ origin, number, hops, payloads, ageMs, trace }: RunReceived): void {
     if (this.#isTooOld(ageMs)) return;
     const { buffer, byteOffset } = payloads;
@@ -292,7 +292,7 @@ export class Topic<T = unknown, Input = any> {
     });
   }
 
-  /** @internal Messages of this publisher will not come. */
+  /** @internal Messages of this publisher will not come. @deprecated Internal. */
   miss(origin: string, count: number): void {
     if (this.#schema === undefined) this.#reportMissed(origin, count);
     else void this.#schema.incoming.add(NO_VALUE, () => this.#reportMissed(origin, count));
@@ -310,18 +310,18 @@ export class Topic<T = unknown, Input = any> {
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
-  /** @internal From now on messages can come. */
+  /** @internal From now on messages can come. @deprecated Internal. */
   begin(): void {
     this.#since = this.options.history ? -Infinity : this.#owner.clock.now();
   }
 
-  /** @internal Returns whether others are to send the topic's messages to this node. */
+  /** @internal Returns whether others are to send the topic's messages to this node. @deprecated Internal. */
   decide(): boolean {
     this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
     return this.#wantsMessages;
   }
 
-  /** @internal Ends every iterator. Later publications are refused with the first reason. */
+  /** @internal Ends every iterator. Later publications are refused with the first reason. @deprecated Internal. */
   end(reason: string): void {
     this.#ended ??= reason;
     this.#emitter.close();

@@ -13,6 +13,9 @@
  * @module
  */
 
+/** `SetIterator` and `MapIterator`, which TypeScript only names from version 5.6 on. */
+type IteratorOf<T> = ReturnType<Set<T>["values"]>;
+
 // Never written. Reads go to them, so that they need no check.
 const NO_ENTRIES = /* @__PURE__ */ new Map<never, never>();
 const NO_ITEMS = /* @__PURE__ */ new Set<never>();
@@ -23,7 +26,7 @@ const RENEWAL = 32;
 const ITERATED = -1;
 
 /** @internal */
-export class LazyMap<K, V> implements Map<K, V> {
+export class LazyMap<K, V> {
   #map: Map<K, V> = NO_ENTRIES;
   #deletions = 0;
 
@@ -62,19 +65,19 @@ export class LazyMap<K, V> implements Map<K, V> {
     for (const [key, value] of this.iterated()) visit(value, key, this);
   }
 
-  keys(): MapIterator<K> {
+  keys(): IteratorOf<K> {
     return this.iterated().keys();
   }
 
-  values(): MapIterator<V> {
+  values(): IteratorOf<V> {
     return this.iterated().values();
   }
 
-  entries(): MapIterator<[K, V]> {
+  entries(): IteratorOf<[K, V]> {
     return this.iterated().entries();
   }
 
-  [Symbol.iterator](): MapIterator<[K, V]> {
+  [Symbol.iterator](): IteratorOf<[K, V]> {
     return this.iterated().entries();
   }
 
@@ -90,7 +93,7 @@ export class LazyMap<K, V> implements Map<K, V> {
 }
 
 /** @internal */
-export class LazySet<T> implements Set<T> {
+export class LazySet<T> {
   #set: Set<T> = NO_ITEMS;
   #deletions = 0;
 
@@ -125,19 +128,19 @@ export class LazySet<T> implements Set<T> {
     for (const item of this.iterated()) visit(item, item, this);
   }
 
-  keys(): SetIterator<T> {
+  keys(): IteratorOf<T> {
     return this.iterated().values();
   }
 
-  values(): SetIterator<T> {
+  values(): IteratorOf<T> {
     return this.iterated().values();
   }
 
-  entries(): SetIterator<[T, T]> {
+  entries(): IteratorOf<[T, T]> {
     return this.iterated().entries();
   }
 
-  [Symbol.iterator](): SetIterator<T> {
+  [Symbol.iterator](): IteratorOf<T> {
     return this.iterated().values();
   }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { posix } from "node:path";
-import { parseSync } from "rolldown/utils";
+import { parseSync } from "oxc-parser";
 
 /**
  * @typedef {import("@oxc-project/types").Statement | import("@oxc-project/types").Declaration} Node

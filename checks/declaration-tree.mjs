@@ -1,9 +1,6 @@
 /**
  * Finds everything that the exports of some declaration files refer to, through all files that
  * these import.
- *
- * The compiler writes a declaration file for each source, with names for other sources. Programs do
- * not need those that no export refers to.
  * @module
  */
 import { readFileSync } from "node:fs";
@@ -31,8 +28,6 @@ export class DeclarationTree {
   #files = new Map();
   /** @type {Map<string, Map<string, Exported>>} By the path of the file that exports them. */
   #exports = new Map();
-  /** @type {Set<Declaration>} */
-  #needed = new Set();
 
   /** @param {string} folder */
   constructor(folder) {
@@ -72,39 +67,6 @@ export class DeclarationTree {
   }
 
   /**
-   * Keeps a declaration, and everything that it refers to.
-   * @param {Declaration} declaration
-   */
-  need(declaration) {
-    if (this.#needed.has(declaration)) return;
-    this.#needed.add(declaration);
-    for (const { words } of declaration.statements) {
-      for (const { name } of words) {
-        const other = this.#find(declaration.file, name);
-        if (other !== undefined) this.need(other);
-      }
-    }
-  }
-
-  /**
-   * A name for each declaration that is kept: its own, unless another has it already. The first ones choose first.
-   * @param {Iterable<Declaration>} first
-   * @returns {Map<Declaration, string>}
-   */
-  nameAll(first) {
-    /** @type {Map<Declaration, string>} */
-    const named = new Map();
-    const taken = new Set();
-    for (const declaration of new Set([...first, ...this.#sorted()])) {
-      let { name } = declaration;
-      for (let i = 1; taken.has(name); i++) name = `${declaration.name}$${i}`;
-      taken.add(name);
-      named.set(declaration, name);
-    }
-    return named;
-  }
-
-  /**
    * What a program can meet in an editor: these exports and what their public members refer to. Of other classes, only base classes
    * count.
    * @param {Iterable<Declaration>} exported
@@ -123,31 +85,6 @@ export class DeclarationTree {
       }
     }
     return shown;
-  }
-
-  /**
-   * @param {ReadonlyMap<Declaration, string>} named
-   * @param {(text: string, declaration: Declaration) => string} edit Changes each statement.
-   * @returns {string} All that is kept, as one file.
-   */
-  print(named, edit) {
-    const texts = this.#sorted().flatMap((declaration) => {
-      const { file, statements } = declaration;
-      return statements.map(({ text, words }) => {
-        let renamed = text;
-        for (const { at, name } of words.toReversed()) {
-          const other = this.#find(file, name);
-          const now = (other && named.get(other)) ?? name;
-          if (now !== name) renamed = renamed.slice(0, at) + now + renamed.slice(at + name.length);
-        }
-        return edit(renamed, declaration);
-      });
-    });
-    return `${texts.join("\n")}\nexport {};\n`;
-  }
-
-  #sorted() {
-    return [...this.#needed].sort((a, b) => (a.file.path < b.file.path ? -1 : 1));
   }
 
   /**

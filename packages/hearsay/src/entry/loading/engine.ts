@@ -1,5 +1,0 @@
-/**
- * What the first `start()` loads.
- * @module
- */
-export { ENGINE } from "../../api/index.ts";

@@ -1,0 +1,153 @@
+/**
+ * The published packages. Rolldown writes the code, and the compiler has written the declarations; neither is changed afterwards.
+ *
+ *     dist/NAME.js, dist/cjs/NAME.js     a subpath, for `import` and for `require`
+ *     dist/shared/, dist/cjs/shared/     what several subpaths use, so that each class exists once
+ *     dist/source/                       sources and declarations, laid out as in `packages/`, where the maps expect them
+ * @module
+ */
+import { dirname, isAbsolute, join, posix, relative } from "node:path";
+import { rolldown } from "rolldown";
+import { alias, entriesOf, filesIn, inPackages, read, write } from "./files.mjs";
+import { page } from "./pages.mjs";
+
+/** @import { InputOptions, OutputOptions } from "rolldown" */
+
+const COMMONJS = '{ "type": "commonjs" }\n';
+
+/**
+ * The library's shared files. Each also takes what its modules import, unless an earlier one has it. Every further file slows the
+ * start of a node; the first three let a bundler drop the rest from a small program (checks/build.slow.test.ts).
+ */
+const groups = [
+  {
+    name: "base",
+    test: /core.(?:kernel.(?:options|saved|time)|codec.(?:message|struct|reader|writer))\.ts$/u,
+  },
+  { name: "rumors", test: /protocols.topics.broadcast.rumor/u },
+  { name: "crdt", test: /protocols.maps.crdt/u },
+  { name: "protocols", test: /packages.hearsay.src.(?:core|protocols|api)/u },
+  { name: "platform", test: /platform.process-nodes\.ts$/u },
+];
+
+export async function library() {
+  const sources = [...filesIn("hearsay/src"), ...filesIn("simulator/src")];
+  await subpaths(
+    "hearsay",
+    sources,
+    {
+      platform: "neutral",
+      treeshake: { moduleSideEffects: false },
+      preserveEntrySignatures: "allow-extension",
+    },
+    { codeSplitting: { groups } },
+  );
+  // Web pages load these paths of 0.1.
+  for (const name of Object.keys(entriesOf("hearsay")).filter((one) => one !== "index")) {
+    write(`hearsay/dist/${name}/index.js`, `export * from "../${name}.js";\n`);
+  }
+}
+
+export async function adapters() {
+  await subpaths("adapters", filesIn("adapters/src"));
+}
+
+export async function lab() {
+  // Threads load all but the first by their paths.
+  const input = ["index", "sim/seed-work", "sim/trial-work", "experiments/experiments"];
+  const external = /^(?:hearsay|piscina|uplot|bullmq|ioredis)(?:\/|$)/u;
+  await bundle("lab", { input: input.map((name) => `src/${name}.ts`), external }, [
+    { dir: "dist" },
+  ]);
+}
+
+export async function agent() {
+  const input = {
+    hearsay: "src/bin.ts",
+    reaper: "src/demo/reaper.ts",
+    guard: "src/client/guard.ts",
+    killer: "src/client/killer.ts",
+  };
+  // pg only loads its native binding on request.
+  const external = ["@hearsay/lab", "pg-native"];
+  await bundle("agent", { input, external }, [{ format: "cjs", dir: "dist" }]);
+  const dashboard = JSON.stringify(await page("dashboard"));
+  write("agent/dist/page/files.json", dashboard);
+
+  // The handler contains the dashboard, because a program's own bundler would leave that file behind.
+  const handler = () => `export const pageFiles = () => (${dashboard});`;
+  const plugins = [{ name: "dashboard", load: { filter: { id: /page-files\.ts$/u }, handler } }];
+  await bundle("agent", { input: "src/handler/handler.ts", plugins }, [
+    { format: "cjs", dir: "dist", chunkFileNames: "handler/[name].js" },
+    // For bundlers: a bundle that is an ES module cannot `require` the modules of Node.
+    { dir: "dist", entryFileNames: "[name].mjs", chunkFileNames: "handler/[name].mjs" },
+  ]);
+  copySources("agent", ["agent/src/handler/handler.ts", "agent/src/handler/metric-bridges.ts"]);
+  write("agent/dist/handler.d.ts", 'export * from "./source/agent/build/handler/handler.js";\n');
+}
+
+/**
+ * Bundles a package that has a subpath for each file of `src/entry`, and includes no other package.
+ * @type {(name: string, sources: string[], options?: InputOptions, chunks?: OutputOptions) => Promise<void>}
+ */
+async function subpaths(name, sources, options, chunks) {
+  const input = entriesOf(name);
+  const external = (/** @type {string} */ id) => !id.startsWith(".") && !isAbsolute(id);
+  /** @type {OutputOptions} */
+  const output = {
+    ...chunks,
+    chunkFileNames: "shared/[name].js",
+    sourcemapExcludeSources: true,
+    sourcemapPathTransform(source, map) {
+      const original = relative(inPackages("."), join(dirname(map), source));
+      const copy = inPackages(`${name}/dist/source/${original}`);
+      return relative(dirname(map), copy).replaceAll("\\", "/");
+    },
+  };
+  await bundle(name, { input, external, ...options }, [
+    { ...output, dir: "dist" },
+    { ...output, dir: "dist/cjs", format: "cjs", exports: "named" },
+  ]);
+  copySources(name, sources);
+  for (const entry of Object.keys(input)) {
+    const types = `source/${compiled(name, `${name}/src/entry/${entry}.ts`)}.js`;
+    write(`${name}/dist/${entry}.d.ts`, `export * from "./${types}";\n`);
+    write(`${name}/dist/cjs/${entry}.d.ts`, `export * from "../${types}";\n`);
+  }
+}
+
+/** @type {(name: string, options: InputOptions, outputs: OutputOptions[]) => Promise<void>} */
+async function bundle(name, options, outputs) {
+  const build = await rolldown({
+    cwd: inPackages(name),
+    platform: "node",
+    resolve: { alias, mainFields: ["module", "main"] },
+    transform: { target: "es2022" },
+    tsconfig: false,
+    onLog: (level, log, print) => print(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
+    ...options,
+  });
+  for (const output of outputs) {
+    const readable = { sourcemap: true, minify: false, minifyInternalExports: false };
+    await build.write({ ...readable, charset: "ascii", comments: { jsdoc: false }, ...output });
+    if (output.format === "cjs") write(`${name}/${output.dir}/package.json`, COMMONJS);
+  }
+  await build.close();
+}
+
+/** @type {(name: string, sources: string[]) => void} Copies them with their declarations and declaration maps. */
+function copySources(name, sources) {
+  for (const source of sources.filter((file) => /(?<!\.d)\.ts$/u.test(file))) {
+    const types = `${compiled(name, source)}.d.ts`;
+    for (const file of [source, types, `${types}.map`])
+      write(`${name}/dist/source/${file}`, read(file));
+  }
+  // Both kinds of modules may import CommonJS, so each class is declared once.
+  write(`${name}/dist/source/${name}/build/package.json`, COMMONJS);
+}
+
+/** @type {(name: string, source: string) => string} Where the compiler writes a source, without an extension. */
+function compiled(name, source) {
+  const rootDir = name === "hearsay" ? "." : `${name}/src`;
+  return `${name}/build/${posix.relative(rootDir, source).slice(0, -".ts".length)}`;
+}
