@@ -12,12 +12,11 @@ const VERSIONS = ["20.1.0", "20.19.3", "22.22.3", "24.16.0"];
 
 /** From this version on, programs may mix `import` and `require`. */
 const MIXES = "20.19.3";
-/** Only the two functions that create a node differ, because `require` loads the protocols at once (decision 0020). */
 const MIXED = `const required = require("hearsay");
 import("hearsay").then(async (imported) => {
   const different = Object.keys(imported).filter((name) => imported[name] !== required[name]);
   const shared = required.sharedNode();
-  console.log(different.join(), shared === imported.sharedNode() && shared instanceof imported.HearsayNode);
+  console.log(different.length, shared === imported.sharedNode() && shared instanceof imported.HearsayNode);
   await shared.close();
 });
 `;
@@ -44,6 +43,6 @@ export async function checkNodes({ folder, library }, assertions) {
     }
     if (VERSIONS.indexOf(version) < VERSIONS.indexOf(MIXES)) continue;
     const claim = `on Node ${version}, import and require give the same classes and shared node`;
-    await project.runs(claim, [node, "mixed.cjs"], /^createNode,sharedNode true$/mu);
+    await project.runs(claim, [node, "mixed.cjs"], /^0 true$/mu);
   }
 }

@@ -14,6 +14,8 @@ import { page } from "./pages.mjs";
 /** @import { InputOptions, OutputOptions } from "rolldown" */
 
 const COMMONJS = '{ "type": "commonjs" }\n';
+/** What the declarations use of the language, for programs with an older `target`. */
+const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.disposable" />\n';
 
 /**
  * The library's shared files. Each also takes what its modules import, unless an earlier one has it. Every further file slows the
@@ -111,8 +113,8 @@ async function subpaths(name, sources, options, chunks) {
   copySources(name, sources);
   for (const entry of Object.keys(input)) {
     const types = `source/${compiled(name, `${name}/src/entry/${entry}.ts`)}.js`;
-    write(`${name}/dist/${entry}.d.ts`, `export * from "./${types}";\n`);
-    write(`${name}/dist/cjs/${entry}.d.ts`, `export * from "../${types}";\n`);
+    write(`${name}/dist/${entry}.d.ts`, `${LIBRARIES}export * from "./${types}";\n`);
+    write(`${name}/dist/cjs/${entry}.d.ts`, `${LIBRARIES}export * from "../${types}";\n`);
   }
 }
 
