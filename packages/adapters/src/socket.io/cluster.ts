@@ -174,7 +174,8 @@ export class Cluster {
 
   #setRetired(isRetired: boolean): void {
     this.#isRetired = isRetired;
-    this.#sendOrPublish(undefined, { type: "retired", isRetired });
+    // Later servers are told when they come up. A publication would wait for the cluster.
+    for (const server of this.#channel.servers) this.#send(server, { type: "retired", isRetired });
   }
 
   add(owner: object, namespace: ClusterNamespace): void {
