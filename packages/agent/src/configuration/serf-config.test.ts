@@ -135,8 +135,10 @@ it("binds to an address of the interface, if there is no other", () => {
   const bound = (json: object) => {
     return settings({ serfConfig: write("serf.json", { interface: device, ...json }) }).bind;
   };
-  expect(bound({})).toEqual({ host: "127.0.0.1", port: 7946 });
-  expect(bound({ bind: "0.0.0.0:8000" })).toEqual({ host: "127.0.0.1", port: 8000 });
+  // Windows lists the IPv6 address first.
+  const host = networkInterfaces()[device]?.[0]?.address;
+  expect(bound({})).toEqual({ host, port: 7946 });
+  expect(bound({ bind: "0.0.0.0:8000" })).toEqual({ host, port: 8000 });
   expect(() => bound({ bind: "10.255.0.1" })).toThrow(/has no 10\.255\.0\.1/u);
 });
 

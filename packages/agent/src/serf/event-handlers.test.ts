@@ -44,80 +44,94 @@ test("handlers are spelled as Serf spells them", () => {
   expect(() => parseEventHandler("member-join")).toThrow(/--event-handler/);
 });
 
-test("scripts run in order, get users' text as text, and answer queries", async () => {
-  node = createNode({ name: "a", bind: "127.0.0.1:0", tags: { role: "web" } });
-  const warnings: unknown[] = [];
-  const logger = { debug: () => {}, warn: (facts: unknown) => void warnings.push(facts) };
-  const file = join(folder, "log");
-  const handlers = [
-    `user=(printf '%s %s ' "$SERF_USER_EVENT" "$SERF_SELF_ROLE"; cat) >> ${file}`,
-    "query:load=echo $SERF_SELF_NAME; cat",
-    "user:bad=echo 'disk is full' >&2; exit 3",
-  ];
-  new EventHandlers(node, followed(node), logger, LIMIT_MS).use(handlers.map(parseEventHandler));
-  await node.start();
-  await node.serf.event("$(touch x)`id`", "first");
-  await node.serf.event("bad", "second\n");
-  const answers = await node.serf.query("load", "now", { timeoutMs: PATIENCE_MS }).all();
-  expect(answers.map(({ text }) => text)).toEqual(["a\nnow\n"]);
-  expect(readFileSync(file, "utf8")).toBe("$(touch x)`id` web first\nbad web second\n");
-  expect(warnings).toMatchObject([{ name: "bad", failure: "status 3", output: "disk is full\n" }]);
-});
+// These scripts are written for a POSIX shell.
+const isWindows = process.platform === "win32";
 
-test("a script that hangs is ended, and what waits at the end is counted", async () => {
-  node = createNode({ name: "a", bind: "127.0.0.1:0" });
-  const warnings: unknown[] = [];
-  const debug = vi.fn<() => void>();
-  const logger = { debug, warn: (...line: unknown[]) => void warnings.push(line) };
-  const file = join(folder, "hanging");
-  const handlers = new EventHandlers(node, followed(node), logger, 9000);
-  // The child says itself that it runs: a shell that has only just forked can lose a signal.
-  const child = `sh -c ': > ${file}; exec sleep 60'`;
-  const script = `trap 'echo cleaned up >> ${file}; exit 1' TERM; ${child} & wait`;
-  handlers.use([`user:hang=${script}`, `user:next=echo next >> ${file}`].map(parseEventHandler));
-  expect([...handlers.scripts.keys()]).toEqual(["user:hang", "user:next"]);
-  await node.start();
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  onTestFinished(() => void vi.useRealTimers());
-  await node.serf.event("hang");
-  await node.serf.event("next");
-  await vi.waitUntil(() => existsSync(file));
-  vi.advanceTimersByTime(9000);
-  vi.useRealTimers();
-  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
-  expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
-  expect(warnings).toMatchObject([[{ name: "hang", failure: "killed after 9 s" }, {}]]);
-  const release = join(folder, "release");
-  const waiting = `user:wait=until [ -e ${release} ]; do sleep 0.1; done`;
-  handlers.use([waiting, "user:next=true"].map(parseEventHandler));
-  await node.serf.event("wait");
-  await node.serf.event("next", "2");
-  await node.serf.event("next", "3");
-  handlers.close();
-  expect(warnings.at(-1)).toEqual([
-    { count: 2 },
-    "event handlers were not run: the agent is shutting down",
-  ]);
-  // The script that runs goes on, and must not outlive the test.
-  writeFileSync(release, "");
-  await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(2));
-});
-
-test("a script that leaves a child answers and holds up no other, and results are kept", async () => {
-  node = createNode({ name: "a", bind: "127.0.0.1:0" });
-  const logger = { debug: () => {}, warn: () => {} };
-  const handlers = new EventHandlers(node, followed(node), logger, LIMIT_MS);
-  const script = `while [ -d ${folder} ]; do sleep 0.1; done & echo started`;
-  handlers.use([`query:start=${script}`, "user:next=exit 3"].map(parseEventHandler));
-  await node.start();
-  const answers = await node.serf.query("start", "", { timeoutMs: PATIENCE_MS }).all();
-  expect(answers.map(({ text }) => text)).toEqual(["started\n"]);
-  await node.serf.event("next");
-  const times = { ms: expect.any(Number) as number, time: expect.any(Number) as number };
-  await expect
-    .poll(() => handlers.recent())
-    .toEqual([
-      { script, event: "query:start", exitCode: 0, ...times },
-      { script: "exit 3", event: "user:next", exitCode: 3, failure: "status 3", ...times },
+test.skipIf(isWindows)(
+  "scripts run in order, get users' text as text, and answer queries",
+  async () => {
+    node = createNode({ name: "a", bind: "127.0.0.1:0", tags: { role: "web" } });
+    const warnings: unknown[] = [];
+    const logger = { debug: () => {}, warn: (facts: unknown) => void warnings.push(facts) };
+    const file = join(folder, "log");
+    const handlers = [
+      `user=(printf '%s %s ' "$SERF_USER_EVENT" "$SERF_SELF_ROLE"; cat) >> ${file}`,
+      "query:load=echo $SERF_SELF_NAME; cat",
+      "user:bad=echo 'disk is full' >&2; exit 3",
+    ];
+    new EventHandlers(node, followed(node), logger, LIMIT_MS).use(handlers.map(parseEventHandler));
+    await node.start();
+    await node.serf.event("$(touch x)`id`", "first");
+    await node.serf.event("bad", "second\n");
+    const answers = await node.serf.query("load", "now", { timeoutMs: PATIENCE_MS }).all();
+    expect(answers.map(({ text }) => text)).toEqual(["a\nnow\n"]);
+    expect(readFileSync(file, "utf8")).toBe("$(touch x)`id` web first\nbad web second\n");
+    expect(warnings).toMatchObject([
+      { name: "bad", failure: "status 3", output: "disk is full\n" },
     ]);
-});
+  },
+);
+
+test.skipIf(isWindows)(
+  "a script that hangs is ended, and what waits at the end is counted",
+  async () => {
+    node = createNode({ name: "a", bind: "127.0.0.1:0" });
+    const warnings: unknown[] = [];
+    const debug = vi.fn<() => void>();
+    const logger = { debug, warn: (...line: unknown[]) => void warnings.push(line) };
+    const file = join(folder, "hanging");
+    const handlers = new EventHandlers(node, followed(node), logger, 9000);
+    // The child says itself that it runs: a shell that has only just forked can lose a signal.
+    const child = `sh -c ': > ${file}; exec sleep 60'`;
+    const script = `trap 'echo cleaned up >> ${file}; exit 1' TERM; ${child} & wait`;
+    handlers.use([`user:hang=${script}`, `user:next=echo next >> ${file}`].map(parseEventHandler));
+    expect([...handlers.scripts.keys()]).toEqual(["user:hang", "user:next"]);
+    await node.start();
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    await node.serf.event("hang");
+    await node.serf.event("next");
+    await vi.waitUntil(() => existsSync(file));
+    vi.advanceTimersByTime(9000);
+    vi.useRealTimers();
+    await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(1));
+    expect(readFileSync(file, "utf8")).toBe("cleaned up\nnext\n");
+    expect(warnings).toMatchObject([[{ name: "hang", failure: "killed after 9 s" }, {}]]);
+    const release = join(folder, "release");
+    const waiting = `user:wait=until [ -e ${release} ]; do sleep 0.1; done`;
+    handlers.use([waiting, "user:next=true"].map(parseEventHandler));
+    await node.serf.event("wait");
+    await node.serf.event("next", "2");
+    await node.serf.event("next", "3");
+    handlers.close();
+    expect(warnings.at(-1)).toEqual([
+      { count: 2 },
+      "event handlers were not run: the agent is shutting down",
+    ]);
+    // The script that runs goes on, and must not outlive the test.
+    writeFileSync(release, "");
+    await vi.waitFor(() => expect(debug).toHaveBeenCalledTimes(2));
+  },
+);
+
+test.skipIf(isWindows)(
+  "a script that leaves a child answers and holds up no other, and results are kept",
+  async () => {
+    node = createNode({ name: "a", bind: "127.0.0.1:0" });
+    const logger = { debug: () => {}, warn: () => {} };
+    const handlers = new EventHandlers(node, followed(node), logger, LIMIT_MS);
+    const script = `while [ -d ${folder} ]; do sleep 0.1; done & echo started`;
+    handlers.use([`query:start=${script}`, "user:next=exit 3"].map(parseEventHandler));
+    await node.start();
+    const answers = await node.serf.query("start", "", { timeoutMs: PATIENCE_MS }).all();
+    expect(answers.map(({ text }) => text)).toEqual(["started\n"]);
+    await node.serf.event("next");
+    const times = { ms: expect.any(Number) as number, time: expect.any(Number) as number };
+    await expect
+      .poll(() => handlers.recent())
+      .toEqual([
+        { script, event: "query:start", exitCode: 0, ...times },
+        { script: "exit 3", event: "user:next", exitCode: 3, failure: "status 3", ...times },
+      ]);
+  },
+);

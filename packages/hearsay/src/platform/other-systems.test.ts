@@ -7,9 +7,11 @@ import type { ListenOptions } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { parseAddress } from "../core/kernel/index.ts";
 import { DEAF_LISTENER } from "../api/index.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
+import { bindError } from "./socket-error.ts";
 import { udpTcp } from "./udp-tcp.ts";
 
 let top: string;
@@ -78,4 +80,11 @@ test.each([
   const set = vi.spyOn(Socket.prototype, "setSendBufferSize");
   await bindFreePort();
   expect(set.mock.calls.flat()).toEqual(requested);
+});
+
+test("on Windows, the error for a refused port shows how to list reserved ports", () => {
+  vi.spyOn(process, "platform", "get").mockReturnValue("win32");
+  const refusal = Object.assign(new Error("bind EACCES"), { code: "EACCES" });
+  const { message } = bindError(refusal, "UDP", parseAddress("127.0.0.1:7946"));
+  expect(message).toContain("excludedportrange protocol=udp");
 });

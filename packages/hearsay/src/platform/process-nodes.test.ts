@@ -16,7 +16,7 @@ let warnings: unknown[][];
 
 beforeEach(() => {
   [top, nodes, warnings] = [mkdtempSync(join(tmpdir(), "hearsay-process-")), [], []];
-  vi.stubEnv("TMPDIR", top);
+  for (const name of ["TMPDIR", "TEMP"]) vi.stubEnv(name, top);
   vi.stubEnv("HEARSAY_DISCOVERY", "local");
   vi.stubEnv("HEARSAY_BIND", undefined);
   vi.stubGlobal(Symbol.for("hearsay.node"), undefined);

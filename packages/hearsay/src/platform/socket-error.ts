@@ -55,7 +55,9 @@ function explainBind(
       return [
         "ERR_SOCKET",
         `this process may not use port ${port}`,
-        "choose a port above 1023, or give it the right to bind low ports",
+        process.platform === "win32"
+          ? `choose a port that "netsh interface ipv4 show excludedportrange protocol=${protocol.toLowerCase()}" does not list`
+          : "choose a port above 1023, or give it the right to bind low ports",
       ];
     case "EMFILE":
     case "ENFILE":

@@ -35,6 +35,8 @@ describe("PM2", () => {
   const CLUSTER = { ...FORK, exec_mode: "cluster_mode" };
   const PATIENT = { ...CLUSTER, kill_timeout: "10000", listen_timeout: "20000" };
 
+  beforeEach(() => void vi.spyOn(process, "platform", "get").mockReturnValue("linux"));
+
   test("both default timeouts are reported once, in one error", () => {
     const reports = watch(CLUSTER);
     vi.advanceTimersByTime(5000);

@@ -21,7 +21,7 @@ beforeEach(() => {
   });
   vi.stubEnv("NODE_ENV", "development");
   vi.stubEnv("VITEST_POOL_ID", undefined);
-  vi.stubEnv("TMPDIR", server.folder);
+  for (const name of ["TMPDIR", "TEMP"]) vi.stubEnv(name, server.folder);
   vi.stubEnv("HEARSAY_DISCOVERY", "local");
   vi.stubEnv("HEARSAY_BIND", LOOPBACK.bind);
   vi.stubGlobal(Symbol.for("hearsay.node"), undefined);

@@ -138,7 +138,7 @@ function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
   const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
   const expected = `the folder ${folder}, open only to this user`;
-  const cure = "remove it, or set TMPDIR to a folder that this user can write to";
+  const cure = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
   try {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const stats = fs.lstatSync(folder);

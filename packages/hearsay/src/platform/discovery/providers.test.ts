@@ -21,7 +21,7 @@ import { localDiscovery } from "./local.ts";
 let top: string;
 beforeEach(() => {
   top = mkdtempSync(join(tmpdir(), "hearsay-providers-"));
-  vi.stubEnv("TMPDIR", top);
+  for (const name of ["TMPDIR", "TEMP"]) vi.stubEnv(name, top);
 });
 afterEach(() => {
   vi.unstubAllEnvs();
