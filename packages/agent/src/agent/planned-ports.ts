@@ -78,13 +78,14 @@ export function checkPorts(
   ports: readonly PlannedPort[],
   { discoverInterface }: AgentSettings,
 ): void {
-  const interfaces = networkInterfaces();
-  const own = Object.values(interfaces).flatMap((all = []) => all.map(({ address }) => address));
+  // A sandbox may refuse the list, so it is read only for an address that needs it.
+  const own = (): string[] =>
+    Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
   // The HTTP API opens first, so it would not move out of the way of the others.
   const listening = ports.filter(({ protocols }) => protocols !== "UDP");
   for (const [i, { flag, at }] of listening.entries()) {
     const isAnywhere = isIP(at.host) === 0 || isWildcard(at.host) || isLoopback(at.host);
-    if (!isAnywhere && !own.some((address) => isSameIp(address, at.host))) {
+    if (!isAnywhere && !own().some((address) => isSameIp(address, at.host))) {
       const cure = "give one of its addresses, or 0.0.0.0 for all";
       throw new CommandError(`${flag}: this machine has no address ${at.host}; ${cure}`);
     }
@@ -97,7 +98,8 @@ export function checkPorts(
     }
   }
   if (discoverInterface === undefined) return;
-  if (interfaces[discoverInterface]?.some?.(({ family }) => family === "IPv4") === true) return;
+  if (networkInterfaces()[discoverInterface]?.some?.(({ family }) => family === "IPv4") === true)
+    return;
   const [rule, got] = [
     "a network interface with an IPv4 address",
     JSON.stringify(discoverInterface),

@@ -89,12 +89,21 @@ function isServiceName(text: string): boolean {
   return /^[^.]+$/u.test(text) && Buffer.byteLength(text) <= 57;
 }
 
+/** A sandbox may hide the host's name. Only an agent without `--name` then fails. */
+function defaultName(): string {
+  try {
+    return hostname();
+  } catch {
+    return "";
+  }
+}
+
 const off = one(ON_OFF, false);
 
 const AGENT_FIELDS = {
   config: atMostOne(ANY_TEXT),
   serfConfig: atMostOne(ANY_TEXT),
-  name: one(ANY_TEXT, hostname()),
+  name: one(ANY_TEXT, defaultName()),
   bind: one(hostPort("0.0.0.0:7946", 7946), { host: "0.0.0.0", port: 7946 }),
   advertise: atMostOne(ANY_TEXT),
   join: several(SEED),
