@@ -78,8 +78,8 @@ spec:
             httpGet: { path: /ready, port: http }
             periodSeconds: 2
           resources:
-            requests: { cpu: 10m, memory: 80Mi }
-            limits: { memory: 192Mi }
+            requests: { cpu: 10m, memory: 96Mi }
+            limits: { memory: 256Mi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
