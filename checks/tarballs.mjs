@@ -116,6 +116,8 @@ async function inspect({ manifest, tarball, files }, assertions) {
   const alone = JSON.stringify(manifest.exports).includes('"require"') ? "node16" : "esm-only";
   const profile = manifest.main === undefined ? alone : "strict";
   const args = [attw, tarball, "--profile", profile, "--no-color", "--no-emoji"];
+  // It reads the library's declarations anew for each subpath, and the build writes all subpaths alike.
+  if (name === "hearsay") args.push("--entrypoints", ".", "./kernel");
   const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: 10 * minutes });
   assertions.that(outcome.code === 0, `the types of ${name} resolve`, describe(outcome));
 }
