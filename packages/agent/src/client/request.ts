@@ -3,6 +3,7 @@
  * @module
  */
 import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Readable } from "node:stream";
 import { afterPendingReads } from "./timer.ts";
@@ -59,7 +60,7 @@ export async function request(
 ): Promise<AgentAnswer> {
   const signal = typeof limit === "number" ? undefined : limit;
   const url = new URL(`${at.includes("://") ? at : `http://${at}`}${path}`);
-  const send = url.protocol === "https:" ? (await import("./https.ts")).httpsRequest : httpRequest;
+  const send = url.protocol === "https:" ? httpsRequest : httpRequest;
   return new Promise((resolve, reject) => {
     // A keep-alive connection would keep the process running.
     const sent = send(url, { ...options, signal, agent: false });
