@@ -41,6 +41,17 @@ test("a node on loopback starts although every probe is refused", async () => {
   expect(await start({ discovery: "local" })).toMatch(/^node-\w+ is at 127\.0\.0\.1/u);
 });
 
+test("a refused folder of local discovery names the permission flags", async () => {
+  vi.spyOn(fs, "mkdirSync").mockImplementation(refuse);
+  const node = createNode({ discovery: "local" });
+  onTestFinished(() => node.stop());
+  const trouble = new Promise((resolve) =>
+    node.on("trouble", ({ error }) => resolve(error.message)),
+  );
+  await node.start();
+  expect(await trouble).toContain("--allow-fs-write");
+});
+
 test("without the list of interfaces, a node on a wildcard needs the option advertise", async () => {
   vi.spyOn(os, "networkInterfaces").mockImplementation(refuse);
   const options = { name: "a", bind: "0.0.0.0:0" };

@@ -138,13 +138,15 @@ function inFolder<T>(act: (folder: string) => T): T {
   const uid = process.getuid?.();
   const folder = join(os.tmpdir(), `hearsay-${uid ?? "user"}`);
   const expected = `the folder ${folder}, open only to this user`;
-  const cure = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
+  let cure = "remove it, or set TMPDIR (TEMP on Windows) to a folder that this user can write to";
   try {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 });
     const stats = fs.lstatSync(folder);
     const isPrivate = uid === undefined || (stats.uid === uid && stats.mode % 0o100 === 0);
     if (stats.isDirectory() && isPrivate) return act(folder);
   } catch (cause) {
+    if (systemCode(cause) === "ERR_ACCESS_DENIED")
+      cure = "allow it with --allow-fs-read and --allow-fs-write";
     throw new ServiceFailure({ expected, received: systemCode(cause), cure, cause });
   }
   throw new ServiceFailure({ expected, received: "a folder that other users can access", cure });
