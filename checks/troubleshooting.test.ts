@@ -6,11 +6,13 @@ const ROOT = new URL("../", import.meta.url);
 const TEST_CODE = /\.test\.ts$|(^|[\\/])test[\\/]/u;
 /** Environment variables have the same prefix as warnings, so a warning must be named as a code. */
 const CODE = /"(ERR_[A-Z_]+)"|\bcode(?::| =) "(HEARSAY_[A-Z_]+)"/giu;
-/** Codes of Node.js that the sources recognize or imitate. */
+/** Codes of Node.js and Bun that the sources recognize or imitate. */
 const FOREIGN = new Set([
+  "ERR_ACCESS_DENIED",
   "ERR_HTTP_REQUEST_TIMEOUT",
   "ERR_INVALID_ARG_TYPE",
   "ERR_MODULE_NOT_FOUND",
+  "ERR_POSTGRES_SERVER_ERROR",
   "ERR_TLS_CERT_ALTNAME_INVALID",
 ]);
 

@@ -47,5 +47,5 @@ export {
 } from "../platform/load-context.ts";
 export {
   /** @deprecated Internal. */
-  realTime,
+  adapterTime as realTime,
 } from "../platform/adapter-time.ts";

@@ -2,7 +2,7 @@
  * The real timers and clocks as the adapters import them. Published declarations must compile without the types of Node.js.
  * @module
  */
-import { realTime as captured } from "./real-time.ts";
+import { realTime } from "./real-time.ts";
 
 interface AdapterTime {
   setTimeout(callback: () => void, ms: number): { unref(): unknown };
@@ -13,4 +13,4 @@ interface AdapterTime {
   wallMs(): number;
 }
 
-export const realTime: AdapterTime = captured;
+export const adapterTime: AdapterTime = realTime;
