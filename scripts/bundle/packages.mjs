@@ -99,8 +99,6 @@ async function subpaths(name, sources, options, chunks) {
   const output = {
     ...chunks,
     chunkFileNames: "shared/[name].js",
-    // webpack would take the `@preserve` of coverage hints for a licence.
-    comments: { jsdoc: false, legal: false },
     sourcemapExcludeSources: true,
     sourcemapPathTransform(source, map) {
       const original = relative(inPackages("."), join(dirname(map), source));

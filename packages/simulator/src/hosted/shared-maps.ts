@@ -166,7 +166,7 @@ export class SharedMaps {
       world.after(ms, () => {
         if (isDue && this.#runs.get(node) === run && world.isAlive(node)) callback();
       });
-      /* v8 ignore next -- @preserve: maps of scenarios neither search nor end, so they cancel no timer */
+      /* v8 ignore next -- maps of scenarios neither search nor end, so they cancel no timer */
       return () => void (isDue = false);
     };
     return {

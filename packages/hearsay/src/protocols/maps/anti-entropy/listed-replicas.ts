@@ -9,7 +9,7 @@ import type { InputContext } from "./input-context.ts";
 import { ANTI_ENTROPY_CHANNEL } from "./wire.ts";
 
 const NONE: readonly PeerId[] = [];
-/* v8 ignore next -- @preserve: without a directory, a tree has no member whose place it could ask for */
+/* v8 ignore next -- without a directory, a tree has no member whose place it could ask for */
 const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
 type ByZone = readonly [near: readonly PeerId[], far: readonly PeerId[]];

@@ -92,7 +92,7 @@ const SUMS: Field<readonly RangeSum[]> = {
     RAW.write(writer, raw);
   },
   sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
-  /* v8 ignore next -- @preserve: `Field` demands it, but a record asks only its added fields */
+  /* v8 ignore next -- `Field` demands it, but a record asks only its added fields */
   isEmpty: (sums) => sums.length === 0,
 };
 export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
