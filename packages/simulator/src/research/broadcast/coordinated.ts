@@ -43,6 +43,7 @@ import type {
   PublishCommand,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
+import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
 
 /** Options of `Coordinated`. */
 export interface CoordinatedOptions {
@@ -147,7 +148,8 @@ export class Coordinated implements Broadcaster<Post> {
   #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
     const { topic, payload } = command;
     const post: Post = { ...this.publisher.next, type: "post", topic, payload, hops: 1 };
-    if (POST.sizeOf(post) > this.#config.packetBytes) return effects.drop("mailTooLarge");
+    const isTooLarge = POST.sizeOf(post) > this.#config.packetBytes;
+    if (refuses(command, isTooLarge && "mailTooLarge", effects)) return;
     effects.notify(delivered(this.publisher.publish(command, now), 0));
     if (this.#coordinator === NO_PEER) this.#copy({ ...post, hops: 0 }, NO_PEER, now, rng, effects);
     else effects.send(this.#coordinator, post);

@@ -42,6 +42,7 @@ import type {
   PublishCommand,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
+import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
 import { resolveTreeConfig } from "./tree-config.ts";
 import type { TreeConfig } from "./tree-config.ts";
 import { LEAF, MAX_NAMED, TREE_CHANNEL, TREE_MESSAGES } from "./tree-wire.ts";
@@ -147,7 +148,8 @@ export class SpanningTree implements Broadcaster<TreeMessage> {
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const { topic, payload } = command;
     const leaf: Leaf = { ...this.publisher.next, type: "leaf", topic, payload, hops: 1 };
-    if (LEAF.sizeOf(leaf) > this.#config.packetBytes) return effects.drop("leafTooLarge");
+    const isTooLarge = LEAF.sizeOf(leaf) > this.#config.packetBytes;
+    if (refuses(command, isTooLarge && "leafTooLarge", effects)) return;
     this.publisher.publish(command, now);
     this.#spread(leaf, 0, NO_PEER, now, effects);
   }

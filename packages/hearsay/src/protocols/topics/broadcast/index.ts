@@ -13,13 +13,13 @@ export type {
   PublicationId,
   PublishCommand,
 } from "./publication.ts";
-export { PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "./plumtree/config.ts";
+export { GOSSIP_PLUMTREE, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "./plumtree/config.ts";
 export type { PlumtreeConfig } from "./plumtree/config.ts";
 export { Plumtree } from "./plumtree/plumtree.ts";
 export type { HeldPublication } from "./plumtree/payloads.ts";
 export type { PlumtreeOptions } from "./plumtree/plumtree.ts";
 export { PlumtreeRelay } from "./plumtree-of-0.3.ts";
-export { resolveRumorConfig, RUMOR_DEFAULTS } from "./rumor/config.ts";
+export { GOSSIP_RUMOR, resolveRumorConfig, RUMOR_DEFAULTS } from "./rumor/config.ts";
 export type { RumorConfig, RumorExpiry } from "./rumor/config.ts";
 export { RumorMongering } from "./rumor/rumor-mongering.ts";
 export type { RumorOptions } from "./rumor/rumor-mongering.ts";
@@ -39,3 +39,10 @@ export type { LogDigest, RecentLogLimits, Reconcilable } from "./repair/recent-l
 export { Repaired } from "./repair/repaired.ts";
 export { resolveRepairConfig } from "./repair/config.ts";
 export type { RepairOptions } from "./repair/config.ts";
+export { LargeRumors } from "./rumor/large-rumors.ts";
+export type { LargeRumorsOptions } from "./rumor/large-rumors.ts";
+export { NamedSenders } from "./named-senders.ts";
+export type { NamedSendersOptions } from "./named-senders.ts";
+export { maxLinkedPayload } from "./refusal.ts";
+export type { PublishRefused } from "./refusal.ts";
+export { nameOfOrigin, originOfRun } from "./run-origin.ts";

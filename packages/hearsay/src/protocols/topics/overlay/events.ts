@@ -3,6 +3,7 @@
  * @module
  */
 import type {
+  Address,
   Message,
   NodeEvent,
   PeerId,
@@ -15,6 +16,14 @@ export interface NeighbourEvent extends NodeEvent {
   readonly type: "neighbourUp" | "neighbourDown";
   readonly overlay: "hyparview" | "randomLinks";
   readonly name: string;
+}
+
+/** A contact has answered a probe: its name is new, or it was unreachable before. */
+export interface ContactAnswered extends NodeEvent {
+  readonly type: "contactAnswered";
+  readonly name: string;
+  /** The address that the `join` command gave. */
+  readonly address: Address;
 }
 
 /** Reports a change of the neighbours to the other protocols and to the application. */

@@ -2,7 +2,8 @@
  * Overlays decide which nodes are linked: peer sampling, HyParView and random links.
  * @module
  */
-export type { NeighbourEvent } from "./events.ts";
+export type { Contact } from "./contacts.ts";
+export type { ContactAnswered, NeighbourEvent } from "./events.ts";
 export * from "./hyparview/index.ts";
 export { OnDemandOverlay } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";

@@ -30,6 +30,7 @@ import { Neighbours } from "../neighbours.ts";
 import { delivered, MAX_HOPS, TRACED_PUBLICATION_FIELDS, withTraceOf } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import { maxLinkedPayload, refuses } from "../refusal.ts";
 
 /** Options of `Flood`. */
 export interface FloodOptions {
@@ -39,6 +40,8 @@ export interface FloodOptions {
   readonly epoch: number;
   /** Name of the overlay whose links it uses. @default "hyparview" */
   readonly overlay?: string;
+  /** The composition's `maxFrameBytes`, which limits the size of a payload. @default 1 MiB */
+  readonly frameBytes?: number;
   /** Senders that are remembered. @default 4096 */
   readonly maxOrigins?: number;
 }
@@ -64,11 +67,13 @@ export class Flood implements Broadcaster<FloodMessage> {
   readonly name = "flood";
   readonly wire: TenantWire<FloodMessage> = wiring(WIRE);
   readonly deadline: Instant = NEVER;
+  readonly #maxPayloadBytes: number;
   private readonly publisher: Publisher;
   private readonly neighbours: Neighbours;
 
   // The default of `maxOrigins` is Plumtree's.
-  constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096 }: FloodOptions) {
+  constructor({ name, epoch, overlay = "hyparview", maxOrigins = 4096, frameBytes }: FloodOptions) {
+    this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
     this.publisher = new Publisher({ name, epoch, maxOrigins });
     this.neighbours = new Neighbours(overlay);
   }
@@ -93,12 +98,7 @@ export class Flood implements Broadcaster<FloodMessage> {
         return this.#receive(message, message.hops, peer, now, effects);
       }
       case "command":
-        return this.#spread(
-          withTraceOf(input.command, this.publisher.publish(input.command, now)),
-          0,
-          NO_PEER,
-          effects,
-        );
+        return this.#publish(input.command, now, effects);
       case "signal":
         this.neighbours.onSignal(input.signal);
         this.publisher.onSignal(input.signal);
@@ -116,6 +116,12 @@ export class Flood implements Broadcaster<FloodMessage> {
   ): boolean {
     this.#receive(publication, hops, NO_PEER, now, effects);
     return this.publisher.hasSeen(publication);
+  }
+
+  #publish(command: PublishCommand, now: Instant, effects: TenantEffects<FloodMessage>): void {
+    const isTooLarge = command.payload.length > this.#maxPayloadBytes;
+    if (refuses(command, isTooLarge && "payloadTooLarge", effects)) return;
+    this.#spread(withTraceOf(command, this.publisher.publish(command, now)), 0, NO_PEER, effects);
   }
 
   #receive(

@@ -36,6 +36,7 @@ import type { Broadcaster } from "../broadcaster.ts";
 import { delivered, TRACED_PUBLICATION_FIELDS, withTraceOf } from "../publication.ts";
 import type { Publication, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import { refuses } from "../refusal.ts";
 import { resolveMailConfig } from "./config.ts";
 import type { MailConfig } from "./config.ts";
 import { PacedSender } from "./paced-sender.ts";
@@ -135,9 +136,12 @@ export class DirectMail implements Broadcaster<Mail> {
   #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Mail>): void {
     const { topic, payload, trace } = command;
     const mail: Mail = { ...this.publisher.next, type: "mail", topic, payload, hops: 1, trace };
-    if (MAIL.sizeOf(mail) > this.#config.packetBytes) return effects.drop("mailTooLarge");
     this.sender ??= new PacedSender(this.#config);
-    if (this.sender.isFull) return effects.drop("tooMuchMail");
+    const isTooLarge = MAIL.sizeOf(mail) > this.#config.packetBytes;
+    if (
+      refuses(command, isTooLarge ? "mailTooLarge" : this.sender.isFull && "tooMuchMail", effects)
+    )
+      return;
     effects.notify(delivered(withTraceOf(command, this.publisher.publish(command, now)), 0));
     const everybody = this.#sampler.sample(this.#sampler.size, NO_PEER, rng);
     this.sender.post(mail, everybody, now, effects);

@@ -99,3 +99,11 @@ export const PLUMTREE_DEFAULTS: PlumtreeConfig = PLUMTREE_OPTIONS.defaults;
 export function resolvePlumtreeConfig(partial?: Partial<PlumtreeConfig>): PlumtreeConfig {
   return PLUMTREE_OPTIONS.resolve(partial);
 }
+
+/** The options of `createGossip`, which expects concurrent publishers. @internal */
+export const GOSSIP_PLUMTREE: Partial<PlumtreeConfig> = {
+  trees: "each",
+  graftAfterMs: 500,
+  announceEveryMs: 100,
+  replaceParent: true,
+};

@@ -41,6 +41,7 @@ import { Neighbours } from "../neighbours.ts";
 import { delivered, MAX_HOPS } from "../publication.ts";
 import type { FetchedPublication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import { maxLinkedPayload, refuses } from "../refusal.ts";
 import { Announcements } from "./announcements.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
@@ -66,6 +67,8 @@ export interface PlumtreeOptions {
   readonly epoch: number;
   /** Name of the overlay whose links it uses. @default "hyparview" */
   readonly overlay?: string;
+  /** The composition's `maxFrameBytes`, which limits the size of a payload. @default 1 MiB */
+  readonly frameBytes?: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<PlumtreeConfig>;
   /**
@@ -98,6 +101,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly name = "plumtree";
   readonly wire: TenantWire<PlumtreeMessage> = wiring(WIRE);
   readonly #config: PlumtreeConfig;
+  readonly #maxPayloadBytes: number;
   private readonly publisher: Publisher;
   private readonly neighbours: Neighbours;
   private readonly trees: Trees;
@@ -118,6 +122,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const { name, epoch, overlay = "hyparview" } = options;
     const config = resolvePlumtreeConfig(options.config);
     this.#config = config;
+    this.#maxPayloadBytes = maxLinkedPayload(options.frameBytes);
     this.publisher = new Publisher({ name, epoch, maxOrigins: config.maxOrigins });
     this.neighbours = new Neighbours(overlay);
     this.trees = new Trees(config.trees, config.maxOrigins);
@@ -242,6 +247,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   }
 
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
+    const isTooLarge = command.payload.length > this.#maxPayloadBytes;
+    if (refuses(command, isTooLarge && "payloadTooLarge", effects)) return;
     const publication = this.publisher.publish(command, now);
     const tree = this.shaper.treeFor(publication.origin, now);
     const gossip = this.#deliver(publication, tree, command.askAfterMs ?? 0, 0, now, effects);

@@ -8,6 +8,7 @@
  * floor of its origin rises above it.
  * @module
  */
+import { utf8Size } from "../../../../core/codec/index.ts";
 import type { Instant, Saved } from "../../../../core/kernel/index.ts";
 import {
   Fifo,
@@ -206,15 +207,13 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     let room = maxBytes;
     for (let i = 0; i < logs.length; i++) {
       const [origin, log] = logs[(this.next + i) % logs.length] as [string, OriginLog];
-      const ranges = log.runs();
-      room -= 3 * origin.length + ORIGIN_BYTES + (ranges.length / 2) * RUN_BYTES;
+      const row = rowOf(origin, log);
+      room -= sizeOfRow(row);
       if (room < 0 && i > 0) {
         this.next = (this.next + i) % logs.length;
         return { complete: false, origins };
       }
-      const lowest = ranges.length < 2 * MAX_RUNS ? 0 : (ranges[0] as number) - 1;
-      const floor = Math.max(log.floor, lowest);
-      origins.push({ origin, epoch: log.epoch, floor, ranges });
+      origins.push(row);
     }
     this.next = 0;
     return { complete: true, origins };
@@ -233,15 +232,23 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
   }
 
   isBehind({ origins }: LogDigest): boolean {
-    return origins.some(({ origin, epoch, ranges }) => {
-      const log = this.origins.get(origin);
-      if (log === undefined || log.epoch < epoch) return ranges.length > 0;
-      if (log.epoch > epoch) return false;
-      for (let i = 0; i + 1 < ranges.length; i += 2) {
-        if (this.#lacksAny(log, ranges[i] as number, ranges[i + 1] as number)) return true;
-      }
-      return false;
-    });
+    return origins.some((theirs) => this.#isBehindIn(theirs));
+  }
+
+  /**
+   * A digest of only those origins in which another log is ahead. It includes origins that this log
+   * has never seen, which an incomplete digest could not otherwise request.
+   */
+  request({ origins }: LogDigest, maxBytes: number): LogDigest {
+    const rows: OriginDigest[] = [];
+    let room = maxBytes;
+    for (const { origin, epoch } of origins.filter((theirs) => this.#isBehindIn(theirs))) {
+      const row = rowOf(origin, this.origins.get(origin) ?? new OriginLog(epoch));
+      room -= sizeOfRow(row);
+      if (room < 0 && rows.length > 0) break;
+      rows.push(row);
+    }
+    return { complete: false, origins: rows };
   }
 
   /** The state, for a recording. */
@@ -251,6 +258,16 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
 
   restore(saved: Saved): void {
     restoreState(this, saved);
+  }
+
+  #isBehindIn({ origin, epoch, ranges }: OriginDigest): boolean {
+    const log = this.origins.get(origin);
+    if (log === undefined || log.epoch < epoch) return ranges.length > 0;
+    if (log.epoch > epoch) return false;
+    for (let i = 0; i + 1 < ranges.length; i += 2) {
+      if (this.#lacksAny(log, ranges[i] as number, ranges[i + 1] as number)) return true;
+    }
+    return false;
   }
 
   #isKept(kept: Kept): boolean {
@@ -336,6 +353,16 @@ export class RecentLog implements Reconcilable<LogDigest, Kept> {
     this.count--;
     this.byteCount -= storedSizeOf(kept.payload);
   }
+}
+
+function rowOf(origin: string, log: OriginLog): OriginDigest {
+  const ranges = log.runs();
+  const lowest = ranges.length < 2 * MAX_RUNS ? 0 : (ranges[0] as number) - 1;
+  return { origin, epoch: log.epoch, floor: Math.max(log.floor, lowest), ranges };
+}
+
+function sizeOfRow({ origin, ranges }: OriginDigest): number {
+  return utf8Size(origin) + ORIGIN_BYTES + (ranges.length / 2) * RUN_BYTES;
 }
 
 /** Whether the sender of a digest wants a publication of this origin. */

@@ -238,7 +238,9 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       return this.deltas.sendRecent(digest, from, now, effects);
     }
     this.deltas.sendMissing(digest, from, now, effects);
-    if (digest.asks && this.log.isBehind(digest)) this.#compare(from, false, effects);
+    if (!digest.asks || !this.log.isBehind(digest)) return;
+    const request = this.log.request(digest, this.#packetBytes - OVERHEAD_BYTES);
+    effects.send(from, { type: "digest", asks: false, ...request, isNew: false });
   }
 
   #onDelta(

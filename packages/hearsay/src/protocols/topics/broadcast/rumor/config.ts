@@ -132,6 +132,9 @@ export function resolveRumorConfig(partial?: Partial<RumorConfig>): RumorConfig 
   return RUMOR_OPTIONS.resolve(partial);
 }
 
+/** The options of `createGossip`. Repair delivers the rumors that expire too early. @internal */
+export const GOSSIP_RUMOR: Partial<RumorConfig> = { fanout: 2, expiry: { afterMs: 10_000 } };
+
 function parseExpiry(name: string, expiry: unknown): RumorExpiry {
   if (expiry === "none") return expiry;
   const [entry, more] = Object.entries(expiry ?? {});

@@ -40,8 +40,14 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { withTraceOf, delivered } from "../publication.ts";
-import type { Publication, PublicationId, PublishCommand } from "../publication.ts";
+import type {
+  FetchedPublication,
+  Publication,
+  PublicationId,
+  PublishCommand,
+} from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import { refuses } from "../refusal.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
@@ -128,6 +134,10 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     restoreState(this, saved);
   }
 
+  consult(isUndelivered: (id: PublicationId) => boolean): void {
+    this.publisher.isUndelivered = isUndelivered;
+  }
+
   handle(
     input: TenantInput<RumorMessage, PublishCommand>,
     now: Instant,
@@ -161,9 +171,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
    * Accepts a publication that came another way: it is delivered and spread as if a peer had sent
    * it.
    */
-  takeUp(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
-    const { topic, origin, epoch, number, payload } = publication;
-    const rumor = { topic, origin, epoch, number, payload, hops, counter: 0 };
+  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+    const { topic, origin, epoch, number, payload, ageMs } = publication;
+    const rumor = { topic, origin, epoch, number, payload, ageMs, hops, counter: 0 };
     this.#see(rumor, now, effects);
     return this.publisher.hasSeen(rumor);
   }
@@ -184,7 +194,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const { topic, payload, trace } = command;
     const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0, trace });
-    if (!this.#fits(bytes)) return effects.drop("rumorTooLarge");
+    if (refuses(command, !this.#fits(bytes) && "rumorTooLarge", effects)) return;
     this.#learn(withTraceOf(command, this.publisher.publish(command, now)), 0, bytes, now, effects);
   }
 

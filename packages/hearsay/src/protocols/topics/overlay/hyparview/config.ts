@@ -89,3 +89,6 @@ export function resolveHyParViewConfig(partial?: Partial<HyParViewConfig>): HyPa
 
 /** Name of the tenant and of the overlay in signals. */
 export const HYPARVIEW = "hyparview";
+
+/** The options of `createGossip`, which has no membership to detect failures. @internal */
+export const GOSSIP_HYPARVIEW: Partial<HyParViewConfig> = { keepAliveMs: 2000, swapMs: 600_000 };

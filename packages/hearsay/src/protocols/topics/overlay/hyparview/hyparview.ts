@@ -39,11 +39,15 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../../core/kernel/index.ts";
+import type { ContactMessage, ProbeReply } from "../contact-wire.ts";
+import { Contacts } from "../contacts.ts";
+import type { Contact } from "../contacts.ts";
 import { reportNeighbour } from "../events.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import { PendingRequests } from "../pending-requests.ts";
 import type { WakeCommand } from "../random-links/index.ts";
+import { Rendezvous } from "../rendezvous.ts";
 import { Speakers } from "../speakers.ts";
 import { View } from "../view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
@@ -69,10 +73,16 @@ export interface HyParViewOptions {
   readonly sampler?: PeerSampler;
   /** With `false`, it opens no link before a command or a peer's request. @default true */
   readonly awake?: boolean;
+  /**
+   * Milliseconds between probes of contacts and lost peers, which heal the overlay after a
+   * partition. With 0, there are no such probes, as in the paper.
+   * @default 5000; 0 with `sampler` and `swapMs`, because swaps with members heal the overlay
+   */
+  readonly rejoinMs?: number;
 }
 
 /** Joins the overlay through one of these contacts. They are tried again if all peers are lost. */
-export type HyParViewCommand = { readonly type: "join"; readonly contacts: readonly PeerEntry[] };
+export type HyParViewCommand = { readonly type: "join"; readonly contacts: readonly Contact[] };
 
 type Effects = TenantEffects<HyParViewMessage>;
 
@@ -80,12 +90,6 @@ const WIRE: TenantWire<HyParViewMessage> = {
   channel: HYPARVIEW_CHANNEL,
   messages: HYPARVIEW_MESSAGES,
 };
-
-/**
- * Contacts that HyParView remembers in case it loses all peers. Further ones are ignored. One live
- * contact is enough.
- */
-const MAX_CONTACTS = 16;
 
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
   readonly name: string = HYPARVIEW;
@@ -103,7 +107,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   private isAwake: boolean;
   private swapAt: Instant = NEVER;
   private dueAt: Instant = NEVER;
-  private contacts: readonly PeerEntry[] = [];
+  private readonly contacts: Contacts;
+  private readonly rendezvous: Rendezvous;
 
   constructor(options: HyParViewOptions) {
     const { self, peers, sampler } = options;
@@ -117,6 +122,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.requests = new PendingRequests(config, peers);
     this.shuffler = new Shuffler(config, self, peers, this.activeView, this.passiveView);
     this.#self = self;
+    const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
+    this.contacts = new Contacts(self, options.rejoinMs ?? (swapsWithMembers ? 0 : undefined));
+    this.rendezvous = new Rendezvous(self);
     this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
   }
 
@@ -150,9 +158,17 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   ): void {
     switch (input.type) {
       case "message":
-        if (input.peer === NO_PEER) return effects.drop("unknownPeer");
-        this.#wake(now, rng);
-        this.#onMessage(input.message, input.peer, now, rng, effects);
+        if (input.message.type === "probe") {
+          effects.sendTo(input.from, this.rendezvous.answer(input.message, now, rng), "alone");
+        } else if (input.message.type === "probeReply") {
+          this.#onProbeReply(input.message, now, rng, effects);
+        } else {
+          // A shuffle ends at a random node, which a node without membership rarely knows.
+          const isAwaited = input.message.type === "shuffleReply" && this.shuffler.awaitsReply;
+          if (input.peer === NO_PEER && !isAwaited) return effects.drop("unknownPeer");
+          this.#wake(now, rng);
+          this.#onMessage(input.message, input.peer, now, rng, effects);
+        }
         break;
       case "timeout":
         if (now < this.deadline) return;
@@ -172,7 +188,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
         this.#wake(now, rng);
         if (input.command.type === "wake") this.#fill(now, rng, effects);
         else {
-          this.contacts = input.command.contacts.slice(0, MAX_CONTACTS);
+          this.contacts.set(input.command.contacts, now, rng, effects);
           this.#join(now, rng, effects);
         }
         break;
@@ -184,7 +200,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
         return;
     }
     this.dueAt = earlier(
-      earlier(this.requests.deadline, this.swapAt),
+      earlier(this.requests.deadline, earlier(this.swapAt, this.contacts.deadline)),
       earlier(this.shuffler.deadline, this.keepAlive?.deadline ?? NEVER),
     );
   }
@@ -201,15 +217,13 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (this.isAwake) return;
     this.isAwake = true;
     this.#startTimers(now, rng);
-    if (this.#sampler === undefined) return;
-    const members = new Speakers(HYPARVIEW_CHANNEL, this.#peers, this.#sampler);
-    for (const peer of members.sample(this.#config.passiveSize, NO_PEER, rng)) {
+    for (const peer of this.#members()?.sample(this.#config.passiveSize, NO_PEER, rng) ?? []) {
       this.shuffler.keep(peer, rng);
     }
   }
 
   #onMessage(
-    message: HyParViewMessage,
+    message: Exclude<HyParViewMessage, ContactMessage>,
     peer: PeerId,
     now: Instant,
     rng: Rng,
@@ -246,6 +260,26 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     }
   }
 
+  #onProbeReply(reply: ProbeReply, now: Instant, rng: Rng, effects: Effects): void {
+    const outcome = this.contacts.onReply(reply, effects);
+    if (outcome === undefined) return;
+    const { sender, referrals, isBusy } = reply;
+    const isAlone = this.activeView.size === 0 && !this.requests.isWaiting;
+    this.shuffler.keepEntries(referrals, rng);
+    if (outcome === "found" || isAlone) {
+      // A contact that accepted a crowd would drop each newcomer before its walks have ended.
+      const entry = isBusy ? (referrals[0] ?? sender) : sender;
+      this.#request(entry, isAlone ? PRIORITY.join : PRIORITY.high, now, effects);
+    }
+    this.#fill(now, rng, effects);
+  }
+
+  #request({ name, address }: PeerEntry, priority: number, now: Instant, effects: Effects): void {
+    const peer = this.#peers.intern(name, address);
+    if (!this.activeView.has(peer)) this.requests.request(peer, priority, now, effects);
+    this.#peers.release(peer);
+  }
+
   /** A peer asks for a link. */
   #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
     const isNew = !this.activeView.has(peer);
@@ -263,6 +297,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     for (;;) {
       const late = this.requests.takeLate(now);
       if (late === NO_PEER) break;
+      this.contacts.lose(entryOf(late, this.#peers), now, rng);
       effects.unlink(late);
       this.passiveView.delete(late);
     }
@@ -270,6 +305,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       const silent = this.keepAlive.beat(this.activeView.members, now);
       for (const peer of this.activeView.members) effects.sendLinked(peer, { type: "beat" });
       for (const peer of silent) {
+        this.contacts.lose(entryOf(peer, this.#peers), now, rng);
         this.#drop(peer, effects);
         effects.unlink(peer);
       }
@@ -277,6 +313,11 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (this.shuffler.isDue(now)) {
       this.requests.clearBackoffs();
       this.shuffler.shuffle(now, rng, effects);
+    }
+    const { size, limit } = this.activeView;
+    // A few nodes that are linked only to each other would be refused by all full views forever.
+    if (this.contacts.onTimeout(size === 0, now, rng, effects) && size < limit - 1) {
+      this.#insist(this.passiveView.pick(NO_PEER, rng), now, effects);
     }
     if (now >= this.swapAt) this.#swap(now, rng, effects);
     this.#fill(now, rng, effects);
@@ -286,8 +327,19 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   #swap(now: Instant, rng: Rng, effects: Effects): void {
     this.swapAt = later(now, this.#config.swapMs);
     if (!this.activeView.isFull) return;
-    const spare = this.requests.choose(this.passiveView.members, rng);
-    if (spare !== NO_PEER) this.requests.request(spare, PRIORITY.high, now, effects);
+    // After a long partition, only membership knows the other side.
+    const [member] = this.#members()?.sample(1, NO_PEER, rng) ?? [];
+    this.#insist(member ?? this.requests.choose(this.passiveView.members, rng), now, effects);
+  }
+
+  /** Sends a request that cannot be refused. */
+  #insist(peer: PeerId, now: Instant, effects: Effects): void {
+    if (peer === NO_PEER || this.activeView.has(peer)) return;
+    this.requests.request(peer, PRIORITY.high, now, effects);
+  }
+
+  #members(): PeerSampler | undefined {
+    return this.#sampler && new Speakers(HYPARVIEW_CHANNEL, this.#peers, this.#sampler);
   }
 
   /** The link for a pending request is up. */
@@ -306,7 +358,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     const asked = this.requests.end(peer);
     if (!this.#drop(peer, effects) && !asked) return;
     if (reason === "closed") this.shuffler.keep(peer, rng);
-    else this.passiveView.delete(peer);
+    else {
+      this.contacts.lose(entryOf(peer, this.#peers), now, rng);
+      this.passiveView.delete(peer);
+    }
     this.#fill(now, rng, effects);
   }
 
@@ -320,6 +375,8 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "peerDown":
         this.passiveView.delete(signal.peer);
         if (this.requests.end(signal.peer) || this.#drop(signal.peer, effects)) {
+          if (signal.reason === "failed")
+            this.contacts.lose(entryOf(signal.peer, this.#peers), now, rng);
           effects.unlink(signal.peer);
           this.#fill(now, rng, effects);
         }
@@ -356,6 +413,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       effects.unlink(dropped);
     }
     this.activeView.add(peer);
+    this.contacts.forgetLost(this.#peers.addressOf(peer));
     this.passiveView.delete(peer);
     reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
   }
@@ -374,19 +432,17 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
 
   /** Asks a random contact for a link. Without contacts, asks a member of the cluster. */
   #join(now: Instant, rng: Rng, effects: Effects): void {
-    const { activeView: active, requests } = this;
+    const { requests } = this;
     const peers = this.#peers;
     if (requests.isWaiting) return;
-    const others = this.contacts.filter(({ name }) => name !== this.#self.name);
+    this.contacts.retrySoon(now);
+    const others = this.contacts.named;
     if (others.length === 0) {
       const [member] = this.#sampler?.sample(1, NO_PEER, rng) ?? [];
       if (member === undefined || !peers.understands(member, HYPARVIEW_CHANNEL)) return;
       return requests.request(member, PRIORITY.high, now, effects);
     }
-    const { name, address } = others[rng.below(others.length)] as PeerEntry;
-    const contact = peers.intern(name, address);
-    if (!active.has(contact)) requests.request(contact, PRIORITY.join, now, effects);
-    peers.release(contact);
+    this.#request(others[rng.below(others.length)] as PeerEntry, PRIORITY.join, now, effects);
   }
 
   /** This node is the contact of `peer`. */

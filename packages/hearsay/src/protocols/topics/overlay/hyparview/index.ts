@@ -1,4 +1,9 @@
-export { HYPARVIEW, HYPARVIEW_DEFAULTS, resolveHyParViewConfig } from "./config.ts";
+export {
+  GOSSIP_HYPARVIEW,
+  HYPARVIEW,
+  HYPARVIEW_DEFAULTS,
+  resolveHyParViewConfig,
+} from "./config.ts";
 export type { HyParViewConfig } from "./config.ts";
 export { HyParView } from "./hyparview.ts";
 export type { HyParViewCommand, HyParViewOptions } from "./hyparview.ts";

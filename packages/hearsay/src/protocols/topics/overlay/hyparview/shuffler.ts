@@ -30,6 +30,8 @@ export class Shuffler {
   /** What our last shuffle has sent of the passive view. */
   private sent: readonly PeerId[] = [];
   private answers = 0;
+  /** Whether the last shuffle is unanswered. */
+  awaitsReply = false;
 
   constructor(config: HyParViewConfig, self: PeerEntry, peers: Peers, active: View, passive: View) {
     this.#config = config;
@@ -60,6 +62,7 @@ export class Shuffler {
     const next = this.#active.pick(NO_PEER, rng);
     if (next === NO_PEER) return;
     const { shuffleActive, shufflePassive, activeWalk } = this.#config;
+    this.awaitsReply = true;
     this.sent = this.#passive.sample(shufflePassive, NO_PEER, rng);
     const chosen = [...this.#active.sample(shuffleActive, next, rng), ...this.sent];
     const entries = chosen.map((peer) => entryOf(peer, this.#peers));
@@ -92,6 +95,12 @@ export class Shuffler {
   onReply(entries: readonly PeerEntry[], rng: Rng): void {
     this.#merge(entries, this.sent, rng);
     this.sent = [];
+    this.awaitsReply = false;
+  }
+
+  /** Like `keep`, for peers that a message names. */
+  keepEntries(entries: readonly PeerEntry[], rng: Rng): void {
+    this.#merge(entries, NONE, rng);
   }
 
   /** Adds a peer to the passive view. If that is full, it replaces a random one. */

@@ -16,6 +16,8 @@ import { channelMessage, list, uint8 } from "../../../../core/codec/index.ts";
 import type { WireMessage } from "../../../../core/codec/index.ts";
 import { registeredChannel } from "../../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../../core/kernel/index.ts";
+import { contactMessages } from "../contact-wire.ts";
+import type { ContactMessage } from "../contact-wire.ts";
 import { PEER_ENTRY } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 
@@ -57,7 +59,13 @@ export interface ShuffleReply {
   readonly entries: readonly PeerEntry[];
 }
 
-export type HyParViewMessage = Neighbour | Bare | ForwardJoin | Shuffle | ShuffleReply;
+export type HyParViewMessage =
+  | Neighbour
+  | Bare
+  | ForwardJoin
+  | Shuffle
+  | ShuffleReply
+  | ContactMessage;
 
 function bare(kind: number, type: Bare["type"]): WireMessage<Bare> {
   return channelMessage<Bare>(HYPARVIEW_CHANNEL, kind, type, {});
@@ -81,4 +89,5 @@ export const HYPARVIEW_MESSAGES: readonly MessageType<HyParViewMessage>[] = [
     entries: list(PEER_ENTRY, MAX_SHUFFLED),
   }),
   bare(8, "beat"),
+  ...contactMessages(HYPARVIEW_CHANNEL),
 ];

@@ -121,6 +121,9 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
     },
   );
 
+/** The options of `createGossip`: views fill, and lose dead peers, within seconds. @internal */
+export const GOSSIP_SAMPLING: PeerSamplingOptions = { intervalMs: 1000 };
+
 const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
 
 /** @throws HearsayError `ERR_OPTION` */
@@ -141,7 +144,7 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
   const { viewSize = preset === "cyclon" ? 35 : defaults.viewSize } = given;
   const { intervalMs = defaults.intervalMs } = given;
   const timeoutMs = Math.min(defaults.timeoutMs, intervalMs);
-  return resolve({ timeoutMs, ...defaultsOf(preset, viewSize), ...given, viewSize });
+  return resolve({ timeoutMs, ...defaultsOf(preset, viewSize, given), ...given, viewSize });
 }
 
 type PresetDefaults = Omit<
@@ -149,7 +152,27 @@ type PresetDefaults = Omit<
   "viewSize" | "propagation" | "removesSilent" | "intervalMs" | "timeoutMs"
 >;
 
-function defaultsOf(preset: SamplingPreset, viewSize: number): PresetDefaults {
+/** H and S follow the given options, so that a preset never causes an invalid combination. */
+function defaultsOf(
+  preset: SamplingPreset,
+  viewSize: number,
+  given: Partial<PeerSamplingConfig>,
+): PresetDefaults {
+  const defaults = presetOf(preset, viewSize);
+  const { exchangeSize = defaults.exchangeSize } = given;
+  const {
+    healing = Math.max(0, Math.min(defaults.healing, exchangeSize - (given.swapping ?? 0))),
+  } = given;
+  // Cyclon replaces all entries that it has sent, whatever its shuffle length.
+  const swapping = preset === "cyclon" ? exchangeSize : defaults.swapping;
+  return {
+    ...defaults,
+    healing,
+    swapping: Math.max(0, Math.min(swapping, exchangeSize - healing)),
+  };
+}
+
+function presetOf(preset: SamplingPreset, viewSize: number): PresetDefaults {
   const half = Math.max(1, Math.floor(viewSize / 2));
   const shared: PresetDefaults = {
     exchangeSize: half,

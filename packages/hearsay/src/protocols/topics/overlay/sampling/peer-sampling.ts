@@ -37,8 +37,12 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../../core/kernel/index.ts";
+import type { ProbeReply } from "../contact-wire.ts";
+import { Contacts, hasName } from "../contacts.ts";
+import type { Contact } from "../contacts.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
+import { Rendezvous } from "../rendezvous.ts";
 import { AgedView } from "./aged-view.ts";
 import { resolvePeerSamplingConfig } from "./config.ts";
 import type { PeerSamplingConfig, PeerSamplingOptions } from "./config.ts";
@@ -51,6 +55,12 @@ export interface PeerSamplingInit {
   readonly self: PeerEntry;
   readonly peers: Peers;
   readonly config?: PeerSamplingOptions;
+  /**
+   * Milliseconds between probes of contacts and lost peers, which heal the overlay after a
+   * partition. With 0, there are no such probes, as in the paper.
+   * @default 5000
+   */
+  readonly rejoinMs?: number;
 }
 
 /**
@@ -58,18 +68,13 @@ export interface PeerSamplingInit {
  */
 export interface PeerSamplingCommand {
   readonly type: "join";
-  readonly contacts: readonly PeerEntry[];
+  readonly contacts: readonly Contact[];
 }
 
 type Effects = TenantEffects<PeerSamplingMessage>;
 
 /** Name of the tenant. */
 export const PEER_SAMPLING = "peerSampling";
-/**
- * Contacts that peer sampling remembers in case it loses all peers. Further ones are ignored. One
- * live contact is enough.
- */
-const MAX_CONTACTS = 16;
 /**
  * Requests that a node answers between two of its own exchanges; on average, one arrives. More are
  * not answered (`tooManyRequests`). The limit lets one contact serve many joins at once.
@@ -97,6 +102,8 @@ const NOTHING: Offer = { entries: [], sent: [] };
 /** An exchange that we have begun. */
 interface Pending {
   readonly peer: PeerId;
+  /** The peer may leave the view, and the table of peers, before the exchange ends. */
+  readonly entry: PeerEntry;
   readonly number: number;
   readonly sent: readonly PeerId[];
   readonly endsAt: Instant;
@@ -109,7 +116,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   readonly #peers: Peers;
   readonly #config: PeerSamplingConfig;
   private readonly view: AgedView;
-  private contacts: readonly PeerEntry[] = [];
+  private readonly contacts: Contacts;
+  private readonly rendezvous: Rendezvous;
   private pending: Pending | undefined;
   private nextAt: Instant = NEVER;
   /** Answered since our last exchange. */
@@ -118,16 +126,18 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   private isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ self, peers, config }: PeerSamplingInit) {
+  constructor({ self, peers, config, rejoinMs }: PeerSamplingInit) {
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);
+    this.contacts = new Contacts(self, rejoinMs);
+    this.rendezvous = new Rendezvous(self);
     this.view = new AgedView(this.#config, peers);
   }
 
   get deadline(): Instant {
     const { endsAt = NEVER } = this.pending ?? {};
-    return earlier(this.nextAt, endsAt);
+    return earlier(earlier(this.nextAt, endsAt), this.contacts.deadline);
   }
 
   /** Peers in the view. */
@@ -165,16 +175,27 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   ): void {
     switch (input.type) {
       case "message":
+        if (input.message.type === "probe") {
+          return effects.sendTo(
+            input.from,
+            this.rendezvous.answer(input.message, now, rng),
+            "alone",
+          );
+        }
+        if (input.message.type === "probeReply")
+          return this.#onProbeReply(input.message, now, effects);
         if (input.message.type === "sampleReply") return this.#onReply(input.message, rng, effects);
         return this.#onRequest(input.message, input.from, input.peer, rng, effects);
       case "timeout":
-        if (this.pending !== undefined && now >= this.pending.endsAt) this.#giveUp(now);
+        if (this.pending !== undefined && now >= this.pending.endsAt) this.#giveUp(now, rng);
+        this.contacts.onTimeout(this.view.size === 0, now, rng, effects);
         if (now >= this.nextAt) this.#exchange(now, rng, effects);
         return;
       case "signal":
         return this.#onSignal(input.signal);
       case "command":
-        return this.#join(input.command.contacts, now);
+        this.contacts.set(input.command.contacts, now, rng, effects);
+        return this.#join(input.command.contacts.filter(hasName), now);
       case "start":
         // At a random time within the first interval: nodes that start together exchange apart.
         this.nextAt = later(now, rng.unit() * this.#config.intervalMs);
@@ -194,13 +215,14 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.nextAt = later(now, intervalMs - sooner);
     this.isJoining = false;
     this.requests = 0;
-    if (view.size === 0) this.#add(this.contacts, OLDEST);
-    if (view.size === 0) return;
+    if (view.size === 0) this.#add(this.contacts.named, OLDEST);
+    if (view.size === 0) return this.contacts.retrySoon(now);
     const peer = peerSelection === "tail" ? view.oldest() : view.any(rng);
+    const entry = entryOf(peer, this.#peers);
     if (replacesTarget) view.delete(peer);
     const { entries, sent } = propagation === "pull" ? NOTHING : this.#offer(true, rng);
     const number = rng.below(NUMBERS);
-    this.pending = { peer, number, sent, endsAt: later(now, timeoutMs) };
+    this.pending = { peer, entry, number, sent, endsAt: later(now, timeoutMs) };
     const wants = propagation !== "push";
     effects.send(peer, { type: "sampleRequest", number, wants, entries });
   }
@@ -238,12 +260,26 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
    * The peer has not answered. It stays in the view if this node's timer was late, because the
    * answer may be unread.
    */
-  #giveUp(now: Instant): void {
-    const { peer, endsAt } = this.pending as Pending;
+  #giveUp(now: Instant, rng: Rng): void {
+    const { peer, entry, endsAt } = this.pending as Pending;
     const { removesSilent, timeoutMs } = this.#config;
     this.pending = undefined;
     this.view.grow();
-    if (removesSilent && now - endsAt <= timeoutMs / 2) this.view.delete(peer);
+    if (now - endsAt > timeoutMs / 2) return;
+    this.contacts.lose(entry, now, rng);
+    if (removesSilent) this.view.delete(peer);
+  }
+
+  /** Takes one peer into the view. A referral is preferred, so that a contact is not in all views. */
+  #onProbeReply(reply: ProbeReply, now: Instant, effects: Effects): void {
+    const outcome = this.contacts.onReply(reply, effects);
+    if (outcome === undefined) return;
+    const { view } = this;
+    const { sender, referrals, isBusy } = reply;
+    if (view.size === 0) return this.#join(isBusy ? [...referrals, sender] : [sender], now);
+    const entry = outcome === "found" && !isBusy ? sender : (referrals[0] ?? sender);
+    if (view.isFull && !view.hasAddress(entry.address)) view.delete(view.oldest());
+    this.#add([entry], 0);
   }
 
   #merge(entries: readonly AgedEntry[], sent: readonly PeerId[], rng: Rng, effects: Effects): void {
@@ -269,7 +305,6 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   /** The first exchange of a node without peers comes at once. */
   #join(contacts: readonly PeerEntry[], now: Instant): void {
     const wasEmpty = this.view.size === 0;
-    this.contacts = contacts.slice(0, MAX_CONTACTS);
     this.#add(contacts, OLDEST);
     if (!wasEmpty || this.view.size === 0) return;
     this.isJoining = true;

@@ -21,6 +21,8 @@ import {
 import type { Field } from "../../../../core/codec/index.ts";
 import { MAX_NAME_BYTES, registeredChannel } from "../../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../../core/kernel/index.ts";
+import { contactMessages } from "../contact-wire.ts";
+import type { ContactMessage } from "../contact-wire.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
@@ -51,7 +53,7 @@ export interface SamplingReply {
   readonly entries: readonly AgedEntry[];
 }
 
-export type PeerSamplingMessage = SamplingRequest | SamplingReply;
+export type PeerSamplingMessage = SamplingRequest | SamplingReply | ContactMessage;
 
 export const AGED_ENTRY: Field<AgedEntry> = record<AgedEntry>({
   name: text(MAX_NAME_BYTES),
@@ -69,4 +71,5 @@ export const PEER_SAMPLING_MESSAGES: readonly MessageType<PeerSamplingMessage>[]
     number: uint32(),
     entries: list(AGED_ENTRY, MAX_EXCHANGED),
   }),
+  ...contactMessages(PEER_SAMPLING_CHANNEL),
 ];
