@@ -133,7 +133,7 @@ export function hyparviewTenants(
   const given = Object.fromEntries(names.map((option) => [option, parameters[option]]));
   const config = resolveHyParViewConfig(given);
   return ({ self, name, peers }) =>
-    new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config });
+    new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config, rejoinMs: 0 });
 }
 
 /** Lets nodes join one after the other until there are `n`, and then lets the overlay settle. */

@@ -11,7 +11,10 @@ import type { OptionSpec } from "../option-table.ts";
 
 const OPTIONS = {
   maxOrigins: whole(4096, "origins whose publications are remembered"),
-} satisfies Record<keyof Omit<FloodOptions, "name" | "epoch" | "overlay">, OptionSpec>;
+} satisfies Record<
+  keyof Omit<FloodOptions, "name" | "epoch" | "overlay" | "frameBytes">,
+  OptionSpec
+>;
 
 const SPREAD = broadcastExperiment({
   name: "spread",

@@ -101,7 +101,12 @@ class SamplingLab {
       size: start === "growing" ? 1 : n,
       ...networkOf(parameters),
       tenants: ({ self, name, peers }: CrowdContext): Tenant[] => [
-        new PeerSampling({ self: { name, address: peers.addressOf(self) }, peers, config }),
+        new PeerSampling({
+          self: { name, address: peers.addressOf(self) },
+          peers,
+          config,
+          rejoinMs: 0,
+        }),
       ],
     });
   }

@@ -87,7 +87,9 @@ class Bench {
       case "send":
         return [`${this.peers.nameOf(effect.peer)}: ${words(effect.message)}`];
       case "notify":
-        return [deliveredWords(effect.event)];
+        return [
+          effect.event.type === "delivered" ? deliveredWords(effect.event) : effect.event.type,
+        ];
       case "drop":
         return [`drop ${effect.reason}`];
       default:
@@ -408,7 +410,7 @@ describe("a connection limit", () => {
 describe("of bad input", () => {
   test("what is too large for a packet is refused at its origin, and counted where it comes", () => {
     const bench = new Bench({ packetBytes: 200 });
-    expect(bench.publish("x".repeat(200))).toEqual(["drop rumorTooLarge"]);
+    expect(bench.publish("x".repeat(200))).toEqual(["drop rumorTooLarge", "publishRefused"]);
     expect(bench.publish("x")).toEqual(["delivered t self1 at 0"]);
     const large = rumor(1, { payload: new Uint8Array(200) });
     expect(bench.hears("a", tell(large))[0]).toBe("drop rumorTooLarge");

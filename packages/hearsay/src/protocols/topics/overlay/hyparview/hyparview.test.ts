@@ -35,7 +35,7 @@ class Bench {
     const live = [...members].map((name) => this.peer(name));
     for (const peer of live) this.peers.setChannels(peer, parseChannels("v"));
     const sampler = { size: live.length, sample: (count: number) => live.slice(0, count) };
-    this.machine = new HyParView({ self, peers: this.peers, config, sampler });
+    this.machine = new HyParView({ self, peers: this.peers, config, sampler, rejoinMs: 0 });
     this.put({ type: "start", channels: 0 as ChannelSet });
   }
 
