@@ -34,6 +34,8 @@ export class HostedProgram {
   readonly disk: VirtualDisk;
   /** `undefined` until the latest process has created a node. */
   latest: LatestNode | undefined;
+  /** Set if the latest process has created a gossip node. The reference is weak, so that a closed node is freed. */
+  gossip: WeakRef<{ stop(): Promise<void> }> | undefined;
   readonly #fleet: Fleet;
   #globals: ProcessGlobals | undefined;
   #nextPort = FIRST_FREE_PORT;
@@ -59,6 +61,7 @@ export class HostedProgram {
     this.kill();
     const startsAt = (STARTUP_MS + rng.below(STARTUP_MS)) * (1 << rng.below(MAX_DOUBLINGS));
     this.latest = undefined;
+    this.gossip = undefined;
     if (virtual === undefined) return this.host.boot({ startsAt });
     const loop = this.host.boot({ startsAt, enter: (task) => runIn(globals, task) });
     const globals: ProcessGlobals = new ProcessGlobals(loop, virtual.rng, virtual.nodes);

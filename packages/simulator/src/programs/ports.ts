@@ -34,7 +34,8 @@ export function virtualPorts(
     rng,
     resolver: resolverOf(fleet),
     advertisable: (bound) => bound,
-    transport: (host, port, tcpOnly) => program.transport(loop, host, port, tcpOnly, onClosed),
+    transport: (host, port, tcpOnly = false) =>
+      program.transport(loop, host, port, tcpOnly, onClosed),
     snapshots: (directory) => program.disk.directory(directory, loop),
     process: (_, bound) => ({ token: `${run}`, socket: `${program.host.index}@${bound}` }),
     aead: virtualAead,

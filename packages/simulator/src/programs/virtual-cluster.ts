@@ -17,9 +17,10 @@
  * @module
  */
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Database, Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import { HearsayNode, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
+import type { Database, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import { Gossip, HearsayNode, noop, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
 import type {
+  GossipOptions,
   NodeOptions,
   Ports,
   ResolvedNodeOptions,
@@ -194,6 +195,20 @@ export class VirtualCluster {
   }
 
   /**
+   * Creates a node of `hearsay/gossip` on a virtual machine with the same name, without starting
+   * it. Seeds may be names of nodes. To restart the node, `kill` it and create it again.
+   * @throws HearsayError `ERR_STATE` if a node with this name is running, and any error of
+   *   `createGossip`
+   */
+  createGossip<const Tenants extends readonly Tenant[] = []>(
+    options: GossipOptions<Tenants> & { readonly name: string },
+  ): Gossip<Tenants> {
+    const name = options?.name;
+    if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
+    return this.#gossipOn(this.#boot(name, { main: noop }), options);
+  }
+
+  /**
    * Creates and starts a node, and runs `program` with it. If the program throws, the test's `run`
    * rejects.
    */
@@ -212,7 +227,8 @@ export class VirtualCluster {
   /**
    * Starts a process on the machine `name`. The process calls `main` as soon as virtual time
    * advances. Inside `main`, `createNode()` and `sharedNode()` return virtual nodes, which by
-   * default are named after their machine and discover each other. If `main` throws, the test's
+   * default are named after their machine and discover each other. `createGossip()` returns a
+   * virtual node, too. If `main` throws, the test's
    * `run` rejects.
    * @throws HearsayError `ERR_STATE` without the option `globals`, or if a node is running on
    *   this machine
@@ -326,8 +342,9 @@ export class VirtualCluster {
    *   not created its node yet
    */
   node(name: string): HearsayNode {
-    const { latest } = this.#hostedOf(name);
+    const { latest, gossip } = this.#hostedOf(name);
     if (latest !== undefined) return latest.node;
+    if (gossip !== undefined) throw runsGossip(name);
     const message = `the program on ${name} has not created a node: let time pass first, with sleep() or until()`;
     throw new HearsayError("ERR_STATE", message);
   }
@@ -358,6 +375,7 @@ export class VirtualCluster {
   async restart(target: NodeOrName): Promise<HearsayNode> {
     const hosted = this.#hostedOf(target);
     const { name, alive } = hosted.host;
+    if (hosted.gossip !== undefined) throw runsGossip(name);
     const launch = this.#launches.get(name) as Launch;
     if (alive) await this.kill(name);
     this.#story.log("test", `restart ${name}`);
@@ -491,13 +509,7 @@ export class VirtualCluster {
     const resolved = resolveNodeOptions(
       isPlatforms ? { ...own, discovery: this.#registry.providerFor(machine) } : own,
     );
-    if (resolved.transport !== undefined) {
-      throw optionError(
-        "transport",
-        "no transport, because a virtual cluster provides its own",
-        resolved.transport,
-      );
-    }
+    refuseTransport(resolved.transport);
     return resolved as ResolvedNodeOptions;
   }
 
@@ -539,18 +551,40 @@ export class VirtualCluster {
       this.#execute(hosted, () => node.start());
       return node;
     };
-    return { createNode, sharedNode };
+    const createGossip: SimulatedNodes["createGossip"] = (options) => {
+      checkAlive();
+      if (hosted.host.alive) throw stillRunning(name);
+      return this.#gossipOn(hosted, options);
+    };
+    return { createNode, createGossip, sharedNode };
+  }
+
+  #gossipOn<Tenants extends readonly Tenant[]>(
+    hosted: HostedProgram,
+    options: GossipOptions<Tenants>,
+  ): Gossip<Tenants> {
+    refuseTransport(options.transport);
+    const { host, globals } = hosted;
+    const gossip = runIn(globals, () => new Gossip(options, this.#portsOf(hosted, noop)));
+    if (globals !== undefined) bindTo(globals, gossip);
+    hosted.gossip = new WeakRef(gossip);
+    this.#machines.set(gossip, host.name);
+    return gossip;
+  }
+
+  #portsOf(hosted: HostedProgram, onClosed: () => void): Ports {
+    const { loop } = hosted.host;
+    return {
+      ...virtualPorts(hosted, loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, onClosed),
+      // What a handler throws ends the test, unless the application listens for it.
+      unheard: ({ cause }) => this.#runs.fail(cause),
+    };
   }
 
   /** Creates a node in the latest process of a machine. */
   #nodeOn(hosted: HostedProgram, options: NodeOptions, resolved: ResolvedNodeOptions): HearsayNode {
     const { host, globals } = hosted;
-    const release = (): void => latest.release();
-    const ports: Ports = {
-      ...virtualPorts(hosted, host.loop, this.#rng.fork(), ++this.#nodesMade, this.#fleet, release),
-      // What a handler throws ends the test, unless the application listens for it.
-      unheard: ({ cause }) => this.#runs.fail(cause),
-    };
+    const ports: Ports = this.#portsOf(hosted, () => latest.release());
     const node = this.#construct(globals, options, resolved, ports);
     // Adapters use no random numbers, so sharing the generator does not change a run.
     Object.defineProperty(node, PLATFORM, { value: new VirtualPlatform(host.loop, ports.rng) });
@@ -586,7 +620,7 @@ export class VirtualCluster {
   }
 
   #kill(hosted: HostedProgram): void {
-    const node = hosted.latest?.node;
+    const node = hosted.gossip?.deref() ?? hosted.latest?.node;
     hosted.kill();
     // Nothing of the process runs any more: this only settles promises, and the cluster need not wait for that.
     node?.stop().catch((error: unknown) => this.#runs.fail(error));
@@ -608,6 +642,21 @@ export class VirtualCluster {
 function withinOf(options: WaitOptions, byDefault: string): number | string {
   WAIT_OPTIONS.resolve(options);
   return options.within ?? byDefault;
+}
+
+function refuseTransport(transport: unknown): void {
+  if (transport !== undefined) {
+    throw optionError(
+      "transport",
+      "no transport, because a virtual cluster provides its own",
+      transport,
+    );
+  }
+}
+
+function runsGossip(name: string): HearsayError {
+  const message = `${name} runs a gossip node: keep the result of createGossip(). To restart it, call kill(), and then createGossip() or spawn()`;
+  return new HearsayError("ERR_STATE", message);
 }
 
 function stillRunning(name: string): HearsayError {

@@ -114,7 +114,7 @@ export interface Ports {
   /** `undefined` if a node that binds `host` has only one address. `guess` is the address that `choice` has guessed. @internal */
   readonly networks?: (host: string, guess: Address | undefined) => HostNetworks | undefined;
   /** Creates the platform's transport, such as UDP and TCP, or only TCP. */
-  readonly transport: (host: string, port: number, tcpOnly: boolean) => Transport;
+  readonly transport: (host: string, port: number, tcpOnly?: boolean) => Transport;
   /**
    * Stores snapshots of maps in a directory. Without this method, the platform does not support
    * snapshot directories.

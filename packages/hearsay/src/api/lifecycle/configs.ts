@@ -21,6 +21,7 @@ import { AGGREGATES_DEFAULTS } from "../aggregates/aggregates.ts";
 import { deliveryConfigs } from "../topics/delivery-options.ts";
 import type { DeliveryConfigs } from "../topics/delivery-options.ts";
 import type { Blueprint, Boot } from "./blueprint.ts";
+import { datagramBytesOf } from "./node-wire.ts";
 
 export interface Configs extends Pick<
   Blueprint,
@@ -33,15 +34,11 @@ export interface Configs extends Pick<
   readonly topics: DeliveryConfigs | undefined;
 }
 
-// memberlist's compound takes 2 bytes, and 2 for each part; the rest is our margin.
-/** What a packet spends on a message beside the message: headers of a compound, with room to spare. */
-const PACKET_MARGIN_BYTES = 16;
-
 /** @throws HearsayError `ERR_OPTION` */
 export function configsOf(blueprint: Omit<Blueprint, keyof Boot>): Configs {
   const { topics, aggregates, maps, detection, state } = blueprint;
   const composition = resolveCompositionConfig(blueprint.composition);
-  const packetBytes = composition.packetBytes - blueprint.envelopeBytes - PACKET_MARGIN_BYTES;
+  const packetBytes = datagramBytesOf(composition.packetBytes, blueprint.envelopeBytes);
   return {
     composition,
     datagramBytes: packetBytes,

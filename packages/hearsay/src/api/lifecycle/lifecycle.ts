@@ -9,13 +9,12 @@
  *
  * @module
  */
-import { StreamEnvelope } from "../../core/codec/index.ts";
 import { HearsayError, LazySet } from "../../core/kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
 import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { chooseOwnAddress } from "../discovery/own-address.ts";
-import { Driver } from "../host/driver.ts";
+import type { Driver } from "../host/driver.ts";
 import type { UnreferencedHandles } from "../host/managed-node.ts";
 import { Emitter } from "../events/emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
@@ -30,7 +29,8 @@ import type { Outcome } from "../events/outcomes.ts";
 import { blueprintOf } from "./blueprint.ts";
 import { configsOf } from "./configs.ts";
 import type { ResolvedNodeOptions } from "./engine.ts";
-import { logChosenAddress, reportConflict, reportRefusal } from "./reports.ts";
+import { makeDriver } from "./make-driver.ts";
+import { reportConflict, reportStart } from "./reports.ts";
 import { compose } from "./running-node.ts";
 import type { RunningNode } from "./running-node.ts";
 import { knowsOthers } from "./seeds.ts";
@@ -235,7 +235,9 @@ export class Lifecycle implements ShutdownNode {
       );
       const own = search && (await search);
       if (this.#isStopped()) throw stopped();
-      this.#driver = this.#makeDriver();
+      this.#driver = makeDriver(this.#options, this.#ports, this.wire, this.#troubles, (event) =>
+        this.#onEvent(event),
+      );
       const driver = this.#driver;
       if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
       const bound = await driver.bind();
@@ -263,7 +265,7 @@ export class Lifecycle implements ShutdownNode {
 
   #begin(running: RunningNode, bound: Address, options: Options): void {
     const { driver, machine, handler, seeds, warnings } = running;
-    const { advertise, discovery, logger, transport, wire } = options;
+    const { discovery, logger } = options;
     driver.start(machine, handler);
     running.exits.name(true);
     this.#removeExitHandler = this.#ports.onExit?.(() => {
@@ -272,13 +274,7 @@ export class Lifecycle implements ShutdownNode {
       running.exits.announceExit();
       void driver.stop();
     });
-    const { name, address } = machine;
-    logger.info({ name, bound, address }, "node started");
-    if (wire.encryption?.verifyOutgoing !== true) {
-      this.#ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
-    }
-    const isChosen = advertise === undefined && address !== bound;
-    if (isChosen) logChosenAddress(logger, this.#ports, bound, address);
+    reportStart(options, this.#ports, machine, bound);
     if (discovery !== undefined) logger.info({}, this.describe());
     for (const warning of warnings) this.trouble(warning);
     const doubt = this.#ports.choice?.doubt;
@@ -335,23 +331,6 @@ export class Lifecycle implements ShutdownNode {
     this.#handles?.hold(
       this.shutdown.hasBegun || (this.calls.pending > 0 && this.#state !== "new"),
     );
-  }
-
-  #makeDriver(): Driver {
-    const { bind, transport, tcpOnly, wire } = this.#options;
-    const { clock, rng } = this.#ports;
-    const { envelope, sealing } = this.wire;
-    return new Driver({
-      transport: transport ?? this.#ports.transport(bind.host, bind.port, tcpOnly),
-      clock,
-      rng,
-      envelope,
-      streams: new StreamEnvelope(wire.label, sealing),
-      allows: wire.allows,
-      onEvent: (event) => this.#onEvent(event),
-      onTrouble: (error) => this.trouble(error),
-      onRefused: (reason, from) => reportRefusal(this.#troubles, reason, from),
-    });
   }
 
   /** Called after an `await`, where the compiler assumes that nothing has changed. */

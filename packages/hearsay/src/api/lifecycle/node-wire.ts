@@ -58,3 +58,12 @@ function sealingOf(
   const keyring = derived ? Keyring.ofSuccession(aead, derived) : new Keyring(aead, keys);
   return { keyring, nonces, verifyIncoming, verifyOutgoing, version, noise, requireHandshake };
 }
+
+// memberlist's compound takes 2 bytes, and 2 for each part; the rest is our margin.
+/** What a packet spends on a message beside the message: headers of a compound, with room to spare. */
+const PACKET_MARGIN_BYTES = 16;
+
+/** The size of the largest message that fits into a packet. */
+export function datagramBytesOf(packetBytes: number, envelopeBytes: number): number {
+  return packetBytes - envelopeBytes - PACKET_MARGIN_BYTES;
+}

@@ -8,6 +8,26 @@ import type { Address } from "../../core/kernel/index.ts";
 import type { ConflictEvent } from "../../protocols/membership/swim/index.ts";
 import type { Troubles } from "../events/troubles.ts";
 import type { Logger, Ports } from "../host/clock.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+
+export function reportStart(
+  {
+    advertise,
+    logger,
+    transport,
+    wire,
+  }: Pick<CheckedNodeOptions, "advertise" | "logger" | "transport" | "wire">,
+  ports: Ports,
+  { name, address }: { readonly name: string; readonly address: Address },
+  bound: Address,
+): void {
+  logger.info({ name, bound, address }, "node started");
+  if (wire.encryption?.verifyOutgoing !== true) {
+    ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
+  }
+  const isChosen = advertise === undefined && address !== bound;
+  if (isChosen) logChosenAddress(logger, ports, bound, address);
+}
 
 /** An address that was chosen may be the wrong one, and then the others lose this node again and again. @internal */
 export function logChosenAddress(

@@ -38,7 +38,7 @@ import { ExitWitnesses } from "../discovery/exit-witnesses.ts";
 import type { Troubles } from "../events/troubles.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "../rings/readiness.ts";
-import { knowsOthers, noSeedAnswered, Seeds } from "./seeds.ts";
+import { knowsOthers, noSeedAnswered, QUIET_START_MS, Seeds } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
 import { detached } from "../host/clock.ts";
 import { asPromise } from "../calls/listener.ts";
@@ -191,10 +191,6 @@ function recordedNode(
   const handler = new Recorder({ machine, peers, rng, answers, config: blueprint }, recording);
   return { made, handler };
 }
-
-// Nodes that start together are up by then, and a person still watches.
-/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
-const QUIET_START_MS = 3000;
 
 /** Connects the node with its seeds, or with its `discovery`. */
 function seedSourceOf(

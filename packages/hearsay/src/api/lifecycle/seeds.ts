@@ -67,6 +67,10 @@ export interface SeedsOptions {
 /** How many times the delay between two attempts to reach a seed doubles. */
 const MAX_DOUBLINGS = 5;
 
+// Nodes that start together are up by then, and a person still watches.
+/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
+export const QUIET_START_MS = 3000;
+
 export class Seeds implements SeedSource {
   failed: JoinResult["failed"] = [];
   readonly #options: SeedsOptions;
@@ -127,9 +131,7 @@ export class Seeds implements SeedSource {
     }
     this.#tries++;
     this.failed = failed;
-    // Jitter: nodes that restart after one failure must not all retry at once.
-    const jitter = 0.5 + this.#options.rng.unit() / 2;
-    const waitMs = Math.ceil(this.#options.retryMs * backoff(this.#tries) * jitter);
+    const waitMs = seedDelayMs(this.#options.retryMs, this.#tries, this.#options.rng);
     this.#options.unanswered(failed, waitMs);
     const at: Instant = later(this.#options.clock.now(), waitMs);
     this.#cancel = this.#options.clock.wake(at, () => void this.#try());
@@ -162,9 +164,10 @@ export function describeFailure({ address, reason, detail }: JoinResult["failed"
   return `${address}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
 }
 
-/** 1, 2, 4, … by doubling. */
-function backoff(tries: number): number {
-  return 1 << Math.min(tries - 1, MAX_DOUBLINGS);
+/** Doubles with each attempt. The jitter keeps nodes that restart together from retrying together. */
+export function seedDelayMs(retryMs: number, tries: number, rng: Pick<Rng, "unit">): number {
+  const backoff = 1 << Math.min(tries - 1, MAX_DOUBLINGS);
+  return Math.ceil(retryMs * backoff * (0.5 + rng.unit() / 2));
 }
 
 /** Every address of every text, and what could not be resolved. */

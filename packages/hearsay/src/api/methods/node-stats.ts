@@ -51,7 +51,7 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly channels: ChannelStats;
 }
 
-const NO_TRAFFIC: NodeStats & DriverStats = {
+export const NO_TRAFFIC: NodeStats & DriverStats = {
   packetsSent: 0,
   packetsReceived: 0,
   bytesSent: 0,

@@ -211,7 +211,7 @@ function metadataTag<Metadata>(
   return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
 }
 
-function checkName(name: unknown, maxBytes: number): string {
+export function checkName(name: unknown, maxBytes: number): string {
   const expected = `a string of 1 to ${maxBytes} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
   if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
@@ -219,7 +219,7 @@ function checkName(name: unknown, maxBytes: number): string {
 }
 
 /** A transport of the application's own may have hosts of other kinds. */
-function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
+export function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
   const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
   if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
     throw optionError("bind", "ip:port of this machine, such as 0.0.0.0:7946", bind);
@@ -227,7 +227,7 @@ function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
   return { host: split.host, port: split.port ?? DEFAULT_PORT };
 }
 
-function checkAdvertise(advertise: unknown): Address {
+export function checkAdvertise(advertise: unknown): Address {
   const expected = "an IP address that others reach, with a port, such as 10.0.0.7:7946";
   if (typeof advertise !== "string") throw optionError("advertise", expected, advertise);
   try {
@@ -245,7 +245,7 @@ function isOneHost(ip: Uint8Array): boolean {
   return ip.some((byte) => byte !== 0) && (ip.length === 4 ? first < 224 : first !== 0xff);
 }
 
-function checkSeeds(seeds: readonly string[]): readonly string[] {
+export function checkSeeds(seeds: readonly string[]): readonly string[] {
   for (const [i, seed] of seeds.entries()) {
     if (typeof seed !== "string" || splitHostPort(seed) === undefined) {
       throw optionError(`seeds[${i}]`, "host[:port], such as node1.example:7946", seed);

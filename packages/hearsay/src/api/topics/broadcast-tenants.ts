@@ -39,6 +39,7 @@ import {
 } from "../../protocols/topics/overlay/index.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
+import { FRAME_MARGIN_BYTES } from "./topic-limits.ts";
 
 /** A link to a neighbour in the overlay network. */
 export interface NeighbourView {
@@ -69,9 +70,6 @@ export interface OverlayView {
  * node's name and a topic take up to 128 each.
  */
 const PACKET_MARGIN_BYTES = 320;
-
-/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
-const FRAME_MARGIN_BYTES = 512;
 
 export class BroadcastTenants {
   readonly overlay: OnDemandOverlay;

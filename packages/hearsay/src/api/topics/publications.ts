@@ -15,7 +15,6 @@ import { MAX_PAYLOAD_BYTES } from "../../protocols/topics/broadcast/index.ts";
 import type { Delivered, PublishCommand } from "../../protocols/topics/broadcast/index.ts";
 import {
   BURST_SLAB_BYTES,
-  HearsayError,
   later,
   LazyMap,
   LazySet,
@@ -33,19 +32,13 @@ import { checkPayload } from "../methods/payload.ts";
 import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
 import type { BroadcastTenants } from "./broadcast-tenants.ts";
 import type { Delivery } from "./delivery-options.ts";
+import { publicationOverflow } from "./topic-limits.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 
 /** How long floods wait for the overlay. After that, they go to the neighbours that there are. */
 const LINK_WAIT_MS = 2 * RESPONSE_MS;
 /** How often congested links are checked. Most links report when they drain, but not all. */
 const POLL_MS = 200;
-/**
- * Published messages that wait for links. More are refused with `ERR_QUEUE_FULL`. Only a program
- * that does not await `publish` reaches this limit.
- */
-const MAX_WAITING_PUBLICATIONS = 65_536;
-/** Bytes of the published messages that wait for links. More are refused with `ERR_QUEUE_FULL`. */
-const MAX_WAITING_BYTES: number = 64 << 20;
 /**
  * A longer burst is sent in parts, so that subscribers can begin while this node publishes the
  * rest. Half of what a socket reads at once.
@@ -168,10 +161,8 @@ export class Publications {
       return void this.#send(node, command, delivery);
     }
     const bytes = this.#queuedBytes + payload.length;
-    if (this.#queue.length >= MAX_WAITING_PUBLICATIONS || bytes > MAX_WAITING_BYTES) {
-      const message = `${this.#queue.length} messages are already waiting to be sent: await publish()`;
-      return Promise.reject(new HearsayError("ERR_QUEUE_FULL", message));
-    }
+    const overflow = publicationOverflow(this.#queue.length, bytes);
+    if (overflow !== undefined) return Promise.reject(overflow);
     this.#queuedBytes = bytes;
     this.#queued.set(topic, (this.#queued.get(topic) ?? 0) + 1);
     return new Promise((resolve, reject) => {

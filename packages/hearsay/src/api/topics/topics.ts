@@ -30,15 +30,11 @@ import { Publications, soon } from "./publications.ts";
 import type { TopicNode } from "./publications.ts";
 import { Topic } from "./topic.ts";
 import type { TopicOwner, TopicView } from "./topic.ts";
+import { checkTopicCount } from "./topic-limits.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
 import type { TopicOptions } from "./topic-options.ts";
 import type { Calls } from "../calls/calls.ts";
 
-/**
- * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. The limit allows one topic for
- * each user of a large server.
- */
-const MAX_TOPICS = 131_072;
 /**
  * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
  * nodes cannot fill this node's memory.
@@ -114,10 +110,7 @@ export class Topics implements Subsystem, TopicOwner {
       return known;
     }
     const resolved = resolveTopicOptions(options, this.#defaultOrder);
-    if (this.#open.size >= MAX_TOPICS) {
-      const message = `${MAX_TOPICS} topics are already open: close those that are no longer used`;
-      throw new HearsayError("ERR_QUEUE_FULL", message);
-    }
+    checkTopicCount(this.#open.size);
     const topic = new Topic<T>(name, resolved, this);
     this.#open.set(name, topic);
     this.#unopenedCounts.delete(name);

@@ -10,10 +10,14 @@ import { chooseAddress } from "../advertised-address.ts";
 import { toAddress } from "../socket-address.ts";
 import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
 
+type NetworkOptions = Pick<NodeOptions, "bind" | "advertise" | "composition" | "transport"> & {
+  readonly seeds?: unknown;
+};
+
 /** Leaves wrong options as they are, for their own checks. */
-export function withNetworkDefaults<Metadata>(
-  options: NodeOptions<Metadata>,
-): NodeOptions<Metadata> {
+export function withNetworkDefaults<Options extends NetworkOptions>(
+  options: Options,
+): Options & Pick<NodeOptions, "bind" | "composition"> {
   if (options.transport !== undefined) return options;
   const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
     options;
@@ -24,7 +28,7 @@ export function withNetworkDefaults<Metadata>(
 }
 
 /** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
-function needsIpv6({ seeds, advertise }: Pick<NodeOptions, "seeds" | "advertise">): boolean {
+function needsIpv6({ seeds, advertise }: NetworkOptions): boolean {
   if (advertise !== undefined) return ipOf(advertise)?.length === 16;
   const ips = Array.isArray(seeds) ? seeds.map(ipOf) : [];
   const isNeeded = ips.length > 0 && ips.every((ip) => ip?.length === 16);

@@ -1,0 +1,212 @@
+/**
+ * Assembles the protocols of a gossip node.
+ *
+ *     plumtree               Repaired(Plumtree)         over HyParView
+ *     push, pull, pushpull   Repaired(RumorMongering)   over PeerSampling
+ * @module
+ */
+import { hasHandshake } from "../../core/codec/index.ts";
+import {
+  borrowedLetter,
+  NodeMachine,
+  PeerTable,
+  resolveCompositionConfig,
+} from "../../core/composition/index.ts";
+import type { CompositionConfig } from "../../core/composition/index.ts";
+import { optionError, SECOND_MS } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  HearsayError,
+  PeerId,
+  PeerSampler,
+  Tenant,
+} from "../../core/kernel/index.ts";
+import {
+  MAX_PAYLOAD_BYTES,
+  Plumtree,
+  Repaired,
+  resolvePlumtreeConfig,
+  resolveRepairConfig,
+  resolveRumorConfig,
+  RumorMongering,
+} from "../../protocols/topics/broadcast/index.ts";
+import type {
+  PlumtreeConfig,
+  RecentLog,
+  RumorConfig,
+} from "../../protocols/topics/broadcast/index.ts";
+import {
+  entryOf,
+  HyParView,
+  Inquiries,
+  PeerSampling,
+  resolveHyParViewConfig,
+  resolvePeerSamplingConfig,
+} from "../../protocols/topics/overlay/index.ts";
+import type {
+  HyParViewConfig,
+  PeerEntry,
+  PeerSamplingConfig,
+} from "../../protocols/topics/overlay/index.ts";
+import type { Ports } from "../host/clock.ts";
+import { datagramBytesOf } from "../lifecycle/node-wire.ts";
+import type { NodeWire } from "../lifecycle/node-wire.ts";
+import { PLUMTREE_ON_SOCKETS, SWAPPING } from "../topics/delivery-options.ts";
+import { FRAME_MARGIN_BYTES } from "../topics/topic-limits.ts";
+import type { CheckedGossipOptions } from "./gossip-options.ts";
+import { newOrigin } from "./origin.ts";
+
+/** Each process has its own origin, so one epoch is enough. */
+export const GOSSIP_EPOCH = 1;
+
+export interface GossipConfigs {
+  readonly composition: CompositionConfig;
+  readonly datagramBytes: number;
+  readonly hyparview: HyParViewConfig;
+  readonly plumtree: PlumtreeConfig;
+  readonly sampling: PeerSamplingConfig;
+  readonly rumor: RumorConfig;
+  readonly repair: ReturnType<typeof resolveRepairConfig>;
+}
+
+interface Protocols {
+  readonly overlay: Tenant;
+  readonly broadcast: Tenant & { readonly log: RecentLog };
+  readonly view: PeerSampler & { readonly members: readonly PeerId[] };
+  /** Whether the protocol cannot take another publication now. */
+  readonly isFull: () => boolean;
+}
+
+export interface GossipMachine extends Protocols {
+  readonly machine: NodeMachine;
+  readonly table: PeerTable;
+  readonly origin: string;
+  readonly maxPayloadBytes: number;
+  readonly ownTenants: readonly string[];
+  readonly warnings: readonly HearsayError[];
+  readonly peers: () => PeerEntry[];
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): GossipConfigs {
+  const { protocol } = options;
+  const isTree = protocol === "plumtree";
+  for (const unused of isTree
+    ? (["sampling", "rumor"] as const)
+    : (["hyparview", "plumtree"] as const)) {
+    if (options[unused] === undefined) continue;
+    throw optionError(unused, `none with the protocol "${protocol}"`, options[unused]);
+  }
+  const composition = resolveCompositionConfig(options.composition);
+  const packetBytes = datagramBytesOf(composition.packetBytes, wire.envelope.overheadBytes);
+  return {
+    composition,
+    datagramBytes: packetBytes,
+    hyparview: resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }),
+    plumtree: resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, trees: "each", ...options.plumtree }),
+    sampling: resolvePeerSamplingConfig({ intervalMs: SECOND_MS, ...options.sampling }),
+    rumor: resolveRumorConfig({
+      packetBytes,
+      ...options.rumor,
+      ...(!isTree && { direction: protocol }),
+    }),
+    repair: resolveRepairConfig({ packetBytes, ...options.repair }),
+  };
+}
+
+export function makeGossipMachine(
+  options: CheckedGossipOptions,
+  wire: NodeWire,
+  address: Address,
+  { clock, rng }: Ports,
+): GossipMachine {
+  const configs = gossipConfigs(options, wire);
+  const self = { name: options.name ?? address, address };
+  const origin = newOrigin(self.name, rng);
+  const peers = new PeerTable();
+  const protocols = (options.protocol === "plumtree" ? trees : rumors)(
+    self,
+    origin,
+    peers,
+    configs,
+  );
+  const { overlay, broadcast, view } = protocols;
+  const inquiries = new Inquiries(({ count, ...run }) => {
+    const ranges = [Math.max(1, count - configs.repair.maxCount + 1), count];
+    const hasAll = !broadcast.log.isBehind({
+      complete: false,
+      origins: [{ ...run, floor: 0, ranges }],
+    });
+    return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };
+  });
+  const { datagramBytes, composition } = configs;
+  const own = options.tenants({
+    ...self,
+    peers,
+    sampler: view,
+    epoch: clock.epochSeconds(),
+    now: clock.now(),
+    datagramBytes,
+  });
+  if (!Array.isArray(own)) throw optionError("tenants", "a function that returns an array", own);
+  const machine = new NodeMachine({
+    ...self,
+    peers,
+    tenants: [overlay, broadcast, inquiries, ...own],
+    envelopeBytes: wire.envelope.overheadBytes,
+    hasHandshake: hasHandshake(wire.sealing),
+    config: composition,
+  });
+  return {
+    ...protocols,
+    machine,
+    table: peers,
+    origin,
+    maxPayloadBytes: Math.min(
+      MAX_PAYLOAD_BYTES,
+      Math.min(composition.maxFrameBytes, configs.repair.maxBytes) - FRAME_MARGIN_BYTES,
+    ),
+    ownTenants: own.map(({ name }) => name),
+    warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
+    peers: () => view.members.map((peer) => entryOf(peer, peers)),
+  };
+}
+
+function trees(
+  self: PeerEntry,
+  origin: string,
+  peers: PeerTable,
+  configs: GossipConfigs,
+): Protocols {
+  const overlay = new HyParView({ self, peers, config: configs.hyparview });
+  const plumtree: Plumtree = new Plumtree({
+    name: origin,
+    epoch: GOSSIP_EPOCH,
+    peers,
+    config: configs.plumtree,
+    kept: (id) => broadcast.log.get(id),
+  });
+  const broadcast = new Repaired(plumtree, {
+    ...configs.repair,
+    sampler: overlay.active,
+    overlay: overlay.name,
+  });
+  return { overlay, broadcast, view: overlay.active, isFull: () => false };
+}
+
+function rumors(
+  self: PeerEntry,
+  origin: string,
+  peers: PeerTable,
+  configs: GossipConfigs,
+): Protocols {
+  const overlay = new PeerSampling({ self, peers, config: configs.sampling });
+  const rumor = new RumorMongering({
+    name: origin,
+    epoch: GOSSIP_EPOCH,
+    sampler: overlay,
+    config: configs.rumor,
+  });
+  const broadcast = new Repaired(rumor, { ...configs.repair, sampler: overlay });
+  return { overlay, broadcast, view: overlay, isFull: () => false };
+}

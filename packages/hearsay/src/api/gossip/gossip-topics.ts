@@ -1,0 +1,81 @@
+/**
+ * The open topics of a gossip node. Every node relays every topic, so peers need not know them.
+ * @module
+ */
+import { checkNames, checkOptions } from "../../core/kernel/index.ts";
+import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
+import { noop } from "../noop.ts";
+import { checkTopicCount } from "../topics/topic-limits.ts";
+import { checkSameOptions, checkTopicName, resolveTopicOptions } from "../topics/topic-options.ts";
+import type { TopicOptions } from "../topics/topic-options.ts";
+import { Topic } from "../topics/topic.ts";
+import type { TopicOwner } from "../topics/topic.ts";
+import { Gaps } from "./gaps.ts";
+import { nameOfOrigin } from "./origin.ts";
+
+/** Options of `gossip.topic`. */
+export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding"> {
+  /**
+   * Whether a node that joins delivers the earlier messages that its peers still have.
+   * @default true
+   */
+  readonly history?: boolean;
+}
+
+export class GossipTopics {
+  delivered = 0;
+  missed = 0;
+  readonly #owner: TopicOwner;
+  readonly #open = new Map<string, Topic>();
+  readonly #gaps = new Gaps();
+  #endReason: string | undefined;
+
+  /** @param flush resolves when a peer has this node's messages */
+  constructor(owner: Omit<TopicOwner, "reconsider" | "closeTopic">, flush: () => Promise<void>) {
+    const closeTopic = async (name: string): Promise<void> => {
+      const topic = this.#open.get(name);
+      this.#open.delete(name);
+      await topic?.validating;
+      await flush().catch(noop);
+    };
+    this.#owner = { ...owner, reconsider: noop, closeTopic };
+  }
+
+  open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
+    checkTopicName(name);
+    checkNames(checkOptions(options), { encoding: true, history: true }, "topic");
+    const known = this.#open.get(name) as Topic<T> | undefined;
+    if (known !== undefined) {
+      checkSameOptions(name, known.options, options);
+      return known;
+    }
+    checkTopicCount(this.#open.size);
+    const topic = new Topic<T>(name, resolveTopicOptions(options, "none"), this.#owner);
+    this.#open.set(name, topic as Topic);
+    if (this.#endReason === undefined) topic.begin();
+    else topic.end(this.#endReason);
+    return topic;
+  }
+
+  deliver(message: Delivered): void {
+    if (this.#endReason !== undefined) return;
+    this.delivered++;
+    this.#gaps.add(message.origin, message.number);
+    this.#open.get(message.topic)?.deliver({ ...message, origin: nameOfOrigin(message.origin) });
+  }
+
+  /** The topic of a lost message is unknown, so every topic hears of the loss. */
+  reportLosses(): void {
+    for (const [origin, count] of this.#gaps.sweep()) {
+      this.missed += count;
+      for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
+    }
+  }
+
+  /** Refuses further messages. Resolves when asynchronous schemas have checked the earlier ones. */
+  async end(reason: string): Promise<void> {
+    this.#endReason ??= reason;
+    for (const topic of this.#open.values()) topic.end(reason);
+    for (const topic of this.#open.values()) await topic.validating;
+  }
+}

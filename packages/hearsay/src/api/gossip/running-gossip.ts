@@ -1,0 +1,28 @@
+/**
+ * What the parts of a started gossip node share.
+ * @module
+ */
+import { later, waitFor } from "../../core/kernel/index.ts";
+import type { AbortSignalLike, Address } from "../../core/kernel/index.ts";
+import type { Inquired } from "../../protocols/topics/overlay/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import type { Ports } from "../host/clock.ts";
+import type { Driver } from "../host/driver.ts";
+import type { GossipMachine } from "./gossip-machine.ts";
+import type { CheckedGossipOptions } from "./gossip-options.ts";
+
+export interface RunningGossip extends GossipMachine {
+  readonly options: CheckedGossipOptions;
+  readonly ports: Ports;
+  readonly driver: Driver;
+  readonly troubles: Troubles;
+  /** Aborts when the node stops. */
+  readonly signal: AbortSignalLike;
+  /** Asks a node who it is, and whether it has this node's first `count` messages. It never rejects. */
+  readonly inquire: (to: Address, count: number) => Promise<Inquired["result"]>;
+}
+
+/** Rejects if the node stops first. */
+export function pause({ ports: { clock }, signal }: RunningGossip, ms: number): Promise<void> {
+  return waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), ms), resolve), { signal });
+}
