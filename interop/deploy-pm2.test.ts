@@ -11,7 +11,7 @@ import { lacksPostgres, PostgresServer } from "./test/postgres-server.mjs";
 import { until } from "./test/until.ts";
 import { underLoad } from "./test/visitors.ts";
 
-/** Returns PM2's own log. */
+/** No worker may need a SIGKILL. Returns PM2's own log. */
 async function deployUnderLoad(
   app: string,
   start: string,
@@ -35,13 +35,16 @@ async function deployUnderLoad(
       }
     },
   );
+  // The summary of a run shows only the first line. A `close()` that times out names its stuck step in a warning.
+  const warnings = output().match(/^.*\[ERR_\w+\].*$/gmu) ?? ["no warning"];
+  expect(ownLog().match(/^.*SIGKILL.*$/gmu), `${warnings.join("; ")}\n${output()}`).toBeNull();
   return ownLog();
 }
 
 test("a reload fails no request and logs nobody out", DEPLOYMENT, async () => {
   const start = blockOf("one-machine", "Start with PM2");
   const log = await deployUnderLoad(slowChat(), start, blockOf("one-machine", "Deploy with PM2"));
-  expect(log).not.toContain("SIGKILL");
+  expect(log).toContain("exited with code [0]");
 });
 
 test.skipIf(lacksPostgres())(
@@ -59,7 +62,7 @@ test.skipIf(lacksPostgres())(
     };
     const start = "pm2 start chat.mjs -i 3 --kill-timeout 60000 --listen-timeout 120000";
     const log = await deployUnderLoad(slowChat(), start, "pm2 reload chat", env);
-    expect(log).not.toContain("SIGKILL");
+    expect(log).toContain("exited with code [0]");
   },
 );
 

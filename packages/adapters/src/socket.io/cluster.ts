@@ -160,8 +160,10 @@ export class Cluster {
     if (this.#program.isOwn || this.#isClosed) return this.close();
     await (this.#retirement ??= this.#finishServing());
     if (this.#isClosed) return this.close();
+    // The announcement is not awaited: one slow server would use up the grace period that `node.close()` needs next.
+    const flushed = this.#channel.flush();
     this.#setRetired(true);
-    await this.#channel.flush();
+    await flushed;
   }
 
   #resume(): this {

@@ -85,6 +85,19 @@ test("a closed server still emits but no longer counts, and a new server can tak
   });
 });
 
+test("a closing server waits for a paused server only if an event is unconfirmed", async () => {
+  await withServers(async ([idle, emitter, paused], cluster) => {
+    const client = connect(paused);
+    const pausedAt = cluster.now();
+    cluster.pause("c", "3s");
+    await idle.of("/").adapter.close();
+    expect(cluster.now() - pausedAt).toBeLessThan(100);
+    emitter.emit("x", 1);
+    await emitter.of("/").adapter.close();
+    expect(client.got).toEqual([1]);
+  });
+});
+
 test("a server that closes right after an event still sends it to a room that was just joined", async () => {
   await withServers(async ([a, b], cluster, [node]) => {
     const client = connect(b, "tea");
