@@ -40,6 +40,8 @@ const FIELDS: Readonly<Record<string, object>> = {
   forwardJoin: { newcomer: entry, hops: 6 },
   shuffle: { origin: entry, hops: 6, entries: [entry] },
   shuffleReply: { entries: [entry, entry] },
+  probe: { number: 7, sender: entry },
+  probeReply: { number: 7, sender: entry, isBusy: true, referrals: [entry] },
   gossip: { ...published, tree: "eve", askAfterMs: 100, ageMs: 5 },
   batch: {
     ...publication,

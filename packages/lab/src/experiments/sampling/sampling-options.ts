@@ -50,7 +50,7 @@ export const SAMPLING_OPTIONS = {
   removesSilent: word("yes", ["yes", "no"], "remove a peer that does not answer"),
   intervalMs: number(10_000, "time between two exchanges that a node begins, one cycle, ms"),
   timeoutMs: number(10_000, "timeout for an answer, ms; a whole cycle with synchronous rounds"),
-} satisfies Record<keyof PeerSamplingConfig | "preset", OptionSpec>;
+} satisfies Record<Exclude<keyof PeerSamplingConfig, "maxAge"> | "preset", OptionSpec>;
 
 /** The configuration for production. @throws HearsayError `ERR_OPTION` */
 export function samplingConfig(

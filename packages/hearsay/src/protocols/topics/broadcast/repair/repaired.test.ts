@@ -134,3 +134,14 @@ test("a publication that comes without its age counts as the youngest that a com
   side.receive({ type: "delta", more: false, publications });
   expect(side.ages).toEqual([2000]);
 });
+
+test("unknown origins are repaired although no digest can list all origins", () => {
+  const [ann, bob] = [new Side("ann"), new Side("bob")];
+  for (let i = 0; i < 100; i++) {
+    const message = { ...gossip(1), origin: `publisher-${i}` };
+    ann.receive(message);
+    if (i % 10 > 0) bob.receive(message);
+  }
+  for (let i = 0; i < 4; i++) ann.compareWith(bob);
+  expect(bob.delivered).toHaveLength(100);
+});

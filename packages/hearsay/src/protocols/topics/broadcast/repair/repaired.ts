@@ -144,8 +144,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     }
     const inner = input as TenantInput<M, PublishCommand>;
     this.inner.handle(inner, now, rng, this.#intercept(now, effects));
-    // Without peers to compare with, the machine has no timer.
-    if (this.at === NEVER && this.#sampler.size > 0) {
+    if (this.at === NEVER && this.#needsTimer) {
       this.at = later(now, 1 + rng.below(this.#intervalMs));
     }
     switch (input.type) {
@@ -161,6 +160,11 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
       default:
         return;
     }
+  }
+
+  /** An overlay signals its first neighbour, but other samplers fill without any input here. */
+  get #needsTimer(): boolean {
+    return this.#overlay === undefined || this.#sampler.size > 0;
   }
 
   #intercept(now: Instant, effects: TenantEffects<M | RepairMessage>): TenantEffects<M> {
@@ -196,7 +200,7 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
   #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<RepairMessage>): void {
     if (now >= this.handshakeEndsAt) this.#endHandshake(effects);
     if (now < this.at) return;
-    this.at = this.#sampler.size > 0 ? later(now, this.#intervalMs) : NEVER;
+    this.at = this.#needsTimer ? later(now, this.#intervalMs) : NEVER;
     this.answers = 0;
     for (const peer of this.#sampler.sample(1, NO_PEER, rng)) this.#compare(peer, true, effects);
   }

@@ -8,7 +8,7 @@
  * The guarantee is that of `RumorMongering`.
  * @module
  */
-import { later, LazyMap, LazySet, NO_PEER, RESPONSE_MS } from "../../../../core/kernel/index.ts";
+import { later, LazyMap, NO_PEER, RESPONSE_MS } from "../../../../core/kernel/index.ts";
 import { restoreState, saveState, wiring } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent, PeerId, Rng, Saved } from "../../../../core/kernel/index.ts";
 import type { TenantEffects, TenantInput, TenantWire } from "../../../../core/kernel/index.ts";
@@ -53,14 +53,10 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   private readonly transfers: Transfers;
   /** Until when each requested payload is not requested again; the earliest first. */
   private readonly requested = new LazyMap<string, Instant>();
-  /** The numbers of this node's rumors that no peer has given feedback on. */
-  private readonly unconfirmed = new LazySet<number>();
-  readonly #origin: string;
   readonly #config: RumorConfig;
   readonly #maxPayloadBytes: number;
 
   constructor({ frameBytes, ...options }: LargeRumorsOptions) {
-    this.#origin = options.name;
     this.#config = resolveRumorConfig(options.config);
     this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
     this.inner = new RumorMongering(options);
@@ -76,13 +72,6 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   /** Rumors that this node still spreads. */
   get hotCount(): number {
     return this.inner.hotCount;
-  }
-
-  /** Whether this node still spreads a rumor of its own that no peer is known to have. */
-  get hasUnconfirmed(): boolean {
-    return this.inner.hot.some(
-      ({ origin, number }) => origin === this.#origin && this.unconfirmed.has(number),
-    );
   }
 
   save(): Saved {
@@ -144,17 +133,8 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     if (peer === NO_PEER) return effects.drop("stranger");
     if (message.type === "want") return this.transfers.onWant(message.ids, peer, effects);
     if (message.type === "body") return void this.takeUp(message, message.hops, now, effects);
-    if (message.type === "feedback") this.#confirm(message.verdicts);
-    if (message.type === "rumors") {
-      this.#confirm(message.rumors);
-      message = this.#requestOmitted(message, peer, now, effects);
-    }
+    if (message.type === "rumors") message = this.#requestOmitted(message, peer, now, effects);
     this.inner.handle({ type: "message", message, from, peer, carrier }, now, rng, effects);
-  }
-
-  #confirm(ids: readonly PublicationId[]): void {
-    for (const { origin, number } of ids)
-      if (origin === this.#origin) this.unconfirmed.delete(number);
   }
 
   /** Requests the payloads of new large rumors, and returns the message without these rumors. */
@@ -189,10 +169,6 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
       if (event.type !== "delivered") return effects.notify({ ...event, bytes: payload.length });
       const whole = { ...(event as Delivered), payload };
       if (this.#inRumor(payload).length === 0) this.transfers.keep(whole, now);
-      if (whole.origin === this.#origin) {
-        this.unconfirmed.add(whole.number);
-        this.unconfirmed.delete(whole.number - this.#config.maxHot);
-      }
       effects.notify(whole);
     }).to(effects);
   }

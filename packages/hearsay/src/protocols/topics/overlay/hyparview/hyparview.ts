@@ -47,7 +47,7 @@ import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import { PendingRequests } from "../pending-requests.ts";
 import type { WakeCommand } from "../random-links/index.ts";
-import { Rendezvous } from "../rendezvous.ts";
+import { Referrals } from "../referrals.ts";
 import { Speakers } from "../speakers.ts";
 import { View } from "../view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
@@ -108,7 +108,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   private swapAt: Instant = NEVER;
   private dueAt: Instant = NEVER;
   private readonly contacts: Contacts;
-  private readonly rendezvous: Rendezvous;
+  private readonly referrals: Referrals;
 
   constructor(options: HyParViewOptions) {
     const { self, peers, sampler } = options;
@@ -124,7 +124,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.#self = self;
     const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
     this.contacts = new Contacts(self, options.rejoinMs ?? (swapsWithMembers ? 0 : undefined));
-    this.rendezvous = new Rendezvous(self);
+    this.referrals = new Referrals(self);
     this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
   }
 
@@ -159,7 +159,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     switch (input.type) {
       case "message":
         if (input.message.type === "probe") {
-          effects.sendTo(input.from, this.rendezvous.answer(input.message, now, rng), "alone");
+          effects.sendTo(input.from, this.referrals.answer(input.message, now, rng), "alone");
         } else if (input.message.type === "probeReply") {
           this.#onProbeReply(input.message, now, rng, effects);
         } else {

@@ -22,6 +22,7 @@ export interface ViewSelection {
   readonly healing: number;
   /** S. */
   readonly swapping: number;
+  readonly maxAge: number;
 }
 
 export class AgedView implements PeerSampler {
@@ -63,11 +64,12 @@ export class AgedView implements PeerSampler {
     return this.members[this.#oldestBefore(this.members.length)] as PeerId;
   }
 
-  /** Ages all entries by one exchange. */
+  /** Ages all entries by one exchange, and removes those beyond `maxAge`. */
   grow(): void {
     const ages = this.ages;
-    for (let i = 0; i < ages.length; i++) {
+    for (let i = ages.length - 1; i >= 0; i--) {
       if ((ages[i] as number) < OLDEST) ages[i] = (ages[i] as number) + 1;
+      if ((ages[i] as number) > this.#selection.maxAge) this.#deleteAt(i);
     }
   }
 

@@ -19,7 +19,7 @@ import {
   optionTable,
   RESPONSE_MS,
 } from "../../../../core/kernel/index.ts";
-import { MAX_EXCHANGED } from "./wire.ts";
+import { MAX_EXCHANGED, OLDEST } from "./wire.ts";
 
 /** Protocols of the literature, as options. */
 export const SAMPLING_PRESETS = ["blind", "healer", "swapper", "newscast", "cyclon"] as const;
@@ -75,6 +75,12 @@ export interface PeerSamplingConfig {
    */
   readonly removesSilent: boolean;
   /**
+   * The age, in exchanges, beyond which an entry is removed. In a network that is smaller than a
+   * view, nodes otherwise keep passing the entries of dead peers back to each other.
+   * @default 65535, which means never
+   */
+  readonly maxAge: number;
+  /**
    * Milliseconds between the exchanges that a node starts, which is the length of a cycle.
    * @default 10000
    */
@@ -106,6 +112,7 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
       answersWithSelf: option.unchecked("true or false", true),
       agesWhenAsked: option.unchecked("true or false", true),
       removesSilent: option.unchecked("true or false", true),
+      maxAge: option.integer(1, OLDEST, OLDEST),
       intervalMs: option.integer(10, HOUR_MS, 10_000),
       timeoutMs: option.integer(1, HOUR_MS, 2 * RESPONSE_MS),
     },
@@ -122,7 +129,7 @@ export const PEER_SAMPLING_OPTIONS: OptionTable<PeerSamplingConfig> =
   );
 
 /** The options of `createGossip`: views fill, and lose dead peers, within seconds. @internal */
-export const GOSSIP_SAMPLING: PeerSamplingOptions = { intervalMs: 1000 };
+export const GOSSIP_SAMPLING: PeerSamplingOptions = { intervalMs: 1000, maxAge: 40 };
 
 const PRESET = option.oneOf(SAMPLING_PRESETS, "healer");
 
@@ -149,7 +156,7 @@ export function resolvePeerSamplingConfig(options: PeerSamplingOptions = {}): Pe
 
 type PresetDefaults = Omit<
   PeerSamplingConfig,
-  "viewSize" | "propagation" | "removesSilent" | "intervalMs" | "timeoutMs"
+  "viewSize" | "propagation" | "removesSilent" | "maxAge" | "intervalMs" | "timeoutMs"
 >;
 
 /** H and S follow the given options, so that a preset never causes an invalid combination. */

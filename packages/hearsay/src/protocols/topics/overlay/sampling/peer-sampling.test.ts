@@ -549,3 +549,9 @@ describe("options", () => {
     }
   });
 });
+
+test("a preset adapts H and S to the options that are given", () => {
+  const cyclon = resolvePeerSamplingConfig({ preset: "cyclon", viewSize: 30, exchangeSize: 8 });
+  expect(cyclon).toMatchObject({ healing: 0, swapping: 8 });
+  expect(resolvePeerSamplingConfig({ exchangeSize: 8 })).toMatchObject({ healing: 8, swapping: 0 });
+});

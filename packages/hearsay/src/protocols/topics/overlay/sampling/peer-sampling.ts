@@ -42,7 +42,7 @@ import { Contacts, hasName } from "../contacts.ts";
 import type { Contact } from "../contacts.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
-import { Rendezvous } from "../rendezvous.ts";
+import { Referrals } from "../referrals.ts";
 import { AgedView } from "./aged-view.ts";
 import { resolvePeerSamplingConfig } from "./config.ts";
 import type { PeerSamplingConfig, PeerSamplingOptions } from "./config.ts";
@@ -117,7 +117,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   readonly #config: PeerSamplingConfig;
   private readonly view: AgedView;
   private readonly contacts: Contacts;
-  private readonly rendezvous: Rendezvous;
+  private readonly referrals: Referrals;
   private pending: Pending | undefined;
   private nextAt: Instant = NEVER;
   /** Answered since our last exchange. */
@@ -131,7 +131,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);
     this.contacts = new Contacts(self, rejoinMs);
-    this.rendezvous = new Rendezvous(self);
+    this.referrals = new Referrals(self);
     this.view = new AgedView(this.#config, peers);
   }
 
@@ -178,7 +178,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         if (input.message.type === "probe") {
           return effects.sendTo(
             input.from,
-            this.rendezvous.answer(input.message, now, rng),
+            this.referrals.answer(input.message, now, rng),
             "alone",
           );
         }

@@ -15,7 +15,7 @@ const VISITOR_MS = 5000;
 /** A contact is busy after `MAX_REFERRALS` probes within this time, which covers a join's walks. */
 const BUSY_MS = 500;
 
-export class Rendezvous {
+export class Referrals {
   readonly #self: PeerEntry;
   /** The oldest first. */
   private readonly visitors: { readonly entry: PeerEntry; readonly at: Instant }[] = [];
