@@ -2,7 +2,7 @@
  * Assembles the protocols of a gossip node.
  *
  *     plumtree               Repaired(Plumtree)         over HyParView
- *     push, pull, pushpull   Repaired(RumorMongering)   over PeerSampling
+ *     push, pull, pushpull   Repaired(LargeRumors)      over PeerSampling
  * @module
  */
 import { hasHandshake } from "../../core/codec/index.ts";
@@ -13,7 +13,7 @@ import {
   resolveCompositionConfig,
 } from "../../core/composition/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
-import { optionError, SECOND_MS } from "../../core/kernel/index.ts";
+import { optionError } from "../../core/kernel/index.ts";
 import type {
   Address,
   HearsayError,
@@ -22,13 +22,12 @@ import type {
   Tenant,
 } from "../../core/kernel/index.ts";
 import {
-  MAX_PAYLOAD_BYTES,
+  GOSSIP_PLUMTREE, GOSSIP_RUMOR, LargeRumors, maxLinkedPayload, NamedSenders, originOfRun,
   Plumtree,
   Repaired,
   resolvePlumtreeConfig,
   resolveRepairConfig,
   resolveRumorConfig,
-  RumorMongering,
 } from "../../protocols/topics/broadcast/index.ts";
 import type {
   PlumtreeConfig,
@@ -36,7 +35,7 @@ import type {
   RumorConfig,
 } from "../../protocols/topics/broadcast/index.ts";
 import {
-  entryOf,
+  entryOf, GOSSIP_HYPARVIEW, GOSSIP_SAMPLING,
   HyParView,
   Inquiries,
   PeerSampling,
@@ -51,10 +50,7 @@ import type {
 import type { Ports } from "../host/clock.ts";
 import { datagramBytesOf } from "../lifecycle/node-wire.ts";
 import type { NodeWire } from "../lifecycle/node-wire.ts";
-import { PLUMTREE_ON_SOCKETS, SWAPPING } from "../topics/delivery-options.ts";
-import { FRAME_MARGIN_BYTES } from "../topics/topic-limits.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
-import { newOrigin } from "./origin.ts";
 
 /** Each process has its own origin, so one epoch is enough. */
 export const GOSSIP_EPOCH = 1;
@@ -71,16 +67,16 @@ export interface GossipConfigs {
 
 interface Protocols {
   readonly overlay: Tenant;
-  readonly broadcast: Tenant & { readonly log: RecentLog };
+  readonly broadcast: Tenant;
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
-  /** Whether the protocol cannot take another publication now. */
-  readonly isFull: () => boolean;
+  readonly log: RecentLog;
 }
 
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
   readonly origin: string;
+  readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
   readonly ownTenants: readonly string[];
   readonly warnings: readonly HearsayError[];
@@ -102,12 +98,12 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
   return {
     composition,
     datagramBytes: packetBytes,
-    hyparview: resolveHyParViewConfig({ ...SWAPPING, ...options.hyparview }),
-    plumtree: resolvePlumtreeConfig({ ...PLUMTREE_ON_SOCKETS, trees: "each", ...options.plumtree }),
-    sampling: resolvePeerSamplingConfig({ intervalMs: SECOND_MS, ...options.sampling }),
+    hyparview: resolveHyParViewConfig({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
+    plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
+    sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
     rumor: resolveRumorConfig({
       packetBytes,
-      ...options.rumor,
+      ...GOSSIP_RUMOR, ...options.rumor,
       ...(!isTree && { direction: protocol }),
     }),
     repair: resolveRepairConfig({ packetBytes, ...options.repair }),
@@ -122,7 +118,7 @@ export function makeGossipMachine(
 ): GossipMachine {
   const configs = gossipConfigs(options, wire);
   const self = { name: options.name ?? address, address };
-  const origin = newOrigin(self.name, rng);
+  const origin = originOfRun(self.name, rng);
   const peers = new PeerTable();
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(
     self,
@@ -130,13 +126,10 @@ export function makeGossipMachine(
     peers,
     configs,
   );
-  const { overlay, broadcast, view } = protocols;
-  const inquiries = new Inquiries(({ count, ...run }) => {
-    const ranges = [Math.max(1, count - configs.repair.maxCount + 1), count];
-    const hasAll = !broadcast.log.isBehind({
-      complete: false,
-      origins: [{ ...run, floor: 0, ranges }],
-    });
+  const { overlay, broadcast, view, log } = protocols;
+const inquiries = new Inquiries(({ first, last, ...run }) => {
+const origins = [{ ...run, floor: 0, ranges: [first, last] }];
+const hasAll = !log.isBehind({ complete: false, origins });
     return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };
   });
   const { datagramBytes, composition } = configs;
@@ -162,10 +155,8 @@ export function makeGossipMachine(
     machine,
     table: peers,
     origin,
-    maxPayloadBytes: Math.min(
-      MAX_PAYLOAD_BYTES,
-      Math.min(composition.maxFrameBytes, configs.repair.maxBytes) - FRAME_MARGIN_BYTES,
-    ),
+repair: configs.repair,
+maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, configs.repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),
     warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
     peers: () => view.members.map((peer) => entryOf(peer, peers)),
@@ -183,7 +174,7 @@ function trees(
     name: origin,
     epoch: GOSSIP_EPOCH,
     peers,
-    config: configs.plumtree,
+    frameBytes: configs.composition.maxFrameBytes, config: configs.plumtree,
     kept: (id) => broadcast.log.get(id),
   });
   const broadcast = new Repaired(plumtree, {
@@ -191,7 +182,7 @@ function trees(
     sampler: overlay.active,
     overlay: overlay.name,
   });
-  return { overlay, broadcast, view: overlay.active, isFull: () => false };
+  return { overlay, broadcast, view: overlay.active, log: broadcast.log };
 }
 
 function rumors(
@@ -201,12 +192,13 @@ function rumors(
   configs: GossipConfigs,
 ): Protocols {
   const overlay = new PeerSampling({ self, peers, config: configs.sampling });
-  const rumor = new RumorMongering({
+  const rumor = new LargeRumors({
     name: origin,
     epoch: GOSSIP_EPOCH,
     sampler: overlay,
-    config: configs.rumor,
+    frameBytes: configs.composition.maxFrameBytes, config: configs.rumor,
   });
-  const broadcast = new Repaired(rumor, { ...configs.repair, sampler: overlay });
-  return { overlay, broadcast, view: overlay, isFull: () => false };
+  const repaired = new Repaired(rumor, { ...configs.repair, sampler: overlay });
+const broadcast = new NamedSenders(repaired, { name: self.name, peers });
+  return { overlay, broadcast, view: overlay, log: repaired.log };
 }

@@ -21,13 +21,15 @@ import { NODE_OPTIONS } from "../options/node-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { checkAdvertise, checkBind, checkName, checkSeeds } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { RUN_ID_LENGTH } from "./origin.ts";
+
+/** What `originOfRun` adds to a name. */
+const RUN_ID_LENGTH = 9;
 
 /** Options of `createGossip`. */
 export interface GossipOptions<Tenants extends readonly Tenant[] = readonly Tenant[]>
   extends WireOptions, Pick<NodeOptions, "bind" | "advertise" | "logger" | "seedRetryMs"> {
   /**
-   * The name of the node, which must be unique in the cluster and 1 to 120 bytes long.
+   * The name of the node, which must be unique in the cluster and 1 to 119 bytes long.
    * @default the node's address
    */
   readonly name?: string;

@@ -11,7 +11,7 @@ import {
   within,
 } from "../../core/kernel/index.ts";
 import type { Address, HearsayError } from "../../core/kernel/index.ts";
-import type { PeerEntry } from "../../protocols/topics/overlay/index.ts";
+import type { Contact } from "../../protocols/topics/overlay/index.ts";
 import { noSeedAnswered, QUIET_START_MS, resolveAll, seedDelayMs } from "../lifecycle/seeds.ts";
 import type { JoinResult } from "../lifecycle/seeds.ts";
 import { checkSeeds } from "../options/resolve-options.ts";
@@ -30,7 +30,7 @@ export class GossipSeeds {
   readonly #node: RunningGossip;
   readonly #onChange: () => void;
   /** By the seed's address, which may differ from the address that the seed advertises. */
-  readonly #answers = new Map<Address, PeerEntry>();
+  readonly #answers = new Map<Address, Contact>();
 
   constructor(node: RunningGossip, onChange: () => void) {
     this.#node = node;
@@ -99,21 +99,23 @@ export class GossipSeeds {
   }
 
   async #contact(address: Address): Promise<Failures> {
-    const { inquire, overlay, driver, machine } = this.#node;
-    const reply = await inquire(address, 0);
+    const { inquire, overlay, driver, machine, options } = this.#node;
+    const reply = await inquire(address, 0, 0);
     if (typeof reply === "string") return [{ address, reason: reply }];
     // Not remembered, because a load balancer may lead to another node next time.
     if (reply.address === machine.address) return [];
     if (reply.name === machine.name) return [{ address, reason: "has the same name as this node" }];
     if (reply.overlay !== overlay.name) return [{ address, reason: "uses another protocol" }];
-    this.#answers.set(address, { name: reply.name, address: reply.address });
+    // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
+const needsName = options.composition?.streamsOnly === true;
+this.#answers.set(address, { address: reply.address, ...(needsName && { name: reply.name }) });
     const join = { type: "join", contacts: this.#contacts() };
     driver.command(overlay.name, join);
     this.#onChange();
     return [];
   }
 
-  #contacts(): PeerEntry[] {
+  #contacts(): Contact[] {
     return [...this.#answers.values()];
   }
 }

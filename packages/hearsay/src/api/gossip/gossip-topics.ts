@@ -3,6 +3,7 @@
  * @module
  */
 import { checkNames, checkOptions } from "../../core/kernel/index.ts";
+import { nameOfOrigin } from "../../protocols/topics/broadcast/index.ts";
 import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
 import { noop } from "../noop.ts";
 import { checkTopicCount } from "../topics/topic-limits.ts";
@@ -11,7 +12,6 @@ import type { TopicOptions } from "../topics/topic-options.ts";
 import { Topic } from "../topics/topic.ts";
 import type { TopicOwner } from "../topics/topic.ts";
 import { Gaps } from "./gaps.ts";
-import { nameOfOrigin } from "./origin.ts";
 
 /** Options of `gossip.topic`. */
 export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding"> {

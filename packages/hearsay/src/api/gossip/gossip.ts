@@ -277,8 +277,8 @@ export class Gossip<Tenants extends readonly Tenant[] = []> {
     if (signal.aborted) throw signal.reason;
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     const made = makeGossipMachine(options, this.#wire, address, ports);
-    const inquire: Running["inquire"] = (to, count) =>
-      this.#inquire(to, count).catch(() => "stopped");
+    const inquire: Running["inquire"] = (to, first, last) =>
+      this.#inquire(to, first, last).catch(() => "stopped");
     this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });
     reportStart(options, ports, made.machine, bound);
   }
@@ -302,9 +302,9 @@ export class Gossip<Tenants extends readonly Tenant[] = []> {
     }
   }
 
-  async #inquire(to: Address, count: number): Promise<Inquired["result"]> {
+  async #inquire(to: Address, first: number, last: number): Promise<Inquired["result"]> {
     const { driver, origin } = this.#need();
-    const inquiry = { type: "inquiry", origin, epoch: GOSSIP_EPOCH, count } as const;
+    const inquiry = { type: "inquiry", origin, epoch: GOSSIP_EPOCH, first, last } as const;
     return this.#inquiries.start((id) => {
       const command: InquireCommand = { type: "inquire", id, to, inquiry };
       driver.command("inquiries", command);
@@ -314,7 +314,9 @@ export class Gossip<Tenants extends readonly Tenant[] = []> {
   #onEvent(event: NodeEvent): void {
     if (event.type === "delivered" && "origin" in event) this.#topics.deliver(event as Delivered);
     else if (event.type === "linksDrained") this.#running?.publications.release();
-    else if (event.type === "neighbourUp") this.#ready.resolve();
+    else if (event.type === "neighbourUp" || event.type === "contactAnswered") {
+if (this.peers().length > 0) this.#ready.resolve();
+}
     else if (event.type === "inquired") {
       const { id, result } = event as Inquired;
       this.#inquiries.resolve(id, result);

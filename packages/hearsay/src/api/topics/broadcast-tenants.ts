@@ -16,7 +16,7 @@ import {
   DirectMail,
   Flood,
   MAIL_CHANNEL,
-  PlumtreeRelay,
+maxLinkedPayload,  PlumtreeRelay,
   RUMOR_CHANNEL,
   RumorMongering,
 } from "../../protocols/topics/broadcast/index.ts";
@@ -39,7 +39,6 @@ import {
 } from "../../protocols/topics/overlay/index.ts";
 import type { TenantContext } from "../lifecycle/tenant-context.ts";
 import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
-import { FRAME_MARGIN_BYTES } from "./topic-limits.ts";
 
 /** A link to a neighbour in the overlay network. */
 export interface NeighbourView {
@@ -106,7 +105,7 @@ export class BroadcastTenants {
     this.all = [
       this.overlay,
       new PlumtreeRelay(overlay, peers, directory),
-      new Flood({ name, epoch, overlay }),
+      new Flood({ name, epoch, overlay, frameBytes }),
       new RumorMongering({ name, epoch, sampler: readers(RUMOR_CHANNEL), config: rumor }),
       new DirectMail({ name, epoch, sampler: readers(MAIL_CHANNEL), config: mail }),
     ];
@@ -124,7 +123,7 @@ export class BroadcastTenants {
 
   maxPayloadBytes(delivery: Delivery): number {
     return delivery === "tree" || delivery === "flood"
-      ? this.#frameBytes - FRAME_MARGIN_BYTES
+      ? maxLinkedPayload(this.#frameBytes)
       : this.#datagramBytes - PACKET_MARGIN_BYTES;
   }
 

@@ -16,9 +16,6 @@ const MAX_WAITING_BYTES: number = 64 << 20;
  * each user of a large server.
  */
 const MAX_TOPICS = 131_072;
-/** What a frame of a link spends on a publication beside its payload, at most: two names and some numbers. */
-export const FRAME_MARGIN_BYTES = 512;
-
 /** @throws HearsayError `ERR_QUEUE_FULL` if no further topic can be opened */
 export function checkTopicCount(open: number): void {
   if (open >= MAX_TOPICS) {

@@ -2,7 +2,7 @@
  * Asks the node at an address who it is, and whether it has this node's publications. A node
  * without a member list needs the first answer to join a seed, and the second before it closes.
  *
- *     [origin, epoch, count] ──▶            on one exchange
+ *     [origin, epoch, first, last] ──▶      on one exchange
  *                            ◀── [name, address, overlay, has all]
  * @module
  */
@@ -28,12 +28,13 @@ import type {
 } from "../../../core/kernel/index.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
-/** Names the first `count` publications of one process. */
+/** Names a range of the publications of one process. */
 export interface Inquiry {
   readonly type: "inquiry";
   readonly origin: string;
   readonly epoch: number;
-  readonly count: number;
+  readonly first: number;
+readonly last: number;
 }
 
 export interface InquiryReply extends PeerEntry {
@@ -62,7 +63,7 @@ const CHANNEL = /* @__PURE__ */ registeredChannel("serfMulticast");
 const INQUIRY = /* @__PURE__ */ channelMessage<Inquiry>(CHANNEL, 1, "inquiry", {
   origin: text(MAX_NAME_BYTES),
   epoch: uint32(),
-  count: uint32(),
+  first: uint32(), last: uint32(),
 });
 
 const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryReply", {
