@@ -9,12 +9,20 @@ import { createLibp2p } from "libp2p";
 /** Gossipsub's mesh degree. libp2p does not find peers by itself. */
 const DIALS = 6;
 
-export async function startGossipsub(earlier, onMessage, globalSignaturePolicy) {
+export async function startGossipsub(
+  { own, advertised },
+  earlier,
+  onMessage,
+  globalSignaturePolicy,
+) {
   // All nodes share one IP address, which libp2p would rate-limit and penalize.
   const scoreParams = { IPColocationFactorWeight: 0 };
   const node = await createLibp2p({
     connectionManager: { inboundConnectionThreshold: 1e4, maxIncomingPendingConnections: 1e3 },
-    addresses: { listen: ["/ip4/127.0.0.1/tcp/0"] },
+    addresses: {
+      listen: [`/ip4/127.0.0.1/tcp/${own}`],
+      announce: [`/ip4/127.0.0.1/tcp/${advertised}`],
+    },
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],

@@ -54,7 +54,12 @@ const GROUPS: readonly Group[] = [
       ["protocols/membership/swim/hooks.ts", "MembershipHooks"],
     ],
   },
-  { title: "createGossip", intro: "A [gossip node](gossip.md) also takes `bind`, `advertise`, `logger`, `seedRetryMs`, and the options of `createNode` for encryption and labels.", from: [["api/gossip/gossip-options.ts", "GossipOptions"]] },
+  {
+    title: "createGossip",
+    intro:
+      "A [gossip node](gossip.md) also takes `bind`, `advertise`, `logger`, `seedRetryMs`, and the options of `createNode` for encryption and labels.",
+    from: [["api/gossip/gossip-options.ts", "GossipOptions"]],
+  },
   { title: "encryption", from: [["api/options/encryption-options.ts", "EncryptionOptions"]] },
   {
     title: "membership: timing",

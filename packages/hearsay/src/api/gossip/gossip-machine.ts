@@ -13,7 +13,7 @@ import {
   resolveCompositionConfig,
 } from "../../core/composition/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
-import { optionError } from "../../core/kernel/index.ts";
+import { checkNames, optionError } from "../../core/kernel/index.ts";
 import type {
   Address,
   HearsayError,
@@ -22,7 +22,12 @@ import type {
   Tenant,
 } from "../../core/kernel/index.ts";
 import {
-  GOSSIP_PLUMTREE, GOSSIP_RUMOR, LargeRumors, maxLinkedPayload, NamedSenders, originOfRun,
+  GOSSIP_PLUMTREE,
+  GOSSIP_RUMOR,
+  LargeRumors,
+  maxLinkedPayload,
+  NamedSenders,
+  originOfRun,
   Plumtree,
   Repaired,
   resolvePlumtreeConfig,
@@ -35,7 +40,9 @@ import type {
   RumorConfig,
 } from "../../protocols/topics/broadcast/index.ts";
 import {
-  entryOf, GOSSIP_HYPARVIEW, GOSSIP_SAMPLING,
+  entryOf,
+  GOSSIP_HYPARVIEW,
+  GOSSIP_SAMPLING,
   HyParView,
   Inquiries,
   PeerSampling,
@@ -93,6 +100,7 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
     if (options[unused] === undefined) continue;
     throw optionError(unused, `none with the protocol "${protocol}"`, options[unused]);
   }
+  checkNames(options.sampling ?? {}, { ...resolvePeerSamplingConfig(), preset: true }, "sampling");
   const composition = resolveCompositionConfig(options.composition);
   const packetBytes = datagramBytesOf(composition.packetBytes, wire.envelope.overheadBytes);
   return {
@@ -103,7 +111,8 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
     sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
     rumor: resolveRumorConfig({
       packetBytes,
-      ...GOSSIP_RUMOR, ...options.rumor,
+      ...GOSSIP_RUMOR,
+      ...options.rumor,
       ...(!isTree && { direction: protocol }),
     }),
     repair: resolveRepairConfig({ packetBytes, ...options.repair }),
@@ -127,9 +136,9 @@ export function makeGossipMachine(
     configs,
   );
   const { overlay, broadcast, view, log } = protocols;
-const inquiries = new Inquiries(({ first, last, ...run }) => {
-const origins = [{ ...run, floor: 0, ranges: [first, last] }];
-const hasAll = !log.isBehind({ complete: false, origins });
+  const inquiries = new Inquiries(({ first, last, ...run }) => {
+    const origins = [{ ...run, floor: 0, ranges: [first, last] }];
+    const hasAll = !log.isBehind({ complete: false, origins });
     return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };
   });
   const { datagramBytes, composition } = configs;
@@ -155,8 +164,8 @@ const hasAll = !log.isBehind({ complete: false, origins });
     machine,
     table: peers,
     origin,
-repair: configs.repair,
-maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, configs.repair.maxBytes)),
+    repair: configs.repair,
+    maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, configs.repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),
     warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
     peers: () => view.members.map((peer) => entryOf(peer, peers)),
@@ -174,7 +183,8 @@ function trees(
     name: origin,
     epoch: GOSSIP_EPOCH,
     peers,
-    frameBytes: configs.composition.maxFrameBytes, config: configs.plumtree,
+    frameBytes: configs.composition.maxFrameBytes,
+    config: configs.plumtree,
     kept: (id) => broadcast.log.get(id),
   });
   const broadcast = new Repaired(plumtree, {
@@ -196,9 +206,10 @@ function rumors(
     name: origin,
     epoch: GOSSIP_EPOCH,
     sampler: overlay,
-    frameBytes: configs.composition.maxFrameBytes, config: configs.rumor,
+    frameBytes: configs.composition.maxFrameBytes,
+    config: configs.rumor,
   });
   const repaired = new Repaired(rumor, { ...configs.repair, sampler: overlay });
-const broadcast = new NamedSenders(repaired, { name: self.name, peers });
+  const broadcast = new NamedSenders(repaired, { name: self.name, peers });
   return { overlay, broadcast, view: overlay, log: repaired.log };
 }

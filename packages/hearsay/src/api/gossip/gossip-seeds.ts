@@ -21,6 +21,8 @@ import type { RunningGossip } from "./running-gossip.ts";
 /** Seeds that a gossip node uses at a time. It chooses at random from a longer list. */
 const MAX_GOSSIP_SEEDS = 8;
 const LIST_TIMEOUT_MS = 10 * RESPONSE_MS;
+/** A silent seed does not delay the next attempt any longer. Its late answer still counts. */
+const ATTEMPT_MS = 2 * RESPONSE_MS;
 
 type Failures = JoinResult["failed"];
 
@@ -81,7 +83,14 @@ export class GossipSeeds {
     while (unknown.length > 0 && this.#answers.size + chosen.length < MAX_GOSSIP_SEEDS) {
       chosen.push(...unknown.splice(ports.rng.below(unknown.length), 1));
     }
-    const failures = await Promise.all(chosen.map((address) => this.#contact(address)));
+    const { clock } = ports;
+    const at = later(clock.now(), ATTEMPT_MS);
+    const failures = await Promise.all(
+      chosen.map((address) => {
+        const onTimeout = (): Failures => [{ address, reason: "no answer yet" }];
+        return within(this.#contact(address), { deadline: { clock, at, onTimeout } });
+      }),
+    );
     return [...unresolved, ...failures.flat()];
   }
 
@@ -107,8 +116,8 @@ export class GossipSeeds {
     if (reply.name === machine.name) return [{ address, reason: "has the same name as this node" }];
     if (reply.overlay !== overlay.name) return [{ address, reason: "uses another protocol" }];
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
-const needsName = options.composition?.streamsOnly === true;
-this.#answers.set(address, { address: reply.address, ...(needsName && { name: reply.name }) });
+    const needsName = options.composition?.streamsOnly === true;
+    this.#answers.set(address, { address: reply.address, ...(needsName && { name: reply.name }) });
     const join = { type: "join", contacts: this.#contacts() };
     driver.command(overlay.name, join);
     this.#onChange();

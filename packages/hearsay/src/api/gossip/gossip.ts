@@ -315,9 +315,8 @@ export class Gossip<Tenants extends readonly Tenant[] = []> {
     if (event.type === "delivered" && "origin" in event) this.#topics.deliver(event as Delivered);
     else if (event.type === "linksDrained") this.#running?.publications.release();
     else if (event.type === "neighbourUp" || event.type === "contactAnswered") {
-if (this.peers().length > 0) this.#ready.resolve();
-}
-    else if (event.type === "inquired") {
+      if (this.peers().length > 0) this.#ready.resolve();
+    } else if (event.type === "inquired") {
       const { id, result } = event as Inquired;
       this.#inquiries.resolve(id, result);
     }

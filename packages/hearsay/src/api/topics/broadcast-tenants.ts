@@ -16,7 +16,8 @@ import {
   DirectMail,
   Flood,
   MAIL_CHANNEL,
-maxLinkedPayload,  PlumtreeRelay,
+  maxLinkedPayload,
+  PlumtreeRelay,
   RUMOR_CHANNEL,
   RumorMongering,
 } from "../../protocols/topics/broadcast/index.ts";

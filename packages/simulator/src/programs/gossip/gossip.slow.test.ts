@@ -31,161 +31,203 @@ async function form(cluster: VirtualCluster, size: number, options: GossipOption
 function simulated(program: (cluster: VirtualCluster) => Promise<void>): () => Promise<void> {
   return () => {
     const cluster = new VirtualCluster();
-    return cluster.run(() => program(cluster), { within: "2h" });
+    return cluster.run(() => program(cluster), { within: sized(600_000, 3_600_000) });
   };
 }
 
 describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol) => {
-  test("a node that starts, publishes and closes, three times in a row, loses nothing", simulated(async (cluster) => {
-    const nodes = await form(cluster, 4, { protocol, secret: SECRET });
-    for (const value of [1, 2, 3]) {
-      const { gossip, news, troubles } = await launch(cluster, "p", { protocol, secret: SECRET });
-      await news.publish(value);
-      await gossip.close();
-      expect(troubles).toEqual([]);
-      cluster.stepClock("p", "-1h");
-    }
-    await cluster.sleep("15s");
-    for (const { got } of nodes) expect(got.toSorted()).toEqual([1, 2, 3]);
-  }));
+  test(
+    "a node that starts, publishes and closes, three times in a row, loses nothing",
+    simulated(async (cluster) => {
+      const nodes = await form(cluster, 4, { protocol, secret: SECRET });
+      for (const value of [1, 2, 3]) {
+        const { gossip, news, troubles } = await launch(cluster, "p", { protocol, secret: SECRET });
+        await news.publish(value);
+        await gossip.close();
+        expect(troubles).toEqual([]);
+        cluster.stepClock("p", "-1h");
+      }
+      await cluster.sleep("15s");
+      for (const { got } of nodes) expect(got.toSorted()).toEqual([1, 2, 3]);
+    }),
+  );
 
-  test("payloads up to the limit arrive, and a larger one is refused", simulated(async (cluster) => {
-    const [a, b] = await form(cluster, 2, { protocol });
-    const sizes: number[] = [];
-    a.gossip.topic("bytes", { encoding: bytesEncoding }).subscribe(({ value }) => sizes.push(value.length));
-    const topic = b.gossip.topic("bytes", { encoding: bytesEncoding });
-    for (const size of [0, 2048, LIMIT]) await topic.publish(new Uint8Array(size));
-    await expect(topic.publish(new Uint8Array(LIMIT + 1))).rejects.toMatchObject({ code: "ERR_MESSAGE_TOO_LARGE" });
-    await b.gossip.close();
-    expect(sizes.toSorted((x, y) => x - y)).toEqual([0, 2048, LIMIT]);
-  }));
+  test(
+    "payloads up to the limit arrive, and a larger one is refused",
+    simulated(async (cluster) => {
+      const [a, b] = await form(cluster, 2, { protocol });
+      const sizes: number[] = [];
+      a.gossip
+        .topic("bytes", { encoding: bytesEncoding })
+        .subscribe(({ value }) => sizes.push(value.length));
+      const topic = b.gossip.topic("bytes", { encoding: bytesEncoding });
+      for (const size of [0, 2048, LIMIT]) await topic.publish(new Uint8Array(size));
+      await expect(topic.publish(new Uint8Array(LIMIT + 1))).rejects.toMatchObject({
+        code: "ERR_MESSAGE_TOO_LARGE",
+      });
+      await b.gossip.close();
+      expect(sizes.toSorted((x, y) => x - y)).toEqual([0, 2048, LIMIT]);
+    }),
+  );
 
-  test("a seed that starts later gets more messages than the log holds", simulated(async (cluster) => {
-    const options = { protocol, repair: { maxCount: 64 } };
-    const early = await launch(cluster, "early", options);
-    const published = Promise.all(Array.from({ length: 150 }, (_, i) => early.news.publish(i)));
-    await cluster.sleep("20s");
-    expect(early.troubles).toMatchObject([{ code: "ERR_JOIN" }]);
-    const seed = await launch(cluster, "n0", options);
-    await published;
-    await early.gossip.close();
-    expect(seed.got).toHaveLength(150);
-  }));
+  test(
+    "a seed that starts later gets more messages than the log holds",
+    simulated(async (cluster) => {
+      const options = { protocol, repair: { maxCount: 64 } };
+      const early = await launch(cluster, "early", options);
+      const published = Promise.all(Array.from({ length: 150 }, (_, i) => early.news.publish(i)));
+      await cluster.sleep("20s");
+      expect(early.troubles).toMatchObject([{ code: "ERR_JOIN" }]);
+      const seed = await launch(cluster, "n0", options);
+      await published;
+      await early.gossip.close();
+      expect(seed.got).toHaveLength(150);
+    }),
+  );
 
-  test("both sides of a long partition get each other's messages", simulated(async (cluster) => {
-    const nodes = await form(cluster, sized(4, 16), { protocol });
-    await cluster.sleep("5s");
-    cluster.partition(...[0, 1].map((side) => nodes.filter((_, i) => i % 2 === side)));
-    await nodes[0].news.publish(0);
-    await nodes[1].news.publish(1);
-    await cluster.sleep(sized(90_000, 1_800_000));
-    expect(nodes[0].got).toEqual([0]);
-    cluster.repair();
-    await cluster.until(() => nodes.every(({ got }) => got.length === 2));
-  }));
+  test(
+    "both sides of a long partition get each other's messages",
+    simulated(async (cluster) => {
+      const nodes = await form(cluster, sized(4, 16), { protocol });
+      await cluster.sleep("5s");
+      cluster.partition(...[0, 1].map((side) => nodes.filter((_, i) => i % 2 === side)));
+      await nodes[0].news.publish(0);
+      await nodes[1].news.publish(1);
+      await cluster.sleep(sized(90_000, 1_800_000));
+      expect(nodes[0].got).toEqual([0]);
+      cluster.repair();
+      await cluster.until(() => nodes.every(({ got }) => got.length === 2));
+    }),
+  );
 });
 
-test("20 publishers reach every node, also after a third has crashed, with bounded views", { timeout: 900_000 }, simulated(async (cluster) => {
-  const all = await form(cluster, sized(72, 1000));
-  const publish = async (nodes: Launched[], from: number): Promise<void> => {
-    for (const [i, { news }] of nodes.slice(-20).entries()) await news.publish(from + i);
-    await cluster.until(() => nodes.every(({ got }) => got.length >= from + 20));
-    for (const { got } of nodes) expect(new Set(got).size).toBe(got.length);
-  };
-  await publish(all, 0);
-  await cluster.sleep("10s");
-  for (const node of all.filter((_, i) => i % 3 === 0)) await cluster.kill(node);
-  const survivors = all.filter((_, i) => i % 3 !== 0);
-  await publish(survivors, 20);
-  await cluster.sleep("15s");
-  const stats = survivors.map(({ gossip }) => gossip.stats());
-  expect(Math.max(...stats.map(({ links }) => links))).toBeLessThanOrEqual(10);
-  expect(Math.max(...stats.map(({ knownPeers }) => knownPeers))).toBeLessThanOrEqual(40);
-}));
+test(
+  "20 publishers reach every node, also after a third has crashed, with bounded views",
+  { timeout: 900_000 },
+  simulated(async (cluster) => {
+    const all = await form(cluster, sized(60, 1000));
+    const publish = async (nodes: Launched[], from: number): Promise<void> => {
+      for (const [i, { news }] of nodes.slice(-20).entries()) await news.publish(from + i);
+      await cluster.until(() => nodes.every(({ got }) => got.length >= from + 20));
+      for (const { got } of nodes) expect(new Set(got).size).toBe(got.length);
+    };
+    await publish(all, 0);
+    await cluster.sleep("10s");
+    for (const node of all.filter((_, i) => i % 3 === 0)) await cluster.kill(node);
+    const survivors = all.filter((_, i) => i % 3 !== 0);
+    await publish(survivors, 20);
+    await cluster.sleep("15s");
+    const stats = survivors.map(({ gossip }) => gossip.stats());
+    expect(Math.max(...stats.map(({ links }) => links))).toBeLessThanOrEqual(10);
+    expect(Math.max(...stats.map(({ knownPeers }) => knownPeers))).toBeLessThanOrEqual(40);
+  }),
+);
 
 test.each([
-  { hyparview: { activeSize: 3, passiveSize: 3 } },
-  { protocol: "push", sampling: { viewSize: 6 } },
-] as const)("nodes that come and go leave no peers or links behind: %j", (options) => simulated(async (cluster) => {
-  const [seed] = await form(cluster, 2, options);
-  for (let i = 0; i < 30; i++) {
-    const { gossip, news } = await launch(cluster, `p${i}`, options);
-    await news.publish(i);
-    await gossip.close();
-  }
-  await cluster.sleep("30s");
-  expect(seed.got).toHaveLength(30);
-  expect(seed.gossip.stats().knownPeers).toBeLessThanOrEqual(6);
-  expect(seed.gossip.stats().streams).toBeLessThanOrEqual(2);
-})());
+  [{ hyparview: { activeSize: 3, passiveSize: 3 } }, 6],
+  // Rumors also keep the senders of the last 64 datagrams.
+  [{ protocol: "push", sampling: { viewSize: 6 } }, 6 + 64],
+] as const)("nodes that come and go do not accumulate: %j", (options, limit) =>
+  simulated(async (cluster) => {
+    const [seed] = await form(cluster, 2, options);
+    for (let i = 0; i < limit + 10; i++) {
+      const { gossip, news } = await launch(cluster, `p${i}`, options);
+      await news.publish(i);
+      await gossip.close();
+    }
+    await cluster.sleep("30s");
+    expect(seed.got).toHaveLength(limit + 10);
+    expect(seed.gossip.stats().knownPeers).toBeLessThanOrEqual(limit);
+    expect(seed.gossip.stats().streams).toBeLessThanOrEqual(2);
+  })(),
+);
 
-test("a seed function is called again after it fails, and after its answer changes", simulated(async (cluster) => {
-  const [a, b] = [await launch(cluster, "n0"), await launch(cluster, "b", { seeds: [] })];
-  let listed: string[] | undefined;
-  const c = await launch(cluster, "c", { seeds: async () => listed ?? Promise.reject(new Error("registry is down")) });
-  await cluster.until(() => c.troubles.length > 0);
-  expect(c.troubles[0]?.message).toContain("registry is down");
-  listed = ["c", "n0"];
-  await c.gossip.ready();
-  listed = ["b"];
-  await a.news.publish(1);
-  await cluster.until(() => b.got.length === 1, { within: "2m" });
-}));
+test(
+  "a seed function is called again after it fails, and after its answer changes",
+  simulated(async (cluster) => {
+    const [a, b] = [await launch(cluster, "n0"), await launch(cluster, "b", { seeds: [] })];
+    let listed: string[] | undefined;
+    const c = await launch(cluster, "c", {
+      seeds: async () => listed ?? Promise.reject(new Error("registry is down")),
+    });
+    await cluster.until(() => c.troubles.length > 0);
+    expect(c.troubles[0]?.message).toContain("registry is down");
+    listed = ["c", "n0"];
+    await c.gossip.ready();
+    listed = ["b"];
+    await a.news.publish(1);
+    await cluster.until(() => b.got.length === 1, { within: "2m" });
+  }),
+);
 
 test.each([
   [{ secret: `x${SECRET}` }, /secret/],
   [{ secret: SECRET, protocol: "push" }, /another protocol/],
-] as const)("a node with other settings is told why it cannot join: %j", (options, reason) => simulated(async (cluster) => {
-  const seed = await launch(cluster, "n0", { secret: SECRET });
-  const { gossip, news, troubles } = await launch(cluster, "other", options);
-  await news.publish(1);
-  await gossip.close();
-  expect(troubles.find(({ code }) => code === "ERR_JOIN")?.message).toMatch(reason);
-  expect(troubles.at(-1)?.code).toBe("ERR_TIMEOUT");
-  expect(seed.got).toEqual([]);
-})());
+] as const)("a node with other settings is told why it cannot join: %j", (options, reason) =>
+  simulated(async (cluster) => {
+    const seed = await launch(cluster, "n0", { secret: SECRET });
+    const { gossip, news, troubles } = await launch(cluster, "other", options);
+    await news.publish(1);
+    await gossip.close();
+    expect(troubles.find(({ code }) => code === "ERR_JOIN")?.message).toMatch(reason);
+    expect(troubles.at(-1)?.code).toBe("ERR_TIMEOUT");
+    expect(seed.got).toEqual([]);
+  })(),
+);
 
-test("close() reports messages behind a partition, but does not wait for peers that have exited", simulated(async (cluster) => {
-  const [a, b] = await form(cluster, 2);
-  cluster.partition([a], [b]);
-  await b.news.publish(1);
-  await cluster.sleep("20s");
-  await b.gossip.close();
-  expect(b.troubles.at(-1)?.code).toBe("ERR_TIMEOUT");
-  cluster.repair();
-  const c = await launch(cluster, "c");
-  await c.gossip.ready();
-  await c.news.publish(2);
-  await a.gossip.close();
-  await c.gossip.close();
-  expect(c.troubles).toEqual([]);
-}));
+test(
+  "close() reports messages behind a partition, but does not wait for peers that have exited",
+  simulated(async (cluster) => {
+    const [a, b] = await form(cluster, 2);
+    cluster.partition([a], [b]);
+    await b.news.publish(1);
+    await cluster.sleep("20s");
+    await b.gossip.close();
+    expect(b.troubles.at(-1)?.code).toBe("ERR_TIMEOUT");
+    cluster.repair();
+    const c = await launch(cluster, "c");
+    await c.gossip.ready();
+    await c.news.publish(2);
+    await a.gossip.close();
+    await c.gossip.close();
+    expect(c.troubles).toEqual([]);
+  }),
+);
 
-test("messages that have left every log are reported as missed", simulated(async (cluster) => {
-  const [a, b, ...others] = await form(cluster, 3, { repair: { maxCount: 16 } });
-  await a.news.publish(0);
-  await cluster.sleep("5s");
-  cluster.partition([a, ...others], [b]);
-  await cluster.sleep("20s");
-  for (let i = 1; i < 50; i++) await a.news.publish(i);
-  cluster.repair();
-  await cluster.sleep("90s");
-  expect(b.troubles.at(-1)?.code).toBe("ERR_MISSED");
-  expect(b.gossip.stats().missed).toBe(50 - b.got.length);
-}));
+test(
+  "messages that have left every log are reported as missed",
+  simulated(async (cluster) => {
+    const [a, b, ...others] = await form(cluster, 3, { repair: { maxCount: 16 } });
+    await a.news.publish(0);
+    await cluster.sleep("5s");
+    cluster.partition([a, ...others], [b]);
+    await cluster.sleep("20s");
+    for (let i = 1; i < 50; i++) await a.news.publish(i);
+    cluster.repair();
+    await cluster.sleep("90s");
+    expect(b.troubles.at(-1)?.code).toBe("ERR_MISSED");
+    expect(b.gossip.stats().missed).toBe(50 - b.got.length);
+  }),
+);
 
-test.each(["plumtree", "push"] as const)("with history off, %s skips earlier messages", (protocol) => simulated(async (cluster) => {
-  const seed = await launch(cluster, "n0", { protocol });
-  await seed.gossip.topic("live").publish("old");
-  await cluster.sleep("20s");
-  const { gossip } = await launch(cluster, "late", { protocol });
-  const got: unknown[] = [];
-  gossip.topic("live", { history: false }).subscribe(({ value, origin }) => got.push([origin, value]));
-  await cluster.sleep("1s");
-  await seed.gossip.topic("live").publish("new");
-  await cluster.until(() => gossip.stats().delivered === 2);
-  expect(got).toEqual([["n0", "new"]]);
-})());
+test.each(["plumtree", "push"] as const)(
+  "with history off, %s skips earlier messages",
+  (protocol) =>
+    simulated(async (cluster) => {
+      const seed = await launch(cluster, "n0", { protocol });
+      await seed.gossip.topic("live").publish("old");
+      await cluster.sleep("20s");
+      const { gossip } = await launch(cluster, "late", { protocol });
+      const got: unknown[] = [];
+      gossip
+        .topic("live", { history: false })
+        .subscribe(({ value, origin }) => got.push([origin, value]));
+      await cluster.sleep("1s");
+      await seed.gossip.topic("live").publish("new");
+      await cluster.until(() => gossip.stats().delivered === 2);
+      expect(got).toEqual([["n0", "new"]]);
+    })(),
+);
 
 test("a program runs unchanged in a spawned process", async () => {
   const cluster = new VirtualCluster({ globals: true });

@@ -34,7 +34,7 @@ export interface Inquiry {
   readonly origin: string;
   readonly epoch: number;
   readonly first: number;
-readonly last: number;
+  readonly last: number;
 }
 
 export interface InquiryReply extends PeerEntry {
@@ -63,7 +63,8 @@ const CHANNEL = /* @__PURE__ */ registeredChannel("serfMulticast");
 const INQUIRY = /* @__PURE__ */ channelMessage<Inquiry>(CHANNEL, 1, "inquiry", {
   origin: text(MAX_NAME_BYTES),
   epoch: uint32(),
-  first: uint32(), last: uint32(),
+  first: uint32(),
+  last: uint32(),
 });
 
 const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryReply", {
