@@ -93,6 +93,7 @@ export type { MissedMessages, SubscribeOptions, TopicMessage, TopicView } from "
 export { bytesEncoding, jsonEncoding, textEncoding } from "./topics/topic-encoding.ts";
 export type { TopicEncoding } from "./topics/topic-encoding.ts";
 export type { TopicOptions } from "./topics/topic-options.ts";
+export type * from "./host/protocol-types.ts";
 export * from "./host/transport.ts";
 export * from "./host/transport-pair.ts";
 export type { ChannelListener } from "./channels/listener-calls.ts";

@@ -31,6 +31,8 @@ export {
   encode,
   exp,
   formatAddress,
+  incarnation,
+  instant,
   later,
   LivingMembers,
   ln,

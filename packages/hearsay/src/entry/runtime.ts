@@ -125,10 +125,12 @@ export {
 } from "../api/index.ts";
 export type {
   Clock,
+  CommandOf,
   DatagramListener,
   DatagramTransport,
   DriverOptions,
   DriverStats,
+  EventOf,
   InputHandler,
   JobStats,
   MapReadyEvent,

@@ -7,7 +7,6 @@ import type { CompositionConfig } from "../../../hearsay/src/core/composition/in
 import { HearsayError, invariant } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
-  Command,
   Incarnation,
   Instant,
   Tenant,
@@ -36,15 +35,13 @@ import { World } from "../world/world.ts";
 import type { WorldOptions } from "../world/world-options.ts";
 
 /** Options of `Cluster`. */
-export interface ClusterWorldOptions extends WorldOptions {
+export interface ClusterWorldOptions<T extends Tenant = Tenant> extends WorldOptions<
+  Membership | T
+> {
   /** The membership options of every node. @default the preset "lan" */
   readonly membership?: MembershipOptions;
   /** The protocols that every node runs in addition to membership. @default none */
-  readonly tenants?: (
-    context: NodeContext,
-    membership: Membership,
-    node: string,
-  ) => readonly Tenant[];
+  readonly tenants?: (context: NodeContext, membership: Membership, node: string) => readonly T[];
   /**
    * Returns the limits for packets, queues and streams. Called once for each node.
    * @default the default limits
@@ -97,8 +94,8 @@ const JOIN_AGAIN_MS = 250;
 /** Number of addresses that an application stores. Enough that one of them lives. */
 const REMEMBERED_ADDRESSES = 8;
 
-export class Cluster {
-  readonly world: World;
+export class Cluster<T extends Tenant = Tenant> {
+  readonly world: World<Membership | T>;
   readonly #options: MembershipOptions;
   /** The seeds, resolved when the first node is added. */
   #config: MembershipConfig | undefined;
@@ -126,11 +123,16 @@ export class Cluster {
   #publications = 0;
   #stateChanges = 0;
 
-  constructor(options: ClusterWorldOptions) {
+  /** Creates a cluster that runs only membership. */
+  constructor(options: ClusterWorldOptions<never> & { readonly tenants?: never });
+  /** Creates a cluster whose commands and events follow from `tenants`. */
+  constructor(options: ClusterWorldOptions<T>);
+  constructor(given: ClusterWorldOptions<never> | ClusterWorldOptions<T>) {
+    const options = given as ClusterWorldOptions;
     warningTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
     const { secrets } = options;
     this.#secrets = secrets;
-    this.world = new World({
+    this.world = new World<Membership | T>({
       ...pickOptions(WORLD_OPTIONS, options),
       ...(secrets !== undefined && { envelopes: (name: string) => secrets.envelopesOf(name) }),
       onEvent: (event) => {
@@ -259,7 +261,8 @@ export class Cluster {
   /** Publishes a unique value on the cluster's topic. */
   publish(name: string): void {
     const payload = encodeUtf8(`${name} ${++this.#publications}`);
-    this.world.command(name, "plumtree", { type: "publish", topic: "t", payload } as Command);
+    const command = { type: "publish", topic: "t", payload };
+    this.world.command<string, string>(name, "plumtree", command);
   }
 
   /**
@@ -272,7 +275,7 @@ export class Cluster {
     const value = encodeUtf8(`${name} ${count}`.padEnd(count % 7 === 0 ? 3000 : 0));
     const command: StateCommand =
       count % 5 === 0 ? { type: "delete", key } : { type: "set", key, value, ttlMs: 0 };
-    this.world.command(name, "state", command);
+    this.world.command<string, string>(name, "state", command);
   }
 
   /**
@@ -389,12 +392,15 @@ export class Cluster {
     this.world.after(0, () => {
       if (!this.world.isAlive(node)) return;
       const addresses = this.#seeds.map((seed) => this.world.addressOf(seed));
-      this.world.command(node, "membership", { type: "askSeeds", addresses } as MembershipCommand);
+      this.world.command<string, string>(node, "membership", {
+        type: "askSeeds",
+        addresses,
+      } as MembershipCommand);
     });
   }
 
   #command(name: string, command: (id: number) => MembershipCommand): void {
-    this.world.command(name, "membership", command(++this.#commands));
+    this.world.command<string, string>(name, "membership", command(++this.#commands));
   }
 }
 

@@ -14,6 +14,7 @@
  * messages, in every engine.
  * @module
  */
+import type { CommandArgument, EventOf, NameArgument } from "../../../hearsay/src/api/index.ts";
 import {
   invariant,
   later,
@@ -25,7 +26,6 @@ import {
 import type {
   Command,
   Instant,
-  NodeEvent,
   PeerId,
   PeerSampler,
   Peers,
@@ -58,7 +58,7 @@ export interface CrowdContext {
 }
 
 /** Options of `Crowd`. */
-export interface CrowdOptions extends CrowdNetworkOptions {
+export interface CrowdOptions<T extends Tenant = Tenant> extends CrowdNetworkOptions {
   /** The random seed, a whole number in `0..2**32-1`. */
   readonly seed: number;
   /** The initial number of nodes, in `1..MAX_CROWD`. */
@@ -67,11 +67,11 @@ export interface CrowdOptions extends CrowdNetworkOptions {
    * Creates the protocols of one node, and is called again at each restart. Every node must have
    * the same kinds of protocols in the same order.
    */
-  readonly tenants?: (context: CrowdContext) => readonly Tenant[];
+  readonly tenants?: (context: CrowdContext) => readonly T[];
   /** Creates state machines that each act for all nodes. Replaces `tenants`. */
-  readonly machines?: (context: CrowdMachineContext) => readonly CrowdMachine[];
+  readonly machines?: (context: CrowdMachineContext) => readonly (T & CrowdMachine)[];
   /** Called for every event of every node. A crowd does not store events. */
-  readonly onEvent?: (node: PeerId, event: NodeEvent) => void;
+  readonly onEvent?: (node: PeerId, event: EventOf<T>) => void;
 }
 
 const CROWD_OPTIONS = optionNames<CrowdOptions>({
@@ -99,7 +99,7 @@ const MAX_CAUSED_INPUTS = 1 << 26;
  */
 const PREFETCH_NODES = 16;
 
-export class Crowd {
+export class Crowd<T extends Tenant = Tenant> {
   readonly peers: CrowdPeers = new CrowdPeers();
   readonly #options: CrowdOptions;
   readonly #live = new LiveNodes();
@@ -127,6 +127,7 @@ export class Crowd {
   #events = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
+  constructor(options: CrowdOptions<T>);
   constructor(options: CrowdOptions) {
     CROWD_OPTIONS.resolve(options);
     const { seed, size } = options;
@@ -186,10 +187,10 @@ export class Crowd {
    * Returns the protocol at this index in a node's list. For a dead node, the protocol has its last
    * state.
    */
-  tenant(node: PeerId, index: number): Tenant {
+  tenant(node: PeerId, index: number): T {
     const tenant = this.#tenants.at(node, index);
     invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
-    return tenant;
+    return tenant as T;
   }
 
   /** Adds a node and starts it. */
@@ -214,6 +215,11 @@ export class Crowd {
   }
 
   /** Sends a command to the node's protocol with this name. */
+  command<Name extends string, Type extends string>(
+    node: PeerId,
+    tenant: NameArgument<T, Name>,
+    command: CommandArgument<T, Name, Type>,
+  ): void;
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);
     if (!this.isAlive(node) || index < 0) {

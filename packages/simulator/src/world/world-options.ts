@@ -2,8 +2,14 @@
  * Options and events of a world.
  * @module
  */
+import type { EventOf } from "../../../hearsay/src/api/index.ts";
 import type { NodeInput, Packet } from "../../../hearsay/src/core/composition/index.ts";
-import type { Address, Instant, NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  NodeEvent,
+  Tenant,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
@@ -11,7 +17,7 @@ import type { NodeEnvelopes } from "./node-spec.ts";
 import type { TraceOptions } from "./trace.ts";
 import type { WireMode } from "../network/udp.ts";
 
-export interface WorldOptions {
+export interface WorldOptions<T extends Tenant = Tenant> {
   /** The random seed, a whole number in `0..2**32-1`. All random numbers derive from it. */
   readonly seed: number;
   /** Latency, loss and limits of the network. */
@@ -27,7 +33,7 @@ export interface WorldOptions {
    * Called for every event, while the node is still handling its input. To react to the event, use
    * `World.after`.
    */
-  readonly onEvent?: (event: WorldEvent) => void;
+  readonly onEvent?: (event: WorldEvent<EventOf<T>>) => void;
   /**
    * Whether `World.events` stores the events. In a large world, the events take most of the memory.
    * @default true
@@ -77,8 +83,8 @@ export interface WorldSend {
 }
 
 /** An event that a node has reported to its application. */
-export interface WorldEvent {
+export interface WorldEvent<E extends NodeEvent = NodeEvent> {
   readonly at: Instant;
   readonly node: string;
-  readonly event: NodeEvent;
+  readonly event: E;
 }

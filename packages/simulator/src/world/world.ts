@@ -12,12 +12,19 @@
  * command.
  * @module
  */
+import type { CommandArgument, EventOf, NameArgument } from "../../../hearsay/src/api/index.ts";
 import { crc32, PlainEnvelope, StreamEnvelope } from "../../../hearsay/src/core/codec/index.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import type { NodeMachine, NodeStats } from "../../../hearsay/src/core/composition/index.ts";
 import type { RecentTroubles } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
 import { later, NEVER, optionError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Address, Command, Instant, Saved } from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  Address,
+  Command,
+  Instant,
+  Saved,
+  Tenant,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type { NetworkCounts } from "../network/network-counts.ts";
 import type { Network } from "../network/network.ts";
 import { way } from "../network/place.ts";
@@ -38,9 +45,13 @@ import { WORLD_OPTIONS } from "./world-options.ts";
 /** Counters of one node since its last start. */
 export interface WorldNodeStats extends NodeStats, HostCounts {}
 
-export class World {
+/**
+ * Runs protocols on virtual hosts, from a seed. Name the protocols, as in
+ * `new World<RumorMongering>(…)`, to have commands checked and events narrowed.
+ */
+export class World<T extends Tenant = Tenant> {
   /** The events that nodes have reported, oldest first. */
-  readonly events: WorldEvent[] = [];
+  readonly events: WorldEvent<EventOf<T>>[] = [];
   readonly network: Network;
   /** Faults of the network, by the names of nodes. */
   readonly links: WorldLinks;
@@ -52,7 +63,7 @@ export class World {
   #steps = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(options: WorldOptions) {
+  constructor(options: WorldOptions<T>) {
     WORLD_OPTIONS.resolve(options);
     const { seed, network, wire, epochSeconds, keepEvents = true, onEvent, onStep } = options;
     const originMs = epochSeconds === undefined ? undefined : 1000 * epochSeconds;
@@ -76,7 +87,7 @@ export class World {
       },
       sent: options.onSend,
       record: (node, event) => {
-        const entry = { at: this.now, node, event };
+        const entry = { at: this.now, node, event: event as EventOf<T> };
         if (keepEvents) this.events.push(entry);
         onEvent?.(entry);
       },
@@ -121,6 +132,11 @@ export class World {
    * Sends a command to one of a node's protocols.
    * @throws HearsayError `ERR_STATE` if the node is down
    */
+  command<Name extends string, Type extends string>(
+    name: string,
+    tenant: NameArgument<T, Name>,
+    command: CommandArgument<T, Name, Type>,
+  ): void;
   command(name: string, tenant: string, command: Command): void {
     this.#node(name).command(tenant, command);
   }

@@ -29,15 +29,16 @@ import type {
   Command,
   DecodeReason,
   Instant,
-  NodeEvent,
   Rng,
   StreamFailure,
   StreamId,
+  Tenant,
 } from "../../core/kernel/index.ts";
 import type { Clock } from "./clock.ts";
 import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
 import { mayWait, Pacer } from "./pacer.ts";
+import type { CommandArgument, EventOf, NameArgument } from "./protocol-types.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 import { detached } from "./clock.ts";
@@ -76,7 +77,7 @@ function failureOf({ reason }: DecodeError): StreamFailure {
 export type InputHandler = Pick<NodeMachine, "handle">;
 
 /** Options of `Driver`. */
-export interface DriverOptions {
+export interface DriverOptions<T extends Tenant = Tenant> {
   /** The sockets, or a custom transport. */
   readonly transport: Transport;
   /** Time and timers. */
@@ -93,7 +94,7 @@ export interface DriverOptions {
   /** Whether packets from this address are read. @default from all addresses */
   readonly allows?: ((from: Address) => boolean) | undefined;
   /** Called for each event of the machine, but never from inside `handle`. */
-  readonly onEvent: (event: NodeEvent) => void;
+  readonly onEvent: (event: EventOf<T>) => void;
   /** Called when a packet or stream from this address was refused. */
   readonly onRefused?: (reason: string, from: Address) => void;
   /**
@@ -115,7 +116,11 @@ export interface DriverStats {
   readonly worstLatenessMs: number;
 }
 
-export class Driver implements TransportListener {
+/**
+ * Runs a node machine on a transport and a clock. Name the protocols, as in
+ * `new Driver<HyParView | Plumtree>(…)`, to have commands checked and events narrowed.
+ */
+export class Driver<T extends Tenant = Tenant> implements TransportListener {
   readonly #options: DriverOptions;
   readonly #effects: HostEffects;
   readonly #pacer: Pacer;
@@ -147,6 +152,7 @@ export class Driver implements TransportListener {
   #lateWakeUps = 0;
   #worstLatenessMs = 0;
 
+  constructor(options: DriverOptions<T>);
   constructor(options: DriverOptions) {
     this.#options = options;
     this.#pacer = new Pacer(options.clock);
@@ -167,6 +173,10 @@ export class Driver implements TransportListener {
   }
 
   /** Gives a command to a protocol of the node. */
+  command<Name extends string, Type extends string>(
+    tenant: NameArgument<T, Name>,
+    command: CommandArgument<T, Name, Type>,
+  ): void;
   command(tenant: string, command: Command): void {
     detached(this.#options.clock, () => this.#handle({ type: "command", tenant, command }));
   }
@@ -175,9 +185,13 @@ export class Driver implements TransportListener {
    * Like `command`, for commands that come in bursts. The messages that they post are sent
    * together, when the current synchronous code has finished.
    */
+  post<Name extends string, Type extends string>(
+    tenant: NameArgument<T, Name>,
+    command: CommandArgument<T, Name, Type>,
+  ): void;
   post(tenant: string, command: Command): void {
     const { clock } = this.#options;
-    if (clock.soon === undefined) return this.command(tenant, command);
+    if (clock.soon === undefined) return this.command<string, string>(tenant, command);
     if (this.#burst++ === 0) clock.soon(this.#endBurst);
     const isOneOfMany = this.#burst % BURST_COMMANDS !== 0;
     detached(clock, () => this.#handle({ type: "command", tenant, command, isOneOfMany }));

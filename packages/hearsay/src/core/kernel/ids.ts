@@ -38,6 +38,11 @@ export type StreamId = Brand<number, "StreamId">;
  */
 export type Incarnation = Brand<number, "Incarnation">;
 
+/** The incarnation with this number, such as the start time of a node in seconds since 1970. */
+export function incarnation(number: number): Incarnation {
+  return number as Incarnation;
+}
+
 /** A wrapping 32-bit sequence number that pairs an ack with its ping. */
 export type ProbeSeq = Brand<number, "ProbeSeq">;
 

@@ -32,9 +32,14 @@ import type { Instant } from "./time.ts";
  * 2. It calls `effects`. Inputs that they cause arrive after `handle` has returned.
  * 3. It leaves its earliest timer in `deadline`, which the node reads next.
  *
- * A tenant receives only the messages of its `wire`, and the commands under its `name`.
+ * A tenant receives only the messages of its `wire`, and the commands under its `name`. `M`, `C`
+ * and `E` are the types of its messages, commands and events.
  */
-export interface Tenant<M extends Message = Message, C extends Command = Command> {
+export interface Tenant<
+  M extends Message = Message,
+  C extends Command = Command,
+  E extends NodeEvent = NodeEvent,
+> {
   /** A stable name, used in commands, counters and traces. */
   readonly name: string;
   readonly wire: TenantWire<M>;
@@ -53,9 +58,9 @@ export interface Tenant<M extends Message = Message, C extends Command = Command
    * Handles one input, and is never re-entered. An early `timeout` must do nothing, and a late
    * `timeout` must not cause a peer to be reported as failed.
    */
-  handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M>): void;
+  handle(input: TenantInput<M, C>, now: Instant, rng: Rng, effects: TenantEffects<M, E>): void;
   /** Handles an event of a session, like `handle`. Required with `wire.sessions`. */
-  handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M>): void;
+  handleSession?(input: SessionInput, now: Instant, rng: Rng, effects: SessionEffects<M, E>): void;
   /** Whether the tenant delays messages that must not be overtaken by those of other tenants. @internal */
   readonly holdsMessages?: boolean;
   /** With `holdsMessages`: another tenant has posted a message to this peer, which is not sent yet. @internal */
@@ -241,7 +246,7 @@ export type ExchangeInput =
   | { readonly type: "failed"; readonly exchange: ExchangeId; readonly reason: StreamFailure };
 
 /** What a protocol asks of its node: messages, streams, links, events. */
-export interface TenantEffects<M extends Message = Message> {
+export interface TenantEffects<M extends Message = Message, E extends NodeEvent = NodeEvent> {
   /** Sends a datagram with one or two messages. The node fills the rest with gossip. */
   send(peer: PeerId, message: M, second?: M): void;
   /**
@@ -285,13 +290,16 @@ export interface TenantEffects<M extends Message = Message> {
   /** Sends a signal to the other tenants, after this `handle`. */
   signal(signal: NodeSignal): void;
   /** Sends an event to the application. */
-  notify<E extends NodeEvent>(event: E): void;
+  notify<Event extends E>(event: Event): void;
   /** Counts a dropped message or a skipped operation. `reason` is a stable name. */
   drop(reason: string): void;
 }
 
 /** The effects of a tenant that uses sessions: declare `handle` with this type. */
-export interface SessionEffects<M extends Message = Message> extends TenantEffects<M> {
+export interface SessionEffects<
+  M extends Message = Message,
+  E extends NodeEvent = NodeEvent,
+> extends TenantEffects<M, E> {
   /**
    * Sends a message of up to 64 MiB. It arrives as the input `message`, with `isPosted`. Flows take
    * turns, so a long flow does not delay other flows.

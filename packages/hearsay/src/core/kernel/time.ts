@@ -13,9 +13,14 @@ export type Instant = Brand<number, "Instant">;
 /** The deadline of a machine that has no timer. */
 export const NEVER: Instant = Infinity as Instant;
 
+/** The instant at which a host's monotonic clock shows `ms`. */
+export function instant(ms: number): Instant {
+  return ms as Instant;
+}
+
 /** Adds `ms` to an instant. Unlike `+`, it keeps the type `Instant`. */
-export function later(instant: Instant, ms: number): Instant {
-  return (instant + ms) as Instant;
+export function later(from: Instant, ms: number): Instant {
+  return (from + ms) as Instant;
 }
 
 /** The earlier of two instants. */

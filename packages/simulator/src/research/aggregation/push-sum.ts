@@ -135,7 +135,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     input: TenantInput<Half, PushSumContribution>,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Half>,
+    effects: TenantEffects<Half, Summed>,
   ): void {
     switch (input.type) {
       case "message":
@@ -155,7 +155,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     }
   }
 
-  #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<Half>): void {
+  #onTimeout(now: Instant, rng: Rng, effects: TenantEffects<Half, Summed>): void {
     if (now < this.deadline) return;
     this.deadline = later(now, this.#config.intervalMs);
     if (this.cycle >= this.#config.cycles && this.epoch < LAST_EPOCH) {
@@ -178,7 +178,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     });
   }
 
-  #onHalf(half: Half, now: Instant, effects: TenantEffects<Half>): void {
+  #onHalf(half: Half, now: Instant, effects: TenantEffects<Half, Summed>): void {
     const { aggregate, epoch, cycle, sum, weight } = half;
     if (aggregate !== this.#aggregate) return effects.drop("unknownAggregate");
     if (!isValue(sum) || !(weight >= 0 && isValue(weight))) return effects.drop("outOfBounds");
@@ -192,7 +192,7 @@ export class PushSum implements Tenant<Half, PushSumContribution> {
     this.inboxAt = now;
   }
 
-  #begin(epoch: number, cycle: number, now: Instant, effects: TenantEffects<Half>): void {
+  #begin(epoch: number, cycle: number, now: Instant, effects: TenantEffects<Half, Summed>): void {
     const estimate = this.estimate(now);
     this.epoch = epoch;
     this.cycle = cycle;

@@ -39,6 +39,7 @@ import {
   PUBLICATION_FIELDS,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import type {
+  Delivered,
   Publication,
   PublishCommand,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
@@ -114,7 +115,7 @@ export class Coordinated implements Broadcaster<Post> {
     input: TenantInput<Post, PublishCommand>,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Post>,
+    effects: TenantEffects<Post, Delivered>,
   ): void {
     switch (input.type) {
       case "message": {
@@ -137,7 +138,7 @@ export class Coordinated implements Broadcaster<Post> {
     publication: Publication,
     hops: number,
     now: Instant,
-    effects: TenantEffects<Post>,
+    effects: TenantEffects<Post, Delivered>,
   ): boolean {
     const sighting = this.publisher.see(publication, now);
     if (sighting === "new") effects.notify(delivered(publication, hops));
@@ -145,7 +146,12 @@ export class Coordinated implements Broadcaster<Post> {
     return sighting !== "tooManyOrigins";
   }
 
-  #publish(command: PublishCommand, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
+  #publish(
+    command: PublishCommand,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects<Post, Delivered>,
+  ): void {
     const { topic, payload } = command;
     const post: Post = { ...this.publisher.next, type: "post", topic, payload, hops: 1 };
     const isTooLarge = POST.sizeOf(post) > this.#config.packetBytes;
@@ -155,7 +161,13 @@ export class Coordinated implements Broadcaster<Post> {
     else effects.send(this.#coordinator, post);
   }
 
-  #onPost(post: Post, from: PeerId, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
+  #onPost(
+    post: Post,
+    from: PeerId,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects<Post, Delivered>,
+  ): void {
     if (this.#coordinator !== NO_PEER) return effects.drop("notTheCoordinator");
     const sighting = this.publisher.see(post, now);
     if (sighting !== "new") return effects.drop(sighting);
@@ -163,7 +175,13 @@ export class Coordinated implements Broadcaster<Post> {
     this.#copy(post, from, now, rng, effects);
   }
 
-  #copy(post: Post, except: PeerId, now: Instant, rng: Rng, effects: TenantEffects<Post>): void {
+  #copy(
+    post: Post,
+    except: PeerId,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects<Post, Delivered>,
+  ): void {
     this.sender ??= new PacedSender(this.#config);
     if (this.sender.isFull) return effects.drop("tooMuchMail");
     const others = this.#sampler.sample(this.#sampler.size, except, rng);

@@ -37,6 +37,7 @@ import {
   MAX_HOPS,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import type {
+  Delivered,
   Publication,
   PublicationId,
   PublishCommand,
@@ -74,7 +75,7 @@ export function branchesOf(place: number, count: number, degree: number): number
   return branches;
 }
 
-type Effects = TenantEffects<TreeMessage>;
+type Effects = TenantEffects<TreeMessage, Delivered>;
 
 /**
  * A message to repeat: an unacknowledged copy, the request for a gap, or an origin's last number.
