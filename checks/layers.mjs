@@ -75,6 +75,7 @@ export const library = {
  *     checkers                               what must hold while a cluster runs
  *     cluster                                nodes that are members of one cluster
  *     secrets                                keys and labels, and a cipher for virtual time
+ *     topology                               beside secrets: one protocol on a fixed topology
  *     world                                  hosts, and what happens to them
  *     network  crowd                         UDP and TCP between hosts; crowd: a million small nodes
  *     time  research                         the order of events; protocols that only the lab runs
@@ -86,7 +87,7 @@ export const simulator = {
     ["time", "research", "option-names.ts"],
     ["network", "crowd"],
     ["world"],
-    ["secrets"],
+    ["secrets", "topology"],
     ["cluster"],
     ["checkers"],
     ["hosted"],

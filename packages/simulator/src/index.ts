@@ -40,6 +40,7 @@ export type { HeldSecrets, OnOpened, SecretCounts } from "./secrets/secrets.ts";
 export { sentence } from "./cluster/transcript.ts";
 export { hearPassage } from "./time/passage.ts";
 export type { Passage, PassageListener } from "./time/passage.ts";
+export * from "./topology/index.ts";
 export type { TraceOptions } from "./world/trace.ts";
 export type { WireMode } from "./network/udp.ts";
 export type { WorldLinks } from "./world/world-links.ts";

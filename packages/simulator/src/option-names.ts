@@ -32,7 +32,7 @@ export function warningTable<T extends object>(
       try {
         checkNames({ [name]: true }, rows, group);
       } catch (error) {
-        warnOnce(error as HearsayError);
+        warnOnce(error as HearsayError, "the simulator ignores ");
       }
     }
     return table.resolve(given ?? undefined);
@@ -48,12 +48,13 @@ interface Warnings {
 /** Options pass through several layers, and a campaign passes the same ones for every seed. */
 const warned = new Set<unknown>();
 
-function warnOnce({ code, message, option: name }: HearsayError): void {
+/** Emits a process warning, once for each option. */
+export function warnOnce({ code, message, option: name }: HearsayError, prefix = ""): void {
   if (warned.has(name)) return;
   warned.add(name);
   // oxlint-disable-next-line no-restricted-globals -- a warning does not affect the simulation
   const host = globalThis as unknown as Warnings;
-  const warning = `the simulator ignores ${message}`;
+  const warning = prefix + message;
   if (host.process?.emitWarning === undefined) host.console.warn(warning);
   else host.process.emitWarning(warning, { type: "HearsayWarning", code });
 }

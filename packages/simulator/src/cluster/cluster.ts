@@ -127,7 +127,7 @@ export class Cluster<T extends Tenant = Tenant> {
   constructor(options: ClusterWorldOptions<never> & { readonly tenants?: never });
   /** Creates a cluster whose commands and events follow from `tenants`. */
   constructor(options: ClusterWorldOptions<T>);
-  constructor(given: ClusterWorldOptions<never> | ClusterWorldOptions<T>) {
+  constructor(given: object) {
     const options = given as ClusterWorldOptions;
     warningTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
     const { secrets } = options;

@@ -13,7 +13,12 @@
  * @module
  */
 import type { CommandArgument, EventOf, NameArgument } from "../../../hearsay/src/api/index.ts";
-import { crc32, PlainEnvelope, StreamEnvelope } from "../../../hearsay/src/core/codec/index.ts";
+import {
+  crc32,
+  matchingStreams,
+  PlainEnvelope,
+  StreamEnvelope,
+} from "../../../hearsay/src/core/codec/index.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import type { NodeMachine, NodeStats } from "../../../hearsay/src/core/composition/index.ts";
 import type { RecentTroubles } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
@@ -38,7 +43,7 @@ import type { HostCounts, Memory, NodeEnvelopes, NodeSpec } from "./node-spec.ts
 import { Trace } from "./trace.ts";
 import type { WorldLinks } from "./world-links.ts";
 import type { WorldEvent, WorldOptions } from "./world-options.ts";
-import { checkLiteral } from "../option-names.ts";
+import { checkLiteral, warnOnce } from "../option-names.ts";
 import { NODE_SPEC_OPTIONS } from "./node-spec.ts";
 import { WORLD_OPTIONS } from "./world-options.ts";
 
@@ -75,7 +80,10 @@ export class World<T extends Tenant = Tenant> {
     this.#peers = options.peers === "each" ? undefined : new PeerTable();
     this.#surroundings = {
       fleet,
-      envelopes: options.envelopes ?? plainEnvelopes,
+      envelopes: (node) => {
+        const { packets, streams } = options.envelopes?.(node) ?? plainEnvelopes();
+        return { packets, streams: matchingStreams(packets, streams, warnOnce) };
+      },
 
       peers: () => this.#peers ?? new PeerTable(),
 

@@ -11,6 +11,7 @@
  * event loops run timers first, and a paused process would blame its peers for its own sleep.
  * @module
  */
+import { matchingStreams, PlainEnvelope } from "../../core/codec/index.ts";
 import type { Envelope, StreamEnvelope, WrappedStream } from "../../core/codec/index.ts";
 import type { NodeInput, NodeMachine } from "../../core/composition/index.ts";
 import { RecentTroubles } from "../../protocols/membership/diagnosis/index.ts";
@@ -84,11 +85,11 @@ export interface DriverOptions<T extends Tenant = Tenant> {
   readonly clock: Clock;
   /** Source of randomness. */
   readonly rng: Rng;
-  /** Adds and removes the label, checksum and encryption of datagrams. */
-  readonly envelope: Envelope;
+  /** Adds and removes the label, checksum and encryption of datagrams. @default only a checksum */
+  readonly envelope?: Envelope;
   /**
-   * Adds and removes the label and encryption of streams.
-   * @default nothing
+   * Adds and removes the label and encryption of streams. It must protect as much as `envelope`.
+   * @default the keys and the label of `envelope` if that encrypts, and otherwise nothing
    */
   readonly streams?: StreamEnvelope;
   /** Whether packets from this address are read. @default from all addresses */
@@ -103,7 +104,7 @@ export interface DriverOptions<T extends Tenant = Tenant> {
    * @deprecated Use `Driver.whenCaughtUp`.
    */
   readonly onCaughtUp?: () => void;
-  /** Called for a socket error, or for a bug in hearsay that aborted one input. */
+  /** Called for a socket error, for incomplete encryption, or for a bug that aborted one input. */
   readonly onTrouble: (error: Error) => void;
 }
 
@@ -122,6 +123,9 @@ export interface DriverStats {
  */
 export class Driver<T extends Tenant = Tenant> implements TransportListener {
   readonly #options: DriverOptions;
+  readonly #envelope: Envelope;
+  /** Reported by `bind`, because `onTrouble` may refer to the driver. */
+  #warning: Error | undefined;
   readonly #effects: HostEffects;
   readonly #pacer: Pacer;
   /** Recent refusals, and recent pauses of the process. */
@@ -152,16 +156,22 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   #lateWakeUps = 0;
   #worstLatenessMs = 0;
 
+  /** @throws HearsayError `ERR_OPTION` if `streams` protects less than `envelope` */
   constructor(options: DriverOptions<T>);
   constructor(options: DriverOptions) {
+    const { transport, clock, envelope = new PlainEnvelope() } = options;
+    const streams = matchingStreams(envelope, options.streams, (error) => (this.#warning = error));
+    const io = { transport, clock, envelope, streams };
     this.#options = options;
+    this.#envelope = envelope;
     this.#pacer = new Pacer(options.clock);
-    this.memberLists = new MemberLists(options, this.#pacer);
-    this.#effects = new HostEffects(options, (stream, to) => this.#listenerOf(stream, to));
+    this.memberLists = new MemberLists(io, this.#pacer);
+    this.#effects = new HostEffects(io, (stream, to) => this.#listenerOf(stream, to));
   }
 
   /** Opens the sockets. Create the machine afterwards, when the address is known. */
   bind(): Promise<Address> {
+    if (this.#warning !== undefined) this.trouble(this.#warning);
     return this.#options.transport.bind(this);
   }
 
@@ -252,7 +262,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     if (!this.#allows(from)) return this.#drop("notAllowed", from);
     let plain: Uint8Array;
     try {
-      plain = this.#options.envelope.open(bytes);
+      plain = this.#envelope.open(bytes);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return this.#drop(error.reason, from);

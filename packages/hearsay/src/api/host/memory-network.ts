@@ -64,10 +64,10 @@ export class MemoryNetwork {
   }
 
   /**
-   * A transport that `bind` will put at `address`; port 0 takes a free one.
+   * A transport that `bind` will put at `address`; port 0, the default, takes a free port.
    * @throws HearsayError `ERR_ADDRESS`
    */
-  transport(address: string): Transport {
+  transport(address = "127.0.0.1:0"): Transport {
     return new MemoryTransport(this.#fabric, parseAddress(address));
   }
 }

@@ -17,6 +17,11 @@ export class CompressingEnvelope implements Envelope {
     this.overheadBytes = inner.overheadBytes;
   }
 
+  /** @internal */
+  get encryption(): Envelope["encryption"] {
+    return this.#inner.encryption;
+  }
+
   sizeOf(packetBytes: number, checksum: boolean): number {
     return this.#inner.sizeOf(packetBytes, checksum);
   }

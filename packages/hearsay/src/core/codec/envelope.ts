@@ -8,12 +8,18 @@
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";
-import { CRC_BYTES } from "./crc32.ts";
+import { crc32 as portableCrc32, CRC_BYTES } from "./crc32.ts";
 import type { Crc32 } from "./crc32.ts";
+import type { LabelRule, Sealing } from "./envelope-settings.ts";
 import { MIN_PAYLOAD_BYTES } from "./sealed-payload.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
 export interface Envelope {
+  /** How datagrams are encrypted, so that streams can match. Unknown for a custom envelope. @internal */
+  readonly encryption?:
+    | { readonly sealing: Sealing; readonly rule: LabelRule }
+    | "none"
+    | undefined;
   /** The number of bytes that `seal` may use before the packet. */
   readonly headroomBytes: number;
   /** The maximum number of bytes that `seal` adds before and after the packet, in total. */
@@ -42,8 +48,14 @@ export class PlainEnvelope implements Envelope {
   readonly overheadBytes: number = CRC_BYTES;
   readonly #crc32: Crc32;
 
-  constructor(crc32: Crc32) {
+  constructor(crc32: Crc32 = portableCrc32) {
     this.#crc32 = crc32;
+  }
+
+  /** @internal */
+  get encryption(): Envelope["encryption"] {
+    // A subclass may add a cipher of its own.
+    return this.constructor === PlainEnvelope ? "none" : undefined;
   }
 
   sizeOf(packetBytes: number, checksum: boolean): number {

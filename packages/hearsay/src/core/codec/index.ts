@@ -13,6 +13,7 @@ export * from "./describe.ts";
 export type { TagsOf } from "./describe-message.ts";
 export type { DescribedValue, Description } from "./describe-value.ts";
 export * from "./envelope.ts";
+export * from "./matching-envelopes.ts";
 export * from "./field.ts";
 export * from "./keyring.ts";
 export * from "./label.ts";

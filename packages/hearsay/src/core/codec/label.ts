@@ -8,6 +8,7 @@
  */
 import { DecodeError, optionError } from "../kernel/index.ts";
 import type { Envelope } from "./envelope.ts";
+import type { LabelRule } from "./envelope-settings.ts";
 import { NO_BYTES } from "./field.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 import { utf8Size, writeUtf8 } from "./utf8.ts";
@@ -18,16 +19,7 @@ export const MAX_LABEL_BYTES = 255;
 /** The type byte and the length, as in memberlist. */
 const HEADER_BYTES = 2;
 
-/** The label that packets must have. */
-export interface LabelRule {
-  /** This node's label, or an empty string. */
-  readonly label: Uint8Array;
-  /**
-   * Whether a proxy has already checked and removed the label. If so, a packet that still has a
-   * label is rejected, and encryption authenticates this node's label.
-   */
-  readonly skipInboundCheck: boolean;
-}
+export type { LabelRule };
 
 /** The rule of a cluster without a label. */
 export const NO_LABEL: LabelRule = { label: NO_BYTES, skipInboundCheck: false };
@@ -94,6 +86,12 @@ export class LabelledEnvelope implements Envelope {
     this.#header = labelHeader(rule.label);
     this.headroomBytes = this.#header.length + inner.headroomBytes;
     this.overheadBytes = this.#header.length + inner.overheadBytes;
+  }
+
+  /** @internal */
+  get encryption(): Envelope["encryption"] {
+    const inner = this.#inner.encryption;
+    return typeof inner === "object" ? { sealing: inner.sealing, rule: this.#rule } : inner;
   }
 
   sizeOf(packetBytes: number, checksum: boolean): number {

@@ -15,31 +15,11 @@ import {
   payloadSize,
   sealPayload,
 } from "./sealed-payload.ts";
-import type { PayloadVersion } from "./sealed-payload.ts";
-import type { NonceSource } from "./aead.ts";
 import type { Envelope } from "./envelope.ts";
-import type { Keyring } from "./keyring.ts";
-import type { NoisePrimitives } from "./noise-primitives.ts";
+import type { Sealing } from "./envelope-settings.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-/** How a node encrypts its packets and streams. */
-export interface Sealing {
-  readonly keyring: Keyring;
-  readonly nonces: NonceSource;
-  /**
-   * The encryption version to send. Both versions are accepted. Version 0 is for clusters on
-   * memberlist's protocol 1.
-   */
-  readonly version: PayloadVersion;
-  /** Whether packets without encryption are refused; memberlist calls it GossipVerifyIncoming. */
-  readonly verifyIncoming: boolean;
-  /** Whether sent data is encrypted; memberlist calls it GossipVerifyOutgoing. */
-  readonly verifyOutgoing: boolean;
-  /** Without it, streams keep the old formats. @internal */
-  readonly noise?: NoisePrimitives | undefined;
-  /** Whether streams in the old formats are refused. @internal */
-  readonly requireHandshake?: boolean;
-}
+export type { Sealing };
 
 /** Whether a node offers and advertises the handshake. @internal */
 export function hasHandshake(sealing: Sealing | undefined): boolean {
@@ -61,6 +41,11 @@ export class SealedEnvelope implements Envelope {
     this.#inner = inner;
     this.headroomBytes = inner.headroomBytes + (verifyOutgoing ? PAYLOAD_HEAD_BYTES : 0);
     this.overheadBytes = inner.overheadBytes + (verifyOutgoing ? payloadOverhead(version) : 0);
+  }
+
+  /** @internal */
+  get encryption(): Envelope["encryption"] {
+    return { sealing: this.#sealing, rule: { label: this.#label, skipInboundCheck: false } };
   }
 
   sizeOf(packetBytes: number, checksum: boolean): number {

@@ -64,6 +64,11 @@ export class StreamEnvelope {
     return this.#sealing === undefined && this.#rule.label.length === 0;
   }
 
+  /** How streams are encrypted. @internal */
+  get sealing(): Sealing | undefined {
+    return this.#sealing;
+  }
+
   /** Whether the node may advertise the handshake. @internal */
   get hasHandshake(): boolean {
     return hasHandshake(this.#sealing);

@@ -1,0 +1,119 @@
+import { expect, test } from "vitest";
+import {
+  DirectMail,
+  Flood,
+  Plumtree,
+  Repaired,
+  RumorMongering,
+} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { branchesOf, SpanningTree } from "../research/broadcast/index.ts";
+import { line, ring } from "../research/overlay/index.ts";
+import { simulateBroadcast } from "./simulate-broadcast.ts";
+import type { BroadcastSimulation } from "./simulate-broadcast.ts";
+
+type Protocol = BroadcastSimulation["protocol"];
+const rumor: Protocol = (context) =>
+  new RumorMongering({ ...context, config: { fanout: 2, k: 32 } });
+const mail: Protocol = (context) => new DirectMail(context);
+const flood: Protocol = (context) => new Flood(context);
+
+test("a rumor overcomes loss, delay and duplicates, and a seed repeats the run", () => {
+  const options = {
+    topology: 25,
+    protocol: rumor,
+    network: { loss: 0.2, duplicate: 0.2, jitterMs: 300 },
+  };
+  const report = simulateBroadcast(options);
+  expect(report).toMatchObject({ nodes: 25, reach: 25, unreached: [] });
+  expect(report.history.at(-2)?.reach).toBeLessThan(25);
+  expect(Math.min(report.network.lost, report.network.duplicated)).toBeGreaterThan(0);
+  expect(simulateBroadcast(options)).toEqual(report);
+  expect(simulateBroadcast({ ...options, seed: 2 })).not.toEqual(report);
+});
+
+test("lost messages count, and the network's duplicates do not", () => {
+  const options = { topology: 4, protocol: mail, origin: 2 };
+  expect(simulateBroadcast({ ...options, network: { loss: 1 }, maxRounds: 3 })).toMatchObject({
+    unreached: [0, 1, 3],
+    rounds: 3,
+    messages: 3,
+  });
+  expect(simulateBroadcast({ ...options, network: { duplicate: 1 }, rounds: 5 })).toMatchObject({
+    reach: 4,
+    rounds: 5,
+    messages: 3,
+  });
+});
+
+test("a flood takes one message and one latency for each link of a line", () => {
+  const { history } = simulateBroadcast({
+    topology: line(4),
+    protocol: flood,
+    links: true,
+    network: { latencyMs: 190 },
+  });
+  expect(history).toEqual([1, 2, 3].map((round) => ({ round, reach: round + 1, messages: round })));
+});
+
+test("a spanning tree finds its branches by index", () => {
+  const { reach } = simulateBroadcast({
+    topology: 10,
+    protocol: ({ name, epoch, index, peerOf }) =>
+      new SpanningTree({ name, epoch, branches: branchesOf(index, 10, 3).map(peerOf) }),
+  });
+  expect(reach).toBe(10);
+});
+
+test.each([rumor, flood])(
+  "a partition holds while an overlapping partition heals (%#)",
+  (protocol) => {
+    const { history, reach } = simulateBroadcast({
+      topology: 3,
+      protocol,
+      links: true,
+      partitions: [
+        { groups: [[0], [1, 2]], untilRound: 3 },
+        { groups: [[0, 1], [2]], fromRound: 2, untilRound: 8 },
+      ],
+    });
+    expect([history[2]?.reach, history[7]?.reach, reach]).toEqual([1, 2, 3]);
+  },
+);
+
+test("Plumtree with repair reaches every node after a long partition", () => {
+  const { history, reach } = simulateBroadcast({
+    topology: ring(6, 1),
+    protocol: ({ name, epoch, sampler }) =>
+      new Repaired(new Plumtree({ name, epoch }), { sampler }),
+    links: true,
+    network: { loss: 0.1 },
+    partitions: [
+      {
+        groups: [
+          [0, 1, 2],
+          [3, 4, 5],
+        ],
+        untilRound: 200,
+      },
+    ],
+    maxRounds: 400,
+  });
+  expect([history[199]?.reach, reach]).toEqual([3, 6]);
+});
+
+test.each<[string, object]>([
+  ["links", { protocol: flood }],
+  ["topology", { topology: [] }],
+  ["topology[0]", { topology: [[2], [0]] }],
+  ["topology[1]", { topology: [[1], [1]] }],
+  ["origin", { origin: 2 }],
+  ["roundMs", { roundMs: 0 }],
+  ["loss", { loss: 0.1 }],
+  ["groups", { partitions: [{ groups: [[0]] }] }],
+  ["untilRound", { partitions: [{ groups: [[0], [1]], untilRound: 0 }] }],
+  ["network", { links: true, network: { latencyMs: 100_000 } }],
+])("a wrong option %s throws", (option, wrong) => {
+  expect(() => simulateBroadcast({ topology: 2, protocol: rumor, ...wrong })).toThrow(
+    expect.objectContaining({ code: "ERR_OPTION", option }),
+  );
+});

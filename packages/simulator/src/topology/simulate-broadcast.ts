@@ -1,0 +1,262 @@
+/**
+ * Simulates one broadcast in a `World`, and measures it round by round.
+ * @module
+ */
+import {
+  checkInteger,
+  checkNames,
+  HearsayError,
+  MINUTE_MS,
+  optionError,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type { Message, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { PublishCommand } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { addressOfIndex } from "../network/address-book.ts";
+import type { NetworkCounts } from "../network/network-counts.ts";
+import type { NetworkOptions } from "../network/network-options.ts";
+import { between } from "../network/place.ts";
+import type { Graph } from "../research/overlay/index.ts";
+import { World } from "../world/world.ts";
+import { FixedOverlay } from "./fixed-overlay.ts";
+import { channelsOf, resolveTopology, topologyContext } from "./topology.ts";
+import type { TopologyContext } from "./topology.ts";
+
+/** Options of `simulateBroadcast`. */
+export interface BroadcastSimulation {
+  /** The random seed, a whole number in `0..2**32-1`. @default 1 */
+  readonly seed?: number;
+  /** The neighbours of each node, or a number of nodes that are all neighbours of each other. */
+  readonly topology: Graph | number;
+  /** Creates the protocol of a node. The protocol accepts `publish`, and emits `delivered`. */
+  readonly protocol: (context: TopologyContext) => Tenant<Message, PublishCommand>;
+  /** Whether neighbours keep a connection, which `Flood` and `Plumtree` need. @default false */
+  readonly links?: boolean;
+  /** Loss, delay and duplicates. @default a reliable network with a latency of 1 ms */
+  readonly network?: NetworkOptions;
+  /** Partitions, which may overlap in time. @default none */
+  readonly partitions?: readonly {
+    /** Groups of node indexes that cannot reach each other. Other nodes are not affected. */
+    readonly groups: readonly (readonly number[])[];
+    /** The partition begins after this many rounds. @default 0 */
+    readonly fromRound?: number;
+    /** The partition heals after this many rounds. @default never */
+    readonly untilRound?: number;
+  }[];
+  /** The index of the node that publishes. @default 0 */
+  readonly origin?: number;
+  /** The published bytes. @default one byte */
+  readonly payload?: Uint8Array;
+  /** The length of a round. Set it to the protocol's gossip interval. @default 200 */
+  readonly roundMs?: number;
+  /** The run ends when every node is reached, or after this many rounds. @default 100 */
+  readonly maxRounds?: number;
+  /** Runs exactly this many rounds, even after every node is reached. Replaces `maxRounds`. */
+  readonly rounds?: number;
+}
+
+/** The result of `simulateBroadcast`. */
+export interface BroadcastReport {
+  /** The number of nodes. */
+  readonly nodes: number;
+  /** The number of nodes that delivered the publication, including its origin. */
+  readonly reach: number;
+  /** The indexes of the other nodes. */
+  readonly unreached: readonly number[];
+  /** The number of rounds that ran. */
+  readonly rounds: number;
+  /** The protocol's messages: all that were sent in datagrams, and all that arrived on links. */
+  readonly messages: number;
+  /** The totals at the end of each round, from round 1. */
+  readonly history: readonly {
+    readonly round: number;
+    readonly reach: number;
+    readonly messages: number;
+  }[];
+  /** Counters of the network, such as lost and duplicated datagrams. */
+  readonly network: NetworkCounts;
+  /** The messages that the nodes dropped, by reason. */
+  readonly drops: Readonly<Record<string, number>>;
+}
+
+type Settings = Required<Omit<BroadcastSimulation, "rounds">> & { readonly topology: Graph };
+
+const MAX_ROUNDS = 1_000_000;
+const nameOf = (index: number): string => `n${index}`;
+
+/**
+ * Publishes one message with a broadcast protocol, and returns its reach, rounds and messages.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function simulateBroadcast(options: BroadcastSimulation): BroadcastReport {
+  const settings = resolveSettings(options);
+  const { topology, partitions } = settings;
+  const run = new BroadcastRun(settings);
+  const { world, reached } = run;
+  const history: BroadcastReport["history"][number][] = [];
+  applyPartitions(world, partitions, 0);
+  run.publish();
+  for (let round = 1; round <= settings.maxRounds; round++) {
+    if (options.rounds === undefined && reached.size === topology.length) break;
+    world.run(settings.roundMs);
+    history.push({ round, reach: reached.size, messages: run.messages });
+    applyPartitions(world, partitions, round);
+  }
+  const drops = totalDrops(world);
+  if (!run.hasDialed && "noLink" in drops) {
+    throw optionError("links", "true, because the protocol sends on links", options.links);
+  }
+  return {
+    nodes: topology.length,
+    reach: reached.size,
+    unreached: [...topology.keys()].filter((index) => !reached.has(nameOf(index))),
+    rounds: history.length,
+    messages: run.messages,
+    history,
+    network: world.counts,
+    drops,
+  };
+}
+
+/** A world whose nodes run the protocol and are connected, and what it has counted. */
+class BroadcastRun {
+  readonly world: World;
+  readonly reached = new Set<string>();
+  messages = 0;
+  hasDialed = false;
+  readonly #settings: Settings;
+  readonly #overlays: FixedOverlay[] = [];
+  #ids: readonly PeerId[] | undefined;
+  #protocolName = "";
+
+  constructor(settings: Settings) {
+    this.#settings = settings;
+    this.world = new World({
+      seed: settings.seed,
+      network: settings.network,
+      keepEvents: false,
+      onEvent: ({ node, event }) => {
+        if (event.type === "delivered") this.reached.add(node);
+      },
+      onSend: ({ packet }) => {
+        if (packet === undefined) this.hasDialed = true;
+        else this.messages += packet.parts.length;
+      },
+    });
+    for (const index of settings.topology.keys()) this.#add(index);
+    for (const overlay of this.#overlays) {
+      if (this.world.runUntil(() => overlay.isReady, MINUTE_MS)) continue;
+      const message =
+        "network: the links did not open within a minute; lower the loss, the latency or the number of neighbours";
+      throw new HearsayError("ERR_OPTION", message, { option: "network" });
+    }
+  }
+
+  publish(): void {
+    const { origin, payload } = this.#settings;
+    this.messages = 0;
+    this.world.command(nameOf(origin), this.#protocolName, {
+      type: "publish",
+      topic: "t",
+      payload,
+    });
+  }
+
+  #add(index: number): void {
+    const { topology, protocol, links, origin } = this.#settings;
+    this.world.add(nameOf(index), {
+      tenants: ({ peers }) => {
+        this.#ids ??= topology.map((_, node) => peers.intern(nameOf(node), addressOfIndex(node)));
+        const context = topologyContext(topology, index, peers, this.#ids);
+        const tenant = protocol(context);
+        peers.setChannels(context.peerOf(index), channelsOf(tenant));
+        if (index === origin) this.#protocolName = tenant.name;
+        const overlay = new FixedOverlay(context.neighbours, links);
+        this.#overlays.push(overlay);
+        return [this.#countingLinks(tenant), overlay];
+      },
+    });
+  }
+
+  /** The world sees a link only as bytes, so its messages are counted at the receiver. */
+  #countingLinks(tenant: Tenant): Tenant {
+    return {
+      name: tenant.name,
+      wire: tenant.wire,
+      get deadline() {
+        return tenant.deadline;
+      },
+      handle: (input, now, rng, effects) => {
+        if (input.type === "message" && input.carrier === "link") this.messages++;
+        tenant.handle(input, now, rng, effects);
+      },
+      handleSession: (input, now, rng, effects) => tenant.handleSession?.(input, now, rng, effects),
+    };
+  }
+}
+
+function resolveSettings(options: BroadcastSimulation): Settings {
+  const { seed = 1, protocol, links = false, network = {}, partitions = [], origin = 0 } = options;
+  const { payload = Uint8Array.of(1), roundMs = 200, rounds, maxRounds = 100 } = options;
+  const given = { seed, protocol, links, network, partitions, origin, payload, roundMs };
+  checkNames(options, { ...given, topology: options.topology, rounds, maxRounds });
+  const topology = resolveTopology(options.topology);
+  const last = topology.length - 1;
+  if (typeof protocol !== "function") throw optionError("protocol", "a function", protocol);
+  if (!(payload instanceof Uint8Array)) throw optionError("payload", "a Uint8Array", payload);
+  if (!(roundMs > 0 && roundMs < Infinity))
+    throw optionError("roundMs", "a positive time", roundMs);
+  checkInteger("origin", origin, 0, last);
+  checkInteger(rounds === undefined ? "maxRounds" : "rounds", rounds ?? maxRounds, 0, MAX_ROUNDS);
+  for (const partition of partitions) {
+    const { groups, fromRound = 0, untilRound = MAX_ROUNDS } = partition;
+    checkNames(partition, { groups, fromRound, untilRound }, "partitions");
+    if (!Array.isArray(groups) || groups.length < 2)
+      throw optionError("groups", "two or more lists of node indexes", groups);
+    for (const index of groups.flat()) checkInteger("groups", index, 0, last);
+    checkInteger("fromRound", fromRound, 0, MAX_ROUNDS - 1);
+    checkInteger("untilRound", untilRound, fromRound + 1, MAX_ROUNDS);
+  }
+  return { ...given, topology, maxRounds: rounds ?? maxRounds };
+}
+
+/**
+ * Updates the network after a round. A repair releases waiting data immediately, so it must spare
+ * the pairs of nodes that another partition still separates.
+ */
+function applyPartitions(world: World, partitions: Settings["partitions"], round: number): void {
+  const active = partitions.filter(
+    ({ fromRound = 0, untilRound = Infinity }) => fromRound <= round && round < untilRound,
+  );
+  for (const { groups, fromRound = 0, untilRound } of partitions) {
+    if (round !== fromRound && round !== untilRound) continue;
+    for (const [at, group] of groups.entries()) {
+      const others = groups.slice(at + 1).flat();
+      for (const node of group) {
+        const separated = new Set(
+          active.flatMap((partition) => separatedFrom(node, partition.groups)),
+        );
+        const changed =
+          round === fromRound ? others : others.filter((other) => !separated.has(other));
+        if (changed.length === 0) continue;
+        const place = between([nameOf(node)], changed.map(nameOf));
+        if (round === fromRound) world.links.cut(place);
+        else world.links.repair(place);
+      }
+    }
+  }
+}
+
+function separatedFrom(node: number, groups: readonly (readonly number[])[]): number[] {
+  const others = groups.filter((group) => !group.includes(node));
+  return others.length === groups.length ? [] : others.flat();
+}
+
+function totalDrops(world: World): Record<string, number> {
+  const drops: Record<string, number> = {};
+  for (const name of world.names) {
+    for (const [reason, count] of Object.entries(world.stats(name).drops)) {
+      drops[reason] = (drops[reason] ?? 0) + count;
+    }
+  }
+  return drops;
+}

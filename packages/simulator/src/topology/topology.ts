@@ -1,0 +1,87 @@
+/**
+ * What a protocol knows about its place in a fixed topology.
+ * @module
+ */
+import {
+  checkInteger,
+  optionError,
+  parseChannels,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import type {
+  ChannelSet,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Tenant,
+} from "../../../hearsay/src/core/kernel/index.ts";
+import { NeighbourSampler } from "../research/overlay/index.ts";
+import type { Graph } from "../research/overlay/index.ts";
+
+/** The argument of the option `protocol` of `ManualNetwork` and `simulateBroadcast`. */
+export interface TopologyContext {
+  /** The node's name. */
+  readonly name: string;
+  /** The node's index in the topology. */
+  readonly index: number;
+  /** Identifies this run of the node, for the ids of its publications. */
+  readonly epoch: number;
+  /** The peer table, which contains every node. */
+  readonly peers: Peers;
+  /** The node's neighbours in the topology. */
+  readonly neighbours: readonly PeerId[];
+  /** Samples the neighbours. */
+  readonly sampler: PeerSampler;
+  /** Returns the peer of the node with this index. */
+  readonly peerOf: (index: number) => PeerId;
+}
+
+/** The topology replaces the overlay that `Flood` and `Plumtree` use by default. */
+export const OVERLAY = "hyparview";
+
+/** A complete graph takes quadratic memory. */
+const MAX_COMPLETE_NODES = 5000;
+
+/** Checks a graph, or builds the complete graph of this size. @throws HearsayError `ERR_OPTION` */
+export function resolveTopology(topology: Graph | number): Graph {
+  if (typeof topology === "number") {
+    checkInteger("topology", topology, 1, MAX_COMPLETE_NODES);
+    const all = Array.from({ length: topology }, (_, index) => index);
+    return all.map((index) => all.filter((other) => other !== index));
+  }
+  if (
+    !Array.isArray(topology) ||
+    topology.length === 0 ||
+    !topology.every((row) => Array.isArray(row))
+  ) {
+    throw optionError("topology", "a number of nodes, or the neighbours of each node", topology);
+  }
+  for (const [index, neighbours] of topology.entries()) {
+    const option = `topology[${index}]`;
+    for (const other of neighbours) checkInteger(option, other, 0, topology.length - 1);
+    if (new Set([index, ...neighbours]).size <= neighbours.length) {
+      throw optionError(option, "distinct indexes of other nodes", neighbours);
+    }
+  }
+  return topology;
+}
+
+/** @param ids the peer of each node of the graph */
+export function topologyContext(
+  graph: Graph,
+  index: number,
+  peers: Peers,
+  ids: readonly PeerId[],
+): TopologyContext {
+  const peerOf = (node: number): PeerId => {
+    checkInteger("index", node, 0, ids.length - 1);
+    return ids[node] as PeerId;
+  };
+  const neighbours = (graph[index] ?? []).map(peerOf);
+  const sampler = new NeighbourSampler(neighbours);
+  return { name: peers.nameOf(peerOf(index)), index, epoch: 1, peers, neighbours, sampler, peerOf };
+}
+
+/** The channels that a node with this protocol announces. */
+export function channelsOf({ wire }: Tenant): ChannelSet {
+  return parseChannels([wire.channel ?? "", ...(wire.capabilities ?? [])].join(""));
+}
