@@ -29,6 +29,7 @@ export {
   DecodeError,
   earlier,
   encode,
+  exchangeId,
   exp,
   formatAddress,
   incarnation,
@@ -48,6 +49,7 @@ export {
   SeenWindow,
   Sfc32,
   shuffle,
+  streamId,
   withDefaults,
 } from "../core/kernel/index.ts";
 export type {

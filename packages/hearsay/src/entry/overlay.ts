@@ -42,6 +42,8 @@ export {
   undirected,
 } from "../../../simulator/src/research/overlay/index.ts";
 export type {
+  Contact,
+  ContactAnswered,
   HyParViewCommand,
   HyParViewConfig,
   HyParViewOptions,

@@ -2,7 +2,12 @@
  * An overlay whose neighbours never change. It reopens links that a partition has broken.
  * @module
  */
-import { earlier, later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  earlier,
+  later,
+  NEVER,
+  registeredChannel,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Instant,
   PeerId,
@@ -17,7 +22,8 @@ const REDIAL_MS = 200;
 
 export class FixedOverlay implements Tenant {
   readonly name: string = "hearsay.topology";
-  readonly wire: Tenant["wire"] = { messages: [] };
+  /** Only a tenant with a channel is told about links. */
+  readonly wire: Tenant["wire"] = { channel: registeredChannel(OVERLAY), messages: [] };
   deadline: Instant = NEVER;
   readonly #neighbours: readonly PeerId[];
   readonly #hasLinks: boolean;

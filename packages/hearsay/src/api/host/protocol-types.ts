@@ -46,13 +46,17 @@ import type {
   Delivered,
   DirectMail,
   Flood,
+  LargeRumors,
+  NamedSenders,
   Ordered,
   Plumtree,
+  PublishRefused,
   Repaired,
   RumorMongering,
   Skipped,
 } from "../../protocols/topics/broadcast/index.ts";
 import type {
+  ContactAnswered,
   HyParView,
   NeighbourEvent,
   PeerSampling,
@@ -73,8 +77,10 @@ type StoreEvent =
   | MapEvent
   | { readonly type: "entryChanged"; readonly key: string; readonly value: unknown };
 
-/** The wrappers nest in any order, so each can pass on the events of the other. */
-type WrapperEvent = Delivered | Skipped | { readonly type: "greeted" };
+type BroadcastEvent = Delivered | PublishRefused;
+
+/** The wrappers nest in any order, so each can pass on the events of the others. */
+type WrapperEvent = BroadcastEvent | Skipped | { readonly type: "greeted" };
 
 /** The node itself emits these events, whatever its protocols are. */
 type CompositionEvent = LinkBrokenEvent | { readonly type: "linksDrained" };
@@ -83,17 +89,19 @@ type CompositionEvent = LinkBrokenEvent | { readonly type: "linksDrained" };
 type LibraryProtocol =
   | [AntiEntropy, "antiEntropy", AntiEntropyEvent | StoreEvent]
   | [Averaging, "averaging", Aggregated | ValueWanted]
-  | [DirectMail, "mail", Delivered]
-  | [Flood, "flood", Delivered]
+  | [DirectMail, "mail", BroadcastEvent]
+  | [Flood, "flood", BroadcastEvent]
   | [HeartbeatDetection, "detection", DetectionEvent | JudgementEvent]
-  | [HyParView, "hyparview", NeighbourEvent]
+  | [HyParView, "hyparview", ContactAnswered | NeighbourEvent]
+  | [LargeRumors, "rumor", BroadcastEvent]
   | [Membership, "membership", SwimEvent]
   | [Messaging, "messaging", MessagingEvent]
-  | [PeerSampling, "peerSampling", never]
-  | [Plumtree, "plumtree", Delivered]
+  | [NamedSenders, string, WrapperEvent]
+  | [PeerSampling, "peerSampling", ContactAnswered]
+  | [Plumtree, "plumtree", BroadcastEvent]
   | [RandomLinks, "randomLinks", NeighbourEvent]
   | [Requests, "requests", RequestsEvent]
-  | [RumorMongering, "rumor", Delivered]
+  | [RumorMongering, "rumor", BroadcastEvent]
   | [ThreeWayExchange, "state", StateChanged | StateDefended];
 
 /** The row of exactly this class. A subclass with members of its own declares its own types. */

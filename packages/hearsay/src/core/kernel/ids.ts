@@ -26,11 +26,21 @@ export const NO_PEER: PeerId = -1 as PeerId;
  */
 export type ExchangeId = Brand<number, "ExchangeId">;
 
+/** The id of the exchange with this number. */
+export function exchangeId(number: number): ExchangeId {
+  return number as ExchangeId;
+}
+
 /**
  * Identifies one stream of a node to its host. Dialed streams are positive, and accepted streams
  * are negative.
  */
 export type StreamId = Brand<number, "StreamId">;
+
+/** The id of the stream with this number. */
+export function streamId(number: number): StreamId {
+  return number as StreamId;
+}
 
 /**
  * SWIM's incarnation number: a 32-bit version of a member's state, which only the member itself

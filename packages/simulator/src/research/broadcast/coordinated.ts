@@ -44,6 +44,7 @@ import type {
   PublishCommand,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
+import type { PublishRefused } from "../../../../hearsay/src/protocols/topics/broadcast/index.ts";
 import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
 
 /** Options of `Coordinated`. */
@@ -115,7 +116,7 @@ export class Coordinated implements Broadcaster<Post> {
     input: TenantInput<Post, PublishCommand>,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Post, Delivered>,
+    effects: TenantEffects<Post, Delivered | PublishRefused>,
   ): void {
     switch (input.type) {
       case "message": {
@@ -138,7 +139,7 @@ export class Coordinated implements Broadcaster<Post> {
     publication: Publication,
     hops: number,
     now: Instant,
-    effects: TenantEffects<Post, Delivered>,
+    effects: TenantEffects<Post, Delivered | PublishRefused>,
   ): boolean {
     const sighting = this.publisher.see(publication, now);
     if (sighting === "new") effects.notify(delivered(publication, hops));
@@ -150,7 +151,7 @@ export class Coordinated implements Broadcaster<Post> {
     command: PublishCommand,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Post, Delivered>,
+    effects: TenantEffects<Post, Delivered | PublishRefused>,
   ): void {
     const { topic, payload } = command;
     const post: Post = { ...this.publisher.next, type: "post", topic, payload, hops: 1 };
@@ -166,7 +167,7 @@ export class Coordinated implements Broadcaster<Post> {
     from: PeerId,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Post, Delivered>,
+    effects: TenantEffects<Post, Delivered | PublishRefused>,
   ): void {
     if (this.#coordinator !== NO_PEER) return effects.drop("notTheCoordinator");
     const sighting = this.publisher.see(post, now);
@@ -180,7 +181,7 @@ export class Coordinated implements Broadcaster<Post> {
     except: PeerId,
     now: Instant,
     rng: Rng,
-    effects: TenantEffects<Post, Delivered>,
+    effects: TenantEffects<Post, Delivered | PublishRefused>,
   ): void {
     this.sender ??= new PacedSender(this.#config);
     if (this.sender.isFull) return effects.drop("tooMuchMail");

@@ -43,6 +43,7 @@ import type {
   PublishCommand,
 } from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
 import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
+import type { PublishRefused } from "../../../../hearsay/src/protocols/topics/broadcast/index.ts";
 import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
 import { resolveTreeConfig } from "./tree-config.ts";
 import type { TreeConfig } from "./tree-config.ts";
@@ -75,7 +76,7 @@ export function branchesOf(place: number, count: number, degree: number): number
   return branches;
 }
 
-type Effects = TenantEffects<TreeMessage, Delivered>;
+type Effects = TenantEffects<TreeMessage, Delivered | PublishRefused>;
 
 /**
  * A message to repeat: an unacknowledged copy, the request for a gap, or an origin's last number.
