@@ -40,7 +40,10 @@ class Overlay {
         const { name, self, peers } = context;
         const config = { shuffleIntervalMs: CYCLE_MS };
         const address = peers.addressOf(self);
-        return [new HyParView({ self: { name, address }, peers, config }), broadcaster(context)];
+        return [
+          new HyParView({ rejoinMs: 0, self: { name, address }, peers, config }),
+          broadcaster(context),
+        ];
       },
       onEvent: (_, event) => {
         if (event.type !== "delivered") return;
