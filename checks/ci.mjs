@@ -8,6 +8,8 @@
  */
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { root } from "../scripts/bootstrap.mjs";
@@ -180,6 +182,9 @@ function yielding(step) {
  */
 async function runGate() {
   const results = await alone([first]);
+  // For `pack` of packages.mjs. The build does not change from here on.
+  const packs = (process.env["GATE_PACKS"] = mkdtempSync(join(tmpdir(), "hearsay-packs-")));
+  process.once("exit", () => rmSync(packs, { recursive: true, force: true }));
   const waiting = async () => {
     const installed = await Promise.all(installs.map((step) => beside([step])));
     // With this variable, Node needs three times as long to start. No later step asks a registry.

@@ -3,8 +3,9 @@
  * put into a project without a registry.
  * @module
  */
-import { existsSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync } from "node:fs";
+import { renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { describe, run } from "./programs.mjs";
 import { root } from "./sources.mjs";
 
@@ -39,13 +40,33 @@ export function publishedFolders(top = root) {
 }
 
 /**
- * Packs what the last build wrote.
+ * Packs what the last build wrote. npm takes long for that, so the steps of the gate share their packs in `GATE_PACKS`.
  * @param {string} folder
  * @param {string} destination
  * @param {import("./report.mjs").Assertions} assertions
  * @returns {Promise<Packed | null>}
  */
 export async function pack(folder, destination, assertions) {
+  const shared = process.env["GATE_PACKS"];
+  if (shared === undefined) return packWithNpm(folder, destination, assertions);
+  const record = join(shared, `${basename(folder)}.json`);
+  if (!existsSync(record)) {
+    // Another step may pack at the same time.
+    const own = mkdtempSync(join(shared, "pack-"));
+    const made = await packWithNpm(folder, own, assertions);
+    if (made === null) return null;
+    writeFileSync(join(own, "record.json"), JSON.stringify(made));
+    renameSync(join(own, "record.json"), record);
+  }
+  /** @type {Packed} */
+  const packed = JSON.parse(readFileSync(record, "utf8"));
+  const tarball = join(destination, basename(packed.tarball));
+  copyFileSync(packed.tarball, tarball);
+  return { ...packed, tarball };
+}
+
+/** @type {typeof pack} */
+async function packWithNpm(folder, destination, assertions) {
   const cwd = join(root, folder);
   const args = ["pack", "--json", "--ignore-scripts", "--pack-destination", destination];
   const outcome = await run("npm", args, { cwd, timeoutMs: 5 * minute });

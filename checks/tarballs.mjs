@@ -19,6 +19,7 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { publint } from "publint";
 import { formatMessage } from "publint/utils";
+import { isNightly } from "../scripts/gate.mjs";
 import { pack } from "./packages.mjs";
 import { describe, run } from "./programs.mjs";
 import { Assertions, reportFigure, runsAs } from "./report.mjs";
@@ -116,8 +117,11 @@ async function inspect({ manifest, tarball, files }, assertions) {
   const alone = JSON.stringify(manifest.exports).includes('"require"') ? "node16" : "esm-only";
   const profile = manifest.main === undefined ? alone : "strict";
   const args = [attw, tarball, "--profile", profile, "--no-color", "--no-emoji"];
-  // It reads the library's declarations anew for each subpath, and the build writes all subpaths alike.
+  // It reads the declarations anew for each subpath, and the build writes all subpaths alike.
   if (name === "hearsay") args.push("--entrypoints", ".", "./kernel");
+  // One adapter with the condition `module-sync`, and the one without it.
+  if (name === "@hearsay/adapters" && !isNightly)
+    args.push("--entrypoints", "./keyv", "./hocuspocus");
   const outcome = await run(process.execPath, args, { cwd: root, timeoutMs: 10 * minutes });
   assertions.that(outcome.code === 0, `the types of ${name} resolve`, describe(outcome));
 }

@@ -3,6 +3,7 @@
  * then runs the example chat. The packs come from a fresh clone, which first runs `npm start`.
  *
  * It tests the last commit, and needs the registry. Run it: `node checks/installs/ways.mjs`, or some ways: `… npm-git pnpm-packs`.
+ * The gate shortens `npm-git` to one build. Name that way to run it in full.
  * @module
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -24,6 +25,7 @@ const MAX_START_SECONDS = 30;
 /** One package of each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
 
+const asked = process.argv.slice(2);
 const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-ways-"));
 const clone = join(work, "clone");
@@ -42,6 +44,18 @@ function commandsOf(page) {
       return [`${manager}-${source === "REPO" ? "git" : "packs"}`, code];
     }),
   );
+}
+
+/**
+ * npm builds the same tarball for each use of the git address. The gate runs the line with `npm pack` first, and gives its tarball to
+ * the other lines.
+ * @param {string} commands
+ */
+function buildingOnce(commands) {
+  const packing = /^npm pack .*$/mu.exec(commands)?.[0];
+  if (packing === undefined) throw new Error(`no line starts with npm pack:\n${commands}`);
+  const tarball = `file:hearsay-${manifestOf(root).version}.tgz`;
+  return `${packing}\nREPO=${tarball}\n${commands.replace(packing, "")}`;
 }
 
 /** @returns {Promise<boolean>} Whether the clone has made its packs. */
@@ -100,7 +114,9 @@ async function checkWay(way, commands) {
     npm_config_prefix: join(home, "npm"),
     ...(isGit && { npm_config_cache: join(home, "cache") }),
   };
-  if (!(await project.runs(`${way}: the commands succeed`, ["sh", "-ec", commands]))) return;
+  const script =
+    way === "npm-git" && !isNightly && asked.length === 0 ? buildingOnce(commands) : commands;
+  if (!(await project.runs(`${way}: the commands succeed`, ["sh", "-ec", script]))) return;
   if (isGit) checkNoTestTools(way, (await project.run(["npm", "cache", "ls"])).stdout);
 
   const agent = join(globals[way.startsWith("npm") ? 0 : 1] ?? "", "hearsay");
@@ -110,7 +126,7 @@ async function checkWay(way, commands) {
   await checkChat(project, way, add, assertions);
 }
 
-const chosen = process.argv.length > 2 ? process.argv.slice(2) : WAYS;
+const chosen = asked.length > 0 ? asked : WAYS;
 try {
   const documented = commandsOf("docs/install.md");
   const readme = [...commandsOf("README.md")];
