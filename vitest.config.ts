@@ -65,10 +65,15 @@ const quick: TestProjectInlineConfiguration[] = [
   },
 ];
 
-/** Slow tests in `packages/` with real sockets and processes. The adapters' folder `test` has a simulated campaign. */
-const PROCESSES = ["agent/src", "adapters/src/!(test)", "hearsay/src/platform"].map((folder) => {
-  return `packages/${folder}/${SLOW}`;
-});
+/** Folders of the adapters whose slow tests all run in virtual time. */
+const SIMULATED = "test|node-cron|rate-limit|sessions";
+
+/** Slow tests in `packages/` with real sockets and processes. */
+const PROCESSES = ["agent/src", `adapters/src/!(${SIMULATED})`, "hearsay/src/platform"].map(
+  (folder) => {
+    return `packages/${folder}/${SLOW}`;
+  },
+);
 
 /** They keep the processor busy, and wait in real time for a browser or another process. */
 const BUSY = [
