@@ -8,7 +8,7 @@ import { nodesOf } from "./simulated.mjs";
 const makeOld = await nodesOf("0.3");
 const OLD = ["old-1", "old-2", "old-3"];
 
-test.for(seeds(2, 20))("no write is lost, and no number repeats: seed %d", async (seed) => {
+test.for(seeds(1, 20))("no write is lost, and no number repeats: seed %d", async (seed) => {
   const cluster = new VirtualCluster({
     seed,
     network: { latencyMs: [1, 5] },

@@ -26,7 +26,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
     ["arbiter", "majority"],
     ["arbiter", "arbiter"],
   ] as const)("no tick repeats in a rolling upgrade from %s to %s", async (before, after) => {
-    for (const seed of seeds(2, 5)) {
+    for (const seed of seeds(1, 5)) {
       const fleet = fleetOf(seed);
       await fleet.start(OLD, before);
       await fleet.untilTickRuns();
@@ -63,7 +63,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
   );
 
   test("green skips the calls that waited for the record of an old blue", async () => {
-    for (const seed of seeds(2, 5)) {
+    for (const seed of seeds(1, 5)) {
       const fleet = fleetOf(seed);
       await fleet.start(OLD, "arbiter");
       await fleet.sleep(2000);

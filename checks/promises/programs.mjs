@@ -2,12 +2,12 @@
  * Promise: a program that ran with the baseline runs unchanged today, and prints the same.
  * @module
  */
-import { cpSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { isNightly } from "../../scripts/gate.mjs";
 import { checkExamples } from "../examples.mjs";
 import { root } from "../sources.mjs";
-import { isRepeated } from "./baseline.mjs";
+import { BASELINES, baselinesFolder, isRepeated } from "./baseline.mjs";
 
 /**
  * In the baselines these need a quiet machine: they give up after ten seconds, take an early estimate, or
@@ -15,20 +15,26 @@ import { isRepeated } from "./baseline.mjs";
  */
 const NEED_LUCK = new Set(["partial-views.mjs", "mean-load.mjs", "state.mjs"]);
 
+const PROGRAM = /\.(?:mjs|ts)$/u;
+
 /**
  * @param {import("./baseline.mjs").Comparison} comparison
  * @param {import("./baseline.mjs").Assertions} assertions
  */
 export async function checkPrograms(comparison, assertions) {
-  const { folder, work } = comparison;
+  const { name, folder, work } = comparison;
+  const earlier = BASELINES.slice(0, BASELINES.indexOf(name));
+  // The gate runs the oldest version of each program, and the nightly run each distinct version.
+  const later = isNightly ? comparison.later : new Map();
   cpSync(join(folder, "examples"), join(work, "examples"), { recursive: true });
   for (const file of readdirSync(join(work, "examples"))) {
     const path = join("examples", file);
-    if (!path.endsWith(".mjs")) continue;
-    const isLeftOut = !isNightly && NEED_LUCK.has(file);
+    if (!PROGRAM.test(path)) continue;
+    const hasOlder = earlier.some((version) => existsSync(join(baselinesFolder, version, path)));
+    const isLeftOut = !isNightly && (hasOlder || NEED_LUCK.has(file));
     // `../examples.mjs` runs those that the repository still has.
-    const paths = [path, path.replace(/mjs$/u, "out")];
-    if (isLeftOut || isRepeated(comparison, paths, [root])) rmSync(join(work, path));
+    const paths = [path, path.replace(PROGRAM, ".out")];
+    if (isLeftOut || isRepeated({ folder, later }, paths, [root])) rmSync(join(work, path));
   }
   await checkExamples(work, assertions, undefined, 2);
 }

@@ -17,6 +17,8 @@ import type { Target } from "./target.ts";
 
 export interface CampaignOptions {
   readonly seed: number;
+  /** Inputs between two checks of the budget. @default 256 */
+  readonly batchSize?: number;
   /** Inputs besides the target's own. */
   readonly learnt?: readonly Uint8Array[];
   /** The coverage that selects inputs. Without it, only seeds are changed. */
@@ -69,9 +71,10 @@ export class Campaign {
   async run(isOver: (report: CampaignReport) => boolean): Promise<CampaignReport> {
     const start = performance.now();
     const spent = this.#ms;
+    const { batchSize = BATCH } = this.#options;
     do {
-      const batch = this.#first.splice(0, BATCH);
-      while (batch.length < BATCH) batch.push(this.#mutator.next());
+      const batch = this.#first.splice(0, batchSize);
+      while (batch.length < batchSize) batch.push(this.#mutator.next());
       await this.#runAll(batch);
       if (this.#options.coverage !== undefined) await this.#learn(batch, this.#options.coverage);
       this.#ms = spent + performance.now() - start;

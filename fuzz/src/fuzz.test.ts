@@ -23,14 +23,13 @@ const SEED = 1;
 /** The seed of a nightly run. This folder is compiled, so it cannot import `scripts/gate.mjs`. */
 const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
 /** How many changed inputs follow the seeds of a target. */
-const MUTATIONS = NIGHTLY === undefined ? 128 : 512;
+const MUTATIONS = NIGHTLY === undefined ? 64 : 768;
 
 /** A busy machine makes the same input several times as slow, so the gate looks only for inputs that take seconds. */
 const TRIED = NIGHTLY === undefined ? TARGETS.map((one) => ({ ...one, maxMs: 5000 })) : TARGETS;
 
 /**
  * These targets play a whole story for each input. The gate gives them one seed in so many, and the first of each type of message.
- * With the mutations, that fills one batch of a campaign.
  */
 const STRIDES: Readonly<Record<string, number>> = {
   agreement: 4,
@@ -52,7 +51,7 @@ async function thinned(target: Target): Promise<Target> {
 describe("hostile input", () => {
   test.each(TRIED)("$name: $reads", async (whole) => {
     const target = await thinned(whole);
-    const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED) });
+    const campaign = await Campaign.of(target, { seed: Number(NIGHTLY ?? SEED), batchSize: 1 });
     const inputs = (await target.seeds()).length + MUTATIONS;
     const { findings } = await campaign.run((so) => so.executions >= inputs);
     expect(findings.map(({ what, input }) => [what, Buffer.from(input).toString("hex")])).toEqual(

@@ -19,11 +19,11 @@ const CALLS: Record<string, (unknown: object) => unknown> = {
   "Scenario.restart": (unknown) => sim.scenario().cluster("a").restart("a", unknown),
   "Scenario.play": (unknown) => sim.scenario().cluster("a").play(unknown),
   runTrial: (unknown) => sim.runTrial(unknown, "cluster a"),
-  runCampaign: (unknown) => sim.runCampaign(() => ({}), unknown),
+  runCampaign: (unknown) => sim.runCampaign(() => ({}), { seeds: 1, ...unknown }),
   planTrial: (unknown) => sim.planTrial(1, unknown),
   planOf: (unknown) => sim.planOf(1, unknown),
   planSeed: (unknown) => sim.planSeed(1, unknown),
-  runCampaignSeed: (unknown) => sim.runCampaignSeed(1, unknown),
+  runCampaignSeed: (unknown) => sim.runCampaignSeed(1, { nodes: [2, 3], ...unknown }),
   checkStory: (unknown) => sim.checkStory("cluster a", unknown),
   shrinkScenario: (unknown) => sim.shrinkScenario("", () => true, unknown),
 };

@@ -68,7 +68,7 @@ describe.each(["all", "majority"] as const)("with the policy %s", (policy) => {
   });
 
   test("another instance continues after the running one has crashed", async () => {
-    for (const seed of seeds(3, 8)) {
+    for (const seed of seeds(1, 8)) {
       const site = new Site(seed, { policy });
       await site.cluster.sleep("5s");
       const victim = await site.nextRun();

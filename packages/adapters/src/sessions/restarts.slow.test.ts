@@ -138,7 +138,7 @@ function withSite(size: number, seed: number, story: (site: Site) => Promise<voi
   });
 }
 
-test.each(seeds(16, 40))("logins and logouts hold when all instances restart, seed %i", (seed) => {
+test.each(seeds(4, 40))("logins and logouts hold when all instances restart, seed %i", (seed) => {
   const size = SIZES[seed % SIZES.length]!;
   return withSite(size, seed, async (site) => {
     const { cluster } = site;

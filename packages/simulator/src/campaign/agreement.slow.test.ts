@@ -21,8 +21,8 @@ import { runCampaign } from "./program-campaign.ts";
 import { runTrial } from "./trial.ts";
 
 const DAY_MS = 86_400_000;
-/** Three for each of the nine draws of a policy. They play every command. */
-const GATE_SEEDS = 27;
+/** They draw every policy, play every command, and include an orderly history. */
+const GATE_SEEDS = 14;
 /** A history of 100 nodes takes minutes, and one of 300 nodes can take hours. */
 const MANY_NODES = Number(process.env["HEARSAY_NODES"] ?? 100);
 /** A folder that gets the calls of each history. */

@@ -259,7 +259,7 @@ test("a node that hears random bytes stays what it was", () => {
 });
 
 describe("safety under random kills, pauses and joins", () => {
-  test.each(Array.from({ length: sized(3, 10) }, (_, i) => [i + 1]))("seed %i", (seed) => {
+  test.each(Array.from({ length: sized(1, 10) }, (_, i) => [i + 1]))("seed %i", (seed) => {
     const rng = new Sfc32(seed, 1);
     const cluster = clusterOf(names(8), { seed });
     const { world } = cluster;

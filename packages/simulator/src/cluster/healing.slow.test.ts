@@ -76,16 +76,16 @@ function healing(n: number, seed: number, split: Split, ms: number): number {
 describe.each(Object.entries(SPLITS))("a cluster %s", (_, split) => {
   test.each([
     [3, 10 * MINUTE_MS, sized(3, 10)],
-    [5, 10 * MINUTE_MS, sized(2, 5)],
+    [5, 10 * MINUTE_MS, sized(1, 5)],
     [16, 10 * MINUTE_MS, sized(1, 2)],
-    [32, 10 * MINUTE_MS, 1],
+    ...sized([], [[32, 10 * MINUTE_MS, 1]]),
     [5, 2 * HOUR_MS, 1],
   ])("of %i nodes meets again after %i ms, for %i seeds", (n, ms, seeds) => {
     for (let seed = 1; seed <= seeds; seed++) healing(n, seed, split, ms);
   });
 
   test("meets again after a minute, when some remember each other yet and others do not", () => {
-    for (let seed = 1; seed <= sized(2, 5); seed++) healing(8, seed, split, MINUTE_MS);
+    for (let seed = 1; seed <= sized(1, 5); seed++) healing(8, seed, split, MINUTE_MS);
   });
 });
 
@@ -103,7 +103,7 @@ test("the dead on the lists delay the meeting by no more than their turns take",
 });
 
 test("a tenth of the packets may be lost on the way", () => {
-  for (let seed = 1; seed <= sized(2, 5); seed++) {
+  for (let seed = 1; seed <= sized(1, 5); seed++) {
     const cluster = clusterOf(names(8), { seed, network: { latencyMs: [1, 10], loss: 0.1 } });
     const { world } = cluster;
     world.partition([names(8).slice(0, 4), names(8).slice(4)]);
@@ -151,7 +151,7 @@ describe("rates are bounded", () => {
 
 describe("seeds", () => {
   test("bring together what has never met, though nobody is lost", () => {
-    for (let seed = 1; seed <= sized(2, 5); seed++) {
+    for (let seed = 1; seed <= sized(1, 5); seed++) {
       const cluster = new Cluster({ seed, seeds: ["a", "c"], membership: { preset: "lan" } });
       for (const name of ["a", "b", "c", "d"]) cluster.add(name);
       cluster.world.partition([

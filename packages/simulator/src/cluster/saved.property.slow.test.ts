@@ -3,6 +3,7 @@
  * The traces, with every packet by its hash, are the same text; and each node of them runs again, alone.
  */
 import { expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { NodeMachine, PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
@@ -86,26 +87,29 @@ function trouble(cluster: Cluster, names: readonly string[], round: number, rng:
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6])("seed %i: written out or not, it is the same story", (seed) => {
-  const { text, cluster, names } = tell(seed, () => false);
-  const rng = new Sfc32(seed, 1);
-  const renewed = tell(seed, () => rng.below(300) === 0);
-  expect(renewed.renewals).toBeGreaterThan(1);
-  expect(renewed.text === text, "the traces are the same").toBe(true);
-  const recording = readRecording(text);
-  for (const name of names) {
-    const address = cluster.world.addressOf(name);
-    const make = () => {
-      const peers = new PeerTable();
-      const [now, firstIncarnation] = [0 as Instant, 1 as Incarnation];
-      const own = { name, address, peers, config: CONFIG, hasSeeds: true };
-      const membership = new Membership({ ...own, firstIncarnation, now });
-      return { peers, machine: new NodeMachine({ name, address, peers, tenants: [membership] }) };
-    };
-    const replayer = new Replayer(recording, make, { name });
-    for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
-      expect(step.difference, `${name}, input ${step.number}`).toBeUndefined();
+test.each([1, 2, 3, 4, 5, 6].slice(0, sized(3, 6)))(
+  "seed %i: written out or not, it is the same story",
+  (seed) => {
+    const { text, cluster, names } = tell(seed, () => false);
+    const rng = new Sfc32(seed, 1);
+    const renewed = tell(seed, () => rng.below(300) === 0);
+    expect(renewed.renewals).toBeGreaterThan(1);
+    expect(renewed.text === text, "the traces are the same").toBe(true);
+    const recording = readRecording(text);
+    for (const name of names) {
+      const address = cluster.world.addressOf(name);
+      const make = () => {
+        const peers = new PeerTable();
+        const [now, firstIncarnation] = [0 as Instant, 1 as Incarnation];
+        const own = { name, address, peers, config: CONFIG, hasSeeds: true };
+        const membership = new Membership({ ...own, firstIncarnation, now });
+        return { peers, machine: new NodeMachine({ name, address, peers, tenants: [membership] }) };
+      };
+      const replayer = new Replayer(recording, make, { name });
+      for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
+        expect(step.difference, `${name}, input ${step.number}`).toBeUndefined();
+      }
+      expect(replayer.number).toBeGreaterThan(0);
     }
-    expect(replayer.number).toBeGreaterThan(0);
-  }
-});
+  },
+);

@@ -225,7 +225,7 @@ const SUBJECTS: Readonly<Record<string, TenantSubject>> = {
 
 /** For protocols that a node runs only on request, the gate leaves the longest rules to the nightly run. */
 const ON_REQUEST = /toy|push-sum|detection|HyParView|peer sampling|flooding|rumor|direct mail/u;
-const LONGEST = /has a limit|at any point|before the deadline|saved and restored|damaged/u;
+const LONGEST = /is bounded|at any point|before the deadline|restored tenant|damaged/u;
 
 describe.each(Object.entries(SUBJECTS))("%s", (protocol, subject) => {
   const cases = tenantConformance(subject).filter(({ name }) => {

@@ -1,5 +1,6 @@
 /** Packets as objects and packets as bytes tell the same story, whatever goes wrong in it. */
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../scripts/gate.mjs";
 import { StreamEnvelope } from "../../../hearsay/src/core/codec/index.ts";
 import {
   CountingNonces,
@@ -55,7 +56,7 @@ const FAULTS = (
   "crashes restarts remembered pauses waited slowed drifts"
 ).split(" ");
 
-describe.each([1, 2])("a storm of seed %d", (seed) => {
+describe.each(sized([1], [1, 2]))("a storm of seed %d", (seed) => {
   const play = (options: ScenarioOptions): string => storm(seed).play(options).text;
 
   test("is the same in both wire modes, and all its faults have struck", () => {

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import type { VirtualInstance } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { SEED, seeds, sized } from "../../../../../scripts/gate.mjs";
+import { isNightly, SEED, seeds, sized } from "../../../../../scripts/gate.mjs";
 import { runSeeds } from "../../../../simulator/src/campaign/runner.ts";
 import type { CampaignSubject } from "../../../../simulator/src/campaign/runner.ts";
 import { runAsync } from "../../../../simulator/src/campaign/steps.ts";
@@ -26,16 +26,14 @@ const COLUMNS = {
 
 type Column = keyof typeof COLUMNS;
 
-async function expectToPass(column: Column, firstSeed: number, count: number): Promise<void> {
+async function expectToPass(column: Column, firstSeed: number): Promise<void> {
   const { plans } = COLUMNS[column];
   const subject: CampaignSubject<Report> = {
     plan: (seed) => describePlan(plans(seed)),
     run: (_, seed) => runDeployment(plans(seed), seed),
     failureOf: ({ violations }) => [...violations.keys()][0],
   };
-  const { seed, report } = await runAsync(
-    runSeeds(subject, { firstSeed, seeds: count, maxTries: 0 }),
-  );
+  const { seed, report } = await runAsync(runSeeds(subject, { firstSeed, seeds: 1, maxTries: 0 }));
   const violations = [...report.violations].map((violation) => violation.join(": "));
   const faults = report.history.faults.map(
     ({ kind, from, to }) => `${kind} from ${ms(from)} to ${ms(to)}`,
@@ -58,10 +56,23 @@ const rounds = Object.entries(COLUMNS).flatMap(([column, { round, nightly }]) =>
   });
 });
 
-test.each(rounds)("the guarantees hold %s from seed %i for %i seeds", expectToPass);
+/** The gate ends 3 instances in every way, and 1, 2 or 5 instances in one way each, which varies with the deployment. */
+function isInGate({ kind, end, size }: Cell): boolean {
+  return size === 3 || size === [1, 2, 5][(KINDS.indexOf(kind) + ENDS.indexOf(end)) % ENDS.length];
+}
+
+test.each(rounds)(
+  "the guarantees hold %s in the round from seed %i",
+  async (column, first, count) => {
+    const isWhole = isNightly || "HEARSAY_SEEDS" in process.env || column !== "in memory";
+    for (let seed = first; seed < first + count; seed++) {
+      if (isWhole || isInGate(planOf(seed))) await expectToPass(column, seed);
+    }
+  },
+);
 
 test("presence waits for a member whose session was replaced", () =>
-  expectToPass("in memory", 3894, 1));
+  expectToPass("in memory", 3894));
 
 test.each(DATABASE_FAULTS)(
   "episodes of %s fail or delay writes, and nothing else does",
@@ -90,7 +101,7 @@ test.each(DATABASE_FAULTS)(
 );
 
 test("a newcomer reports the loss of a ring that it had only seen", () =>
-  expectToPass("in memory", 2007, 1));
+  expectToPass("in memory", 2007));
 
 test("many instances keep them too", async () => {
   const cell = { kind: "node drain", end: "sigterm", size: sized(12, 30) } as const;
@@ -128,7 +139,7 @@ test("the table in the manual is up to date", async () => {
 
 # Results of the deployment campaign
 
-The [deployment campaign](../campaigns.md#deployments) runs an application without disks. "ok" means that no checker has failed and no operator was needed, with any way of starting and any kind of discovery. The gate runs each cell with up to 5 instances once. The nightly run has 500 fresh seeds, one of which has 20 or 30 instances.
+The [deployment campaign](../campaigns.md#deployments) runs an application without disks. "ok" means that no checker has failed and no operator was needed, with any way of starting and any kind of discovery. The gate runs each cell with 3 instances, and with one of 1, 2 and 5 instances. The nightly run has 500 fresh seeds, one of which has 20 or 30 instances.
 
 | deployment | instances | \`close()\` | SIGTERM, 1.6 s of grace | SIGKILL | with a database |
 | --- | --- | --- | --- | --- | --- |

@@ -113,7 +113,7 @@ test.for<[string, (node: HearsayNode) => unknown]>([
   });
 });
 
-test.for(seeds(12, 300))(
+test.for(seeds(6, 300))(
   "no call fails while members drain and exit at any times: seed %i",
   async (seed) => {
     const names = ["a", "b", "c", "d"].slice(0, 1 + (seed % 4));

@@ -13,7 +13,7 @@ async function plain({ node }: DurableCluster, name: string): Promise<Replicated
   return map;
 }
 
-test.for(seeds(2, 20))("both kinds of replicas see all writes, and none is lost: seed %d", (seed) =>
+test.for(seeds(1, 20))("both kinds of replicas see all writes, and none is lost: seed %d", (seed) =>
   simulate(async (scene) => {
     const { cluster, replica, troubles } = scene;
     const [one, two] = [await plain(scene, "old-1"), await plain(scene, "old-2")];
@@ -186,7 +186,7 @@ test("with a policy, updates wait too, and say that they did not run", () =>
     expect(await waiting).toBe(3);
   }));
 
-test.for(seeds(2, 20))("updates that exist only in vote files are imported: seed %d", (seed) =>
+test.for(seeds(1, 20))("updates that exist only in vote files are imported: seed %d", (seed) =>
   simulate(async (scene) => {
     await crashVoters(scene);
     const maps = await Promise.all(NAMES.map((name) => voter(scene, name, true)));
@@ -226,7 +226,7 @@ test("the import of vote files is repeated after a rollback", () =>
     }
   }));
 
-test.for(seeds(2, 20).flatMap((seed) => [[seed, "kill"] as const, [seed, "close"] as const]))(
+test.for(seeds(1, 20).flatMap((seed) => [[seed, "kill"] as const, [seed, "close"] as const]))(
   "voters with disks restart in turn, and no number repeats: seed %d, %s",
   ([seed, end]) =>
     simulate(async (scene) => {
@@ -319,7 +319,7 @@ test("a new instance imports the snapshots of members that have not opened the m
     expect(troubles).toEqual([]);
   }));
 
-test.for(seeds(2, 20))("a new instance waits for a quorum of unopened votes: seed %d", (seed) =>
+test.for(seeds(1, 20))("a new instance waits for a quorum of unopened votes: seed %d", (seed) =>
   simulate(async (scene) => {
     await crashVoters(scene);
     const nodes = await Promise.all(NAMES.map((name) => scene.node(name, DISK)));

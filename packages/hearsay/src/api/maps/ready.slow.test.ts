@@ -41,7 +41,7 @@ const times = <T>(length: number, make: (i: number) => T): T[] =>
   Array.from({ length }, (_, i) => make(i));
 
 describe("instances that start together", () => {
-  const cases = seeds(2, 4).flatMap((seed) => [2, 13, 30].map((count) => [count, seed] as const));
+  const cases = seeds(1, 4).flatMap((seed) => [2, 13, 30].map((count) => [count, seed] as const));
 
   test.for([...cases, [sized(60, 100), 1] as const])(
     "%d of them get the data of one replica: seed %d",

@@ -5,7 +5,7 @@ import { TickFleet } from "../../test/tick-fleet.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import { VirtualDatabase } from "../virtual-database.ts";
 
-const SEEDS = seeds(2, 10);
+const SEEDS = seeds(1, 10);
 
 function expectEachOnce(fleet: TickFleet): void {
   expect(fleet.repeated).toEqual([]);

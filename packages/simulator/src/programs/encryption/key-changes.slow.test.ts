@@ -37,7 +37,7 @@ function traffic(seed: number) {
   return { cluster, serving, program, end };
 }
 
-test.each(seeds(2, 15))("no request fails during a key rotation (seed %i)", async (seed) => {
+test.each(seeds(1, 15))("no request fails during a key rotation (seed %i)", async (seed) => {
   const [old, next] = [1, 2].map((fill) => new Uint8Array(32).fill(fill)) as [
     Uint8Array,
     Uint8Array,
@@ -65,7 +65,7 @@ test.each(seeds(2, 15))("no request fails during a key rotation (seed %i)", asyn
   });
 });
 
-test.each(seeds(2, 15))(
+test.each(seeds(1, 15))(
   "no request fails during a change of the secret (seed %i)",
   async (seed) => {
     const [old, next] = [

@@ -9,7 +9,7 @@ import type { PolicyName } from "../../test/tick-fleet.ts";
 import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-const SEEDS = seeds(3, 8);
+const SEEDS = seeds(1, 8);
 const OLD = ["old1", "old2", "old3"];
 const BLUE = ["blue1", "blue2"];
 const GREEN = ["green1", "green2"];
@@ -225,7 +225,7 @@ describe("with an arbiter", () => {
 test.each(["majority", "arbiter"] as const)(
   "with %s, a partitioned instance whose clock is minutes behind repeats no tick",
   async (policy) => {
-    for (const seed of seeds(2, 4)) {
+    for (const seed of seeds(1, 4)) {
       const fleet = new TickFleet({ seed }, 5000);
       const { cluster } = fleet;
       await fleet.start(["a", "b"], policy);

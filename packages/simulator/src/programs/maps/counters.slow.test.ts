@@ -9,7 +9,7 @@ import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c", "d"];
-const SEEDS = seeds(5, 20);
+const SEEDS = seeds(2, 20);
 
 class Deployments {
   /** Values that cannot be true. */

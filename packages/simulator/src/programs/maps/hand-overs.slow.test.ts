@@ -1,5 +1,6 @@
 /** A holder that ends waits until one that stays has the whole map, or says that none has. */
 import { describe, expect, test } from "vitest";
+import { isNightly } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -56,12 +57,14 @@ async function sizeWhenReady(node: HearsayNode): Promise<number> {
 }
 
 describe.each([1, 2, 3])("during a newcomer's first copy, seed %i", (seed) => {
-  test.each([1, 3, 20])("%i old holders that close at once lose nothing", (olds) =>
-    play(seed, async (stage) => {
-      const [newcomer, ...all] = await duringCopy(stage, olds);
-      await Promise.all(all.map((node) => node.close()));
-      expect([await sizeWhenReady(newcomer), stage.troubles]).toEqual([KEYS, []]);
-    }),
+  test.each(isNightly || seed === 1 ? [1, 3, 20] : [1, 3])(
+    "%i old holders that close at once lose nothing",
+    (olds) =>
+      play(seed, async (stage) => {
+        const [newcomer, ...all] = await duringCopy(stage, olds);
+        await Promise.all(all.map((node) => node.close()));
+        expect([await sizeWhenReady(newcomer), stage.troubles]).toEqual([KEYS, []]);
+      }),
   );
 
   test("map.close() loses nothing, also if the copy takes longer than the deadline of a node", () =>
@@ -216,18 +219,20 @@ test.each([0, 100, 300, 600])(
 );
 
 describe.each([1, 2, 3])("with a write at every closing node, seed %i", (seed) => {
-  test.each([2, 5, 30])("all but one of %i replicas close at once and lose nothing", (count) =>
-    play(seed, async ({ launch, troubles }) => {
-      const nodes: HearsayNode[] = [];
-      // Only the hand-over can transfer these writes.
-      const quiet = { maps: { antiEntropy: { newsFanout: 0, intervalMs: 3_600_000 } } };
-      for (let i = 0; i < count; i++) nodes.push(await launch(`node-${i}`, quiet));
-      await Promise.all(nodes.map((node) => node.map("m").ready()));
-      const [last] = nodes.splice(seed % count, 1) as [HearsayNode];
-      for (const node of nodes) await node.map("m").set(node.name, 1);
-      await Promise.all(nodes.map((node) => node.close()));
-      expect([last.map("m").size, troubles]).toEqual([count - 1, []]);
-    }),
+  test.each(isNightly || seed === 1 ? [2, 5, 30] : [2, 5])(
+    "all but one of %i replicas close at once and lose nothing",
+    (count) =>
+      play(seed, async ({ launch, troubles }) => {
+        const nodes: HearsayNode[] = [];
+        // Only the hand-over can transfer these writes.
+        const quiet = { maps: { antiEntropy: { newsFanout: 0, intervalMs: 3_600_000 } } };
+        for (let i = 0; i < count; i++) nodes.push(await launch(`node-${i}`, quiet));
+        await Promise.all(nodes.map((node) => node.map("m").ready()));
+        const [last] = nodes.splice(seed % count, 1) as [HearsayNode];
+        for (const node of nodes) await node.map("m").set(node.name, 1);
+        await Promise.all(nodes.map((node) => node.close()));
+        expect([last.map("m").size, troubles]).toEqual([count - 1, []]);
+      }),
   );
 
   test("each replica closes as soon as the next one has opened the map", () =>

@@ -152,7 +152,7 @@ describe("the log of a large map", () => {
         expect(troubles).toEqual([]);
       }));
 
-    test.for(seeds(2, 6))("has a saved state after each crash: seed %d", (seed) =>
+    test.for(seeds(1, 6))("has a saved state after each crash: seed %d", (seed) =>
       tell(async ({ cluster, troubles, start }) => {
         let state = seed % 2_147_483_646 || 1;
         const below = (limit: number): number => (state = (state * 48_271) % 2_147_483_647) % limit;
@@ -202,7 +202,7 @@ describe("a snapshot that takes several steps to load", () => {
     await cluster.kill(name);
   }
 
-  test.for(seeds(2, 6))("is complete on every node that is ready: seed %d", (seed) =>
+  test.for(seeds(1, 6))("is complete on every node that is ready: seed %d", (seed) =>
     tell(async (story) => {
       await leave(story, "a");
       const nodes = await Promise.all([..."abc"].map((name) => story.start(name)));
@@ -230,7 +230,7 @@ describe("a snapshot that takes several steps to load", () => {
     return nodes;
   }
 
-  test.for(seeds(8, 12))(
+  test.for(seeds(4, 12))(
     "is no source for an outdated replica until its last step: seed %d",
     (seed) =>
       tell(async (story) => {

@@ -253,7 +253,7 @@ test("a subscriber that has just joined misses nothing of a script that ends at 
 });
 
 test("topics that are opened and closed at 1,000 a second work from ready on", async () => {
-  const [count, seconds] = [sized(10_000, 100_000), sized(2, 20)];
+  const [count, seconds] = [sized(2000, 100_000), sized(1, 20)];
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const nodes = await cluster.form(named(5));

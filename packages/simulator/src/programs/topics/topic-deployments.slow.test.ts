@@ -120,8 +120,8 @@ test("instances that start together are not ready before they have met the runni
 });
 
 test.each([
-  [2, seeds(4, 40)],
-  [5, seeds(3, 15)],
+  [2, seeds(2, 40)],
+  [5, seeds(1, 15)],
   [20, seeds(1, 3)],
 ])(
   "a deployment of %i instances loses no message unreported",

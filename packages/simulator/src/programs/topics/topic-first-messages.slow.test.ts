@@ -44,7 +44,7 @@ describe.each([6, 20])("among %i nodes", (size) => {
     });
   };
 
-  test.each(seeds(2, 5))("a new publisher's messages take under 50 ms, seed %i", (seed) =>
+  test.each(seeds(1, 5))("a new publisher's messages take under 50 ms, seed %i", (seed) =>
     scenario(seed, async (cluster) => {
       const all = cluster.nodes.map((node) => listen(cluster, node));
       await cluster.sleep("3s");
@@ -53,7 +53,7 @@ describe.each([6, 20])("among %i nodes", (size) => {
     }),
   );
 
-  test.each(seeds(2, 5))("a new subscriber's messages take under 50 ms, seed %i", (seed) =>
+  test.each(seeds(1, 5))("a new subscriber's messages take under 50 ms, seed %i", (seed) =>
     scenario(seed, async (cluster, publisher) => {
       await publish(cluster, publisher);
       const latencies = listen(cluster, await cluster.launch({ name: "new", seeds: ["n0"] }));
@@ -63,7 +63,7 @@ describe.each([6, 20])("among %i nodes", (size) => {
   );
 
   describe.each(["close", "stop", "kill"] as const)("after %s and a restart", (end) => {
-    test.each(seeds(2, 5))("messages to the new port take under 50 ms, seed %i", (seed) =>
+    test.each(seeds(1, 5))("messages to the new port take under 50 ms, seed %i", (seed) =>
       scenario(seed, async (cluster, publisher) => {
         const old = await cluster.launch({ name: "s", bind: "10.9.0.1:7000", seeds: ["n0"] });
         listen(cluster, old);

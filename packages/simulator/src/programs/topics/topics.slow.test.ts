@@ -10,7 +10,7 @@ import { playTopics } from "../../test/topic-story.ts";
 import type { StoryEnd, TopicStage } from "../../test/topic-story.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-const SEEDS = seeds(4, 40).length;
+const SEEDS = seeds(2, 40).length;
 /** The longest delay of a message while nodes crash, ms. */
 const LATEST_MS = 500;
 

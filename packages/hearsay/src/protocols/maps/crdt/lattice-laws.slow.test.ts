@@ -96,7 +96,7 @@ function joined(subject: Subject, ...states: readonly Delta<unknown>[]): Player 
 function holds(subject: Subject, law: (played: Played) => void): void {
   fc.assert(
     fc.property(steps, (story) => law(play(subject, story))),
-    { numRuns: sized(10, 50) },
+    { numRuns: sized(5, 50) },
   );
 }
 

@@ -12,7 +12,7 @@ import type { MapKind } from "./kinds/map-kind.ts";
 import { Scene } from "./test/scene.ts";
 import type { Node } from "./test/scene.ts";
 
-const SEEDS = seeds(20, 60);
+const SEEDS = seeds(10, 60);
 const STEPS = 80;
 
 interface Packet {

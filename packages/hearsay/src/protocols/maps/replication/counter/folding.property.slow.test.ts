@@ -6,7 +6,7 @@ import type { Node } from "../test/scene.ts";
 import { Counting, KEPT, valueOf } from "./test/counting.ts";
 
 const NODES = 4;
-const RUNS = seeds(4, 25).length;
+const RUNS = seeds(2, 25).length;
 
 const step = fc.record({
   type: fc.constantFrom("add", "add", "compare", "compare", "kill", "copy", "pass"),

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { sized } from "../../../../../../../scripts/gate.mjs";
 import { DotSet, emptiedRow, sumRow } from "../../crdt/index.ts";
 import { kindOf } from "../kinds/kinds.ts";
 import { rowsOf, Scene } from "../test/scene.ts";
@@ -19,7 +20,7 @@ function cluster() {
 describe("processes that are gone", () => {
   test("take no room in the end, and all that they added counts", () => {
     const { scene, ann, bob, cem } = cluster();
-    for (let round = 0; round < 20; round++) {
+    for (let round = 0; round < sized(6, 20); round++) {
       scene.add(bob, -7);
       scene.churn(15, ann, bob, cem);
     }
