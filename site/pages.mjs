@@ -52,7 +52,7 @@ export function writePages(pages) {
         return relative(path, "examples/index.md");
       if (!existsSync(join(root, target)) || statSync(join(root, target)).isDirectory())
         return undefined;
-      if (target.endsWith(".png")) {
+      if (/\.(?:png|svg)$/u.test(target)) {
         mkdirSync(dirname(join(pages, target)), { recursive: true });
         copyFileSync(join(root, target), join(pages, target));
         return link;
@@ -136,7 +136,7 @@ function sourcePage(path) {
 }
 
 function listOfExamples() {
-  const files = readdirSync(join(root, "examples")).filter((file) => file.endsWith(".mjs"));
+  const files = readdirSync(join(root, "examples")).filter((file) => /\.(?:mjs|ts)$/u.test(file));
   const rows = files.map((file) => {
     const first = readFileSync(join(root, "examples", file), "utf8").split("\n", 1)[0] ?? "";
     return `| [${file}](${file}) | ${first.replace(/^\/\/ /u, "")} |`;
@@ -144,7 +144,7 @@ function listOfExamples() {
   return [
     "# Examples",
     "",
-    "Each is a program that runs as it is.",
+    "Each example is a complete program. Run one with `npm run example NAME`.",
     "",
     "| program | shows |",
     "| --- | --- |",

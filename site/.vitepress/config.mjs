@@ -91,6 +91,7 @@ export default defineConfig({
     outline: [2, 3],
     nav: [
       { text: "Guides", link: "/docs/guides/get-started" },
+      { text: "Gossip", link: "/docs/gossip" },
       { text: "API", link: "/api/", activeMatch: "^/api/" },
       { text: "Agent", link: "/docs/agent" },
       { text: "Results", link: "/docs/results/" },

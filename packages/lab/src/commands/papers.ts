@@ -15,6 +15,9 @@ Each measured value is shown next to the paper's value, with the expected value 
 paper's rounding, or four standard errors of the measurement. A star marks a value that is expected to differ from the
 paper, and the reason is printed below it. Exit status 1 means that a value is outside its tolerance.
 
+With --quick, all papers take about 8 minutes on one slow core, and sampling takes more than half of that time. Full
+sizes take much longer. The progress and the estimated time left on this machine are printed to standard error.
+
 Examples:
   hearsay papers swim S1 S4 --quick
   hearsay papers --quick --html papers.html`;
@@ -25,7 +28,7 @@ export function addPapers(program: Command, terminal: Terminal, end: End): void 
     .description(LAB_COMMANDS.papers.description)
     .argument("[paper]", "swim, lifeguard, hyparview, plumtree, sampling… (default: all)")
     .argument("[cases...]", "cases of the paper, such as S1 (default: all)")
-    .option("--quick", "use fewer runs, which takes seconds instead of minutes")
+    .option("--quick", "use fewer nodes and runs; all papers together still take minutes")
     .option("--seed <number>", "seed of the first run", wholeNumber("--seed", 0), 1)
     .option(
       "--workers <number>",

@@ -2,15 +2,17 @@
  * `hearsay papers`: runs the cases of a paper and compares each value.
  * @module
  */
+import { availableParallelism } from "node:os";
 import picocolors from "picocolors";
 import { columns } from "@hearsay/terminal/tables";
 import { EXIT, expected, hasColour, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
 import { finite } from "../figures/json.ts";
 import { checkPageFile, writePageFile } from "../figures/page-file.ts";
-import { countRuns, PAPERS, runPaper } from "./papers.ts";
+import { PAPERS, runPaper } from "./papers.ts";
 import type { Paper } from "./papers.ts";
 import type { CaseOutcome, PaperCase, Verdict } from "./paper-case.ts";
+import { caseCosts } from "./case-costs.ts";
 import { acceptedRange, papersMarkdown } from "./papers-markdown.ts";
 import { PapersPage } from "./papers-page.ts";
 import { withProgress } from "../workers/progress.ts";
@@ -41,7 +43,7 @@ export async function runPapersCommand(
   if (name !== undefined && !Object.hasOwn(PAPERS, name)) {
     throw expected("PAPER", `one of ${Object.keys(PAPERS).join(", ")}`, name);
   }
-  const { json = false, html, quick = false, seed } = flags;
+  const { json = false, html, quick = false, seed, workers = availableParallelism() } = flags;
   if (html !== undefined) checkPageFile(html);
   const chosen = (name === undefined ? Object.keys(PAPERS) : [name]).map((one) => {
     const paper = PAPERS[one] as Paper;
@@ -50,9 +52,11 @@ export async function runPapersCommand(
   const page = new PapersPage();
   const results: object[] = [];
   let allPassed = true;
-  await withProgress(terminal, "runs", async (progress) => {
-    for (const { paper, cases } of chosen)
-      progress.expect(countRuns(paper, cases, { quick, seed }));
+  const work = async (progress: Progress): Promise<void> => {
+    const costs = chosen.flatMap(({ paper, cases }) =>
+      caseCosts(paper, cases, { quick, seed, workers }),
+    );
+    for (const { runs, seconds } of costs) progress.expect(runs, seconds);
     for (const { one, paper, cases } of chosen) {
       const outcomes = await runOne(one, paper, cases, flags, terminal, progress);
       results.push(asJson(one, paper, outcomes, flags));
@@ -62,7 +66,8 @@ export async function runPapersCommand(
       // Interrupted.
       if (!isWhole) break;
     }
-  });
+  };
+  await withProgress(terminal, "runs", work, terminal.stderr.isTTY === true || "log");
   const whole = name === undefined ? { papers: results } : results[0];
   if (json) terminal.stdout.write(`${JSON.stringify(whole, finite, 2)}\n`);
   if (html !== undefined) writePageFile(html, page.toString(`hearsay ${args.join(" ")}`, whole));
@@ -115,7 +120,7 @@ function casesOf(paper: Paper, ids: readonly string[]): readonly PaperCase[] {
   return paper.cases.filter(({ id }) => ids.length === 0 || ids.includes(id));
 }
 
-function caseText({ paperCase, runs, verdicts }: CaseOutcome, paint: boolean): string {
+function caseText({ paperCase, size, verdicts }: CaseOutcome, paint: boolean): string {
   const colour = picocolors.createColors(paint);
   const rows = verdicts.map((verdict) => {
     const word = wordOf(verdict);
@@ -126,7 +131,7 @@ function caseText({ paperCase, runs, verdicts }: CaseOutcome, paint: boolean): s
   const reasons = [...new Set(verdicts.flatMap(({ value }) => value.why ?? []))].map(
     (why) => `  * ${why}`,
   );
-  const head = `${colour.bold(paperCase.id)}  ${paperCase.claim} (${paperCase.source}); ${runs === 1 ? "1 run" : `${runs} runs`}`;
+  const head = `${colour.bold(paperCase.id)}  ${paperCase.claim} (${paperCase.source}); ${size}`;
   return [head, columns(["  VALUE", "PAPER", "OURS", "EXPECTED", ""], rows), ...reasons].join("\n");
 }
 

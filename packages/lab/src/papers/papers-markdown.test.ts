@@ -16,9 +16,11 @@ test("a page has each claim and each reason once, and marks what is outside its 
     verdict({ why }, 1.9),
     verdict({ why, bound: "most" }, 9, false),
   ];
-  const page = papersMarkdown("A paper", "hearsay papers a", [{ paperCase, verdicts }]);
+  const page = papersMarkdown("A paper", "hearsay papers a", [
+    { paperCase, size: "1 run", verdicts },
+  ]);
   expect(page.split("\n").slice(6)).toEqual([
-    "| D1 | **Rumors spread** | | | |",
+    "| D1 | **Rumors spread** (1 run) | | | |",
     "|  | delay | 2 | 2.1 | 2 ± 0.5 |",
     "|  | delay |  | 1.9 | 2 ± 0.5 \\* |",
     "|  | delay |  | 9 | ≤ 2 **FAIL** |",

@@ -6,18 +6,19 @@
 import { figure } from "../figures/statistics.ts";
 import type { CaseOutcome, Verdict } from "./paper-case.ts";
 
-type Judged = Pick<CaseOutcome, "paperCase" | "verdicts">;
+type Judged = Pick<CaseOutcome, "paperCase" | "size" | "verdicts">;
 
 export function papersMarkdown(
   title: string,
   command: string,
   outcomes: readonly Judged[],
 ): string {
+  return `## ${title}\n\n\`${command}\`\n\n${casesTable(outcomes)}`;
+}
+
+/** The table of the values, followed by the reasons for expected differences. */
+export function casesTable(outcomes: readonly Judged[]): string {
   return [
-    `## ${title}`,
-    "",
-    `\`${command}\``,
-    "",
     "| case | value | paper | hearsay | accepted |",
     "| --- | --- | ---: | ---: | ---: |",
     ...outcomes.flatMap(caseRows),
@@ -28,13 +29,16 @@ export function papersMarkdown(
     .trimEnd();
 }
 
-function caseRows({ paperCase, verdicts }: Judged): string[] {
+function caseRows({ paperCase, size, verdicts }: Judged): string[] {
   const { id, claim } = paperCase;
   const [only, ...more] = verdicts;
   if (only !== undefined && more.length === 0) {
-    return [row(id, `**${claim}**: ${only.value.what}`, only)];
+    return [row(id, `**${claim}** (${size}): ${only.value.what}`, only)];
   }
-  return [`| ${id} | **${claim}** | | | |`, ...verdicts.map((one) => row("", one.value.what, one))];
+  return [
+    `| ${id} | **${claim}** (${size}) | | | |`,
+    ...verdicts.map((one) => row("", one.value.what, one)),
+  ];
 }
 
 function row(id: string, what: string, verdict: Verdict): string {

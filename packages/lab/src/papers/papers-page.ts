@@ -92,10 +92,9 @@ function table(outcomes: readonly CaseOutcome[]): string {
 }
 
 /** @param shown reasons that stand above, with the case that has them */
-function rows({ paperCase, runs, verdicts }: CaseOutcome, shown: Map<string, string>): string {
+function rows({ paperCase, size, verdicts }: CaseOutcome, shown: Map<string, string>): string {
   const { id, claim, source } = paperCase;
-  const count = runs === 1 ? "1 run" : `${runs} runs`;
-  const head = `<tr class="claim"><th scope="rowgroup" colspan="5"><b>${escaped(id)}</b> ${escaped(claim)} <small>${escaped(source)}; ${count}</small></th></tr>`;
+  const head = `<tr class="claim"><th scope="rowgroup" colspan="5"><b>${escaped(id)}</b> ${escaped(claim)} <small>${escaped(source)}; ${size}</small></th></tr>`;
   const reasons = new Set(verdicts.flatMap(({ value }) => value.why ?? []));
   const notes = Array.from(reasons, (why) => {
     const first = shown.get(why);

@@ -3,6 +3,8 @@ import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../index.ts";
+import { PAPERS, runPaper } from "./papers.ts";
+import { QUICK_RUN, recordFile, recordText } from "./test/paper-record.ts";
 
 async function hearsay(...args: string[]): Promise<{ status: number; out: string }> {
   const terminal = new MemoryTerminal();
@@ -16,14 +18,17 @@ test("SWIM's load does not depend on the size, and suspicion keeps a group toget
   expect(status).toBe(0);
 });
 
-/** The others take a minute and a half together. */
-const SHORT = ["laws", "aggregation"];
+/** The other papers take minutes together. */
+const SHORT = new Set(["laws", "aggregation"]);
 
-test.each(sized(SHORT, [...SHORT, "hyparview", "plumtree", "demers", "state"]))(
-  "the cases of %s come out with fewer nodes and runs, too",
-  async (paper) => {
-    const { status, out } = await hearsay("papers", paper, "--quick");
-    expect(out).toMatch(/\d+ passed, 0 failed\n$/u);
-    expect(status).toBe(0);
+test.for(Object.entries(PAPERS).filter(([name]) => sized(SHORT.has(name), true)))(
+  "the quick cases of %s pass, with the values of docs/results/papers.md",
+  async ([name, paper]) => {
+    const outcomes = await runPaper(paper, paper.cases, QUICK_RUN);
+    expect(outcomes.flatMap(({ verdicts }) => verdicts.filter(({ passed }) => !passed))).toEqual(
+      [],
+    );
+    const remedy = "see the end of docs/results/papers.md for how to update the results";
+    await expect(recordText(paper, outcomes), remedy).toMatchFileSnapshot(recordFile(name));
   },
 );

@@ -2,6 +2,7 @@
  * The papers and their cases, and the function that runs them.
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import { merge } from "../experiments/experiment.ts";
 import type { Experiment, Sample } from "../experiments/experiment.ts";
 import { doRuns, findExperiment, seededRuns } from "../experiments/experiments.ts";
@@ -115,21 +116,38 @@ export async function runPaper(
     const verdicts = paperCase.values.map((value) => judge(value, results, options.quick));
     const experiment = experimentOf(paper.protocol, paperCase);
     const runs = runsOf(paperCase, options.quick);
-    const outcome = { paperCase, experiment, results, runs, verdicts };
+    const size = caseSize(paperCase, options.quick);
+    const outcome = { paperCase, experiment, results, runs, size, verdicts };
     outcomes.push(outcome);
     options.onCase?.(outcome);
   }
   return outcomes;
 }
 
-/** Number of runs that these cases need. */
-export function countRuns(
+/** Identifies the runs of a case. Cases share the runs whose keys are equal. */
+export function runKeys(
   { protocol }: Paper,
-  cases: readonly PaperCase[],
+  paperCase: PaperCase,
   options: Pick<PaperOptions, "quick" | "seed">,
-): number {
-  const runs = cases.flatMap((paperCase) => wantedRuns(protocol, paperCase, options));
-  return new Set(runs.map(({ run }) => keyOf(run))).size;
+): string[] {
+  return wantedRuns(protocol, paperCase, options).map(({ run }) => keyOf(run));
+}
+
+/** The size at which a case runs, such as `1 run, 1,000 nodes instead of 10,000`. */
+export function caseSize(paperCase: PaperCase, quick: boolean): string {
+  const runs = runsOf(paperCase, quick);
+  const count = runs === 1 ? "1 run" : `${runs} runs`;
+  const [used, full] = [variantsOf(paperCase, quick), paperCase.variants];
+  if (isDeepStrictEqual(used, full)) return count;
+  const [nodes, fullNodes] = [mostNodes(used), mostNodes(full)];
+  return `${count}, ${nodes === fullNodes ? "reduced workload" : `${nodes} nodes instead of ${fullNodes}`}`;
+}
+
+function mostNodes(variants: PaperCase["variants"]): string {
+  const sizes = Object.values(variants)
+    .flat()
+    .map((set) => ("n" in set ? Number(set.n) : 0));
+  return Math.max(...sizes).toLocaleString("en-US");
 }
 
 interface WantedRun {

@@ -1,5 +1,6 @@
-import { expect, it } from "vitest";
-import { simulatedText, timeLeft } from "./progress.ts";
+import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { simulatedText, timeLeft, withProgress } from "./progress.ts";
 
 it.each([
   [0, 10, 9000, ""],
@@ -11,6 +12,30 @@ it.each([
   [1, 1000, 60_000, ", about 17 h left"],
 ])("after %i of %i runs and %i ms says %j", (done, all, passedMs, words) => {
   expect(timeLeft(done, all, passedMs)).toBe(words);
+});
+
+it("logs a line every ten seconds, and weights the time left by the cost of the jobs", async () => {
+  vi.useFakeTimers({ toFake: ["performance"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const terminal = new MemoryTerminal();
+  await withProgress(
+    terminal,
+    "runs",
+    async (progress) => {
+      progress.expect(10, 1);
+      progress.expect(0, 0);
+      progress.expect(2, 5);
+      for (const ms of [...Array.from({ length: 10 }, () => 1000), 25_000]) {
+        vi.advanceTimersByTime(ms);
+        progress.step();
+      }
+    },
+    "log",
+  );
+  expect(terminal.stderr.text).toBe(
+    "[####--------------------] 10 of 12 runs, about 50 s left\n" +
+      "[##############----------] 11 of 12 runs, about 25 s left\n",
+  );
 });
 
 it("counts the time left down until more is done", () => {

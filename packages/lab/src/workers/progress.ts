@@ -10,41 +10,57 @@ export interface Progress {
   readonly signal: AbortSignal;
   /** One more job is done. */
   step(): void;
-  /** Adds so many jobs. */
-  expect(count: number): void;
+  /**
+   * Adds jobs that run after the jobs that were added before.
+   * @param cost their total duration in any unit, which weights the bar and the time left @default count
+   */
+  expect(count: number, cost?: number): void;
   /** The parts of running jobs that are done have changed by this, or simulations have gone on. */
   readonly part: PartListener;
   /** Writes results to the standard output, above the progress. */
   print(text: string): void;
 }
 
+interface Batch {
+  readonly count: number;
+  readonly cost: number;
+}
+
+const LOG_EVERY_MS = 10_000;
+
 /**
  * Runs `work`, shows its progress, and aborts its signal at SIGINT.
- * @param shows whether progress is shown @default in a terminal
+ * @param shows whether a bar is shown; "log" writes a plain line every ten seconds instead
+ *   @default a bar in a terminal
  */
 export async function withProgress<T>(
   terminal: Terminal,
   what: string,
   work: (progress: Progress) => Promise<T>,
-  shows: boolean = terminal.stderr.isTTY === true,
+  shows: boolean | "log" = terminal.stderr.isTTY === true,
 ): Promise<T> {
   const { stderr } = terminal;
   const controller = new AbortController();
   const interrupt = (): void => controller.abort();
   let done = 0;
   let all = 0;
+  const batches: Batch[] = [];
   /** Of the jobs that run. */
   let parts = 0;
   let simulated: Simulated = { ms: 0, rounds: 0, leastLeftMs: 0 };
   const began = performance.now();
   /** When `done` or `parts` last changed. */
   let changedAt = began;
+  let loggedAt = began;
   const show = (): void => {
-    if (!shows) return;
-    const sinceMs = performance.now() - changedAt;
-    const left = timeLeft(done + parts, all, changedAt - began, sinceMs);
+    const now = performance.now();
+    if (shows === false || (shows === "log" && now - loggedAt < LOG_EVERY_MS)) return;
+    const [spent, total] = [costOfFirst(done + parts, batches), costOfFirst(all, batches)];
+    const left = timeLeft(spent, total, changedAt - began, now - changedAt);
     const far = parts < 1e-6 ? simulatedText(simulated, left === "") : "";
-    stderr.write(`\r[${bar(done + parts, all)}] ${done} of ${all} ${what}${left}${far}\u001b[K`);
+    const line = `[${bar(spent, total)}] ${done} of ${all} ${what}${left}${far}`;
+    stderr.write(shows === "log" ? `${line}\n` : `\r${line}\u001b[K`);
+    loggedAt = now;
   };
   process.once("SIGINT", interrupt);
   try {
@@ -56,7 +72,8 @@ export async function withProgress<T>(
         changedAt = performance.now();
         show();
       },
-      expect: (count) => {
+      expect: (count, cost = count) => {
+        if (count > 0) batches.push({ count, cost });
         all += count;
         show();
       },
@@ -74,15 +91,25 @@ export async function withProgress<T>(
         show();
       },
       print: (text) => {
-        if (shows) stderr.write("\r\u001b[K");
+        if (shows === true) stderr.write("\r\u001b[K");
         terminal.stdout.write(text);
         show();
       },
     });
   } finally {
     process.removeListener("SIGINT", interrupt);
-    if (shows) stderr.write("\r\u001b[K");
+    if (shows === true) stderr.write("\r\u001b[K");
   }
+}
+
+function costOfFirst(jobs: number, batches: readonly Batch[]): number {
+  let [total, rest] = [0, jobs];
+  for (const { count, cost } of batches) {
+    const taken = Math.min(rest, count);
+    total += (cost * taken) / count;
+    rest -= taken;
+  }
+  return total;
 }
 
 /** Ms before which there is no estimate. Earlier estimates jump. */
