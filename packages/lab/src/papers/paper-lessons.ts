@@ -288,7 +288,7 @@ const AGGREGATION: readonly PaperLesson[] = [
     figures: [
       {
         kind: "curve",
-        spec: { ...CONVERGENCE, title: "Variance between 10,000 nodes" },
+        spec: { ...CONVERGENCE, title: "Variance between the nodes" },
         yLabel: "relative to the initial variance",
         lines: {
           "perfect matchings": { of: "A1", variant: "pm" },
