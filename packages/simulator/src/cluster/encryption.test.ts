@@ -191,3 +191,9 @@ test("a state of many members is collected into one frame", () => {
   it.join("z", ["a"]);
   expect(it.runUntilAgreed(10_000)).toBe(true);
 });
+
+test("a node that would encrypt only its datagrams is refused", () => {
+  const packets = packetEnvelope(sealing(), labelRule(""));
+  const envelopes = () => ({ packets, streams: new StreamEnvelope() });
+  expect(() => new Cluster({ seed: 1, envelopes }).add("a")).toThrow("plain text");
+});

@@ -376,7 +376,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   }
 
   /** Removes the envelope of a stream; a stream that cannot be read ends. */
-  #unwrap<T>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => T): T | undefined {
+  #unwrap<R>(stream: StreamId, other: Address, step: (wrapped: WrappedStream) => R): R | undefined {
     const wrapped = this.#effects.wrapped(stream);
     if (wrapped === undefined) return undefined;
     try {
