@@ -135,9 +135,9 @@ const names = args.only === "" ? Object.keys(SYSTEMS) : args.only.split(",");
 const [ours, ...peers] = names.map(runAlone);
 table(
   ["figure", names[0], ...names.slice(1).flatMap((name) => [name, "ratio"])],
-  Object.entries(ours).map(([what, value]) => [
-    what,
-    digits(value),
-    ...peers.flatMap((peer) => [digits(peer[what]), (value / peer[what]).toFixed(2)]),
-  ]),
+  Object.entries(ours).map(([what, value]) =>
+    [what, digits(value)].concat(
+      peers.flatMap((peer) => [digits(peer[what]), (value / peer[what]).toFixed(2)]),
+    ),
+  ),
 );

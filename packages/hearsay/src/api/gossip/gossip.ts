@@ -31,6 +31,7 @@ import { OpenCommands } from "../events/open-commands.ts";
 import { Troubles } from "../events/troubles.ts";
 import type { Ports } from "../host/clock.ts";
 import type { Driver, DriverStats } from "../host/driver.ts";
+import type { CommandArgument, EventOf, NameArgument } from "../host/protocol-types.ts";
 import { makeDriver } from "../lifecycle/make-driver.ts";
 import { composeWire } from "../lifecycle/node-wire.ts";
 import type { NodeWire } from "../lifecycle/node-wire.ts";
@@ -50,7 +51,10 @@ import { pause } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 /** The events of a gossip node, including the events of your own protocols. */
-export type GossipEvent<_Tenants extends readonly Tenant[] = []> = TroubleEvent | NeighbourEvent;
+export type GossipEvent<Tenants extends readonly Tenant[] = []> =
+  | TroubleEvent
+  | NeighbourEvent
+  | EventOf<Tenants[number]>;
 
 /** Counters of a gossip node since its start. */
 export interface GossipStats extends NodeStats, DriverStats {
@@ -178,6 +182,10 @@ export class Gossip<Tenants extends readonly Tenant[] = []> {
    * Gives a command to one of your own protocols.
    * @throws HearsayError `ERR_OPTION` for an unknown protocol; `ERR_STATE`
    */
+  command<Name extends string, Type extends string>(
+    tenant: NameArgument<Tenants[number], Name>,
+    command: CommandArgument<Tenants[number], Name, Type>,
+  ): void;
   command(tenant: string, command: Command): void {
     const { driver, ownTenants } = this.#need();
     if (!ownTenants.includes(tenant)) {
