@@ -100,7 +100,7 @@ export type { ChannelListener } from "./channels/listener-calls.ts";
 export { Presence } from "./presence/presence.ts";
 export type { PresenceDiff, Present, Tracked } from "./presence/presence.ts";
 export { ReliableChannel } from "./channels/reliable-channel.ts";
-export { Gossip } from "./gossip/gossip.ts";
+export { GossipNode } from "./gossip/gossip.ts";
 export type { GossipEvent, GossipStats } from "./gossip/gossip.ts";
 export type { GossipOptions } from "./gossip/gossip-options.ts";
 export type { GossipTopicOptions } from "./gossip/gossip-topics.ts";

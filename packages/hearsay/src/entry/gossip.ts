@@ -3,11 +3,17 @@
  * @module
  */
 import { makeProcessGossip } from "../platform/process-gossip.ts";
-import type { Gossip, GossipOptions } from "../api/index.ts";
+import type { GossipNode, GossipOptions } from "../api/index.ts";
 import type { Tenant } from "../core/kernel/index.ts";
 
 /** @tier stable */
-export { bytesEncoding, defineTopic, Gossip, jsonEncoding, textEncoding } from "../api/index.ts";
+export {
+  bytesEncoding,
+  defineTopic,
+  GossipNode,
+  jsonEncoding,
+  textEncoding,
+} from "../api/index.ts";
 export type {
   GossipEvent,
   GossipOptions,
@@ -25,6 +31,6 @@ export { HearsayError } from "../core/kernel/index.ts";
  */
 export function createGossip<const Tenants extends readonly Tenant[] = []>(
   options: GossipOptions<Tenants> = {},
-): Gossip<Tenants> {
+): GossipNode<Tenants> {
   return makeProcessGossip(options);
 }

@@ -37,7 +37,11 @@ test(
   async () => {
     const seed = await launch();
     const all = [seed];
-    while (all.length < sized(30, 500)) all.push(await launch({ seeds: [seed.gossip.address] }));
+    while (all.length < sized(30, 500)) {
+      const node = await launch({ seeds: [seed.gossip.address] });
+      // All nodes share one event loop, so they join in groups.
+      if (all.push(node) % 10 === 0) await node.gossip.ready();
+    }
     const publish = async (nodes: typeof all, total: number): Promise<void> => {
       for (const { news } of nodes.slice(-20)) await news.publish("hello");
       await expect.poll(() => nodes.filter(({ got }) => got.length !== total).length).toBe(0);
@@ -129,7 +133,7 @@ class Waves {
 }
 
 test("a protocol of the program has typed commands and events", async () => {
-  const network = new MemoryNetwork();
+  const network = new MemoryNetwork({ defer: setImmediate });
   const start = (seeds: string[]) =>
     launch({
       seeds,

@@ -18,7 +18,12 @@
  */
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Database, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { Gossip, HearsayNode, noop, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
+import {
+  GossipNode,
+  HearsayNode,
+  noop,
+  resolveNodeOptions,
+} from "../../../hearsay/src/api/index.ts";
 import type {
   GossipOptions,
   NodeOptions,
@@ -202,7 +207,7 @@ export class VirtualCluster {
    */
   createGossip<const Tenants extends readonly Tenant[] = []>(
     options: GossipOptions<Tenants> & { readonly name: string },
-  ): Gossip<Tenants> {
+  ): GossipNode<Tenants> {
     const name = options?.name;
     if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
     return this.#gossipOn(this.#boot(name, { main: noop }), options);
@@ -562,10 +567,10 @@ export class VirtualCluster {
   #gossipOn<Tenants extends readonly Tenant[]>(
     hosted: HostedProgram,
     options: GossipOptions<Tenants>,
-  ): Gossip<Tenants> {
+  ): GossipNode<Tenants> {
     refuseTransport(options.transport);
     const { host, globals } = hosted;
-    const gossip = runIn(globals, () => new Gossip(options, this.#portsOf(hosted, noop)));
+    const gossip = runIn(globals, () => new GossipNode(options, this.#portsOf(hosted, noop)));
     if (globals !== undefined) bindTo(globals, gossip);
     hosted.gossip = new WeakRef(gossip);
     this.#machines.set(gossip, host.name);

@@ -44,7 +44,7 @@ import {
   GOSSIP_HYPARVIEW,
   GOSSIP_SAMPLING,
   HyParView,
-  Inquiries,
+  PeerInquiries,
   PeerSampling,
   resolveHyParViewConfig,
   resolvePeerSamplingConfig,
@@ -136,7 +136,7 @@ export function makeGossipMachine(
     configs,
   );
   const { overlay, broadcast, view, log } = protocols;
-  const inquiries = new Inquiries(({ first, last, ...run }) => {
+  const inquiries = new PeerInquiries(({ first, last, ...run }) => {
     const origins = [{ ...run, floor: 0, ranges: [first, last] }];
     const hasAll = !log.isBehind({ complete: false, origins });
     return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };

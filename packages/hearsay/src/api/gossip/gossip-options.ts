@@ -19,7 +19,12 @@ import type { Filled, FilledWireOptions, WireOptions } from "../options/encrypti
 import { GuardedLogger } from "../options/logger.ts";
 import { NODE_OPTIONS } from "../options/node-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
-import { checkAdvertise, checkBind, checkName, checkSeeds } from "../options/resolve-options.ts";
+import {
+  checkAdvertise,
+  checkBind,
+  checkNodeName,
+  checkSeeds,
+} from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 /** What `originOfRun` adds to a name. */
@@ -97,7 +102,7 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
   {
     name: option.parsed<string | undefined>(
       `a string of 1 to ${MAX_NAME_BYTES - RUN_ID_LENGTH} bytes`,
-      (_, name) => checkName(name, MAX_NAME_BYTES - RUN_ID_LENGTH),
+      (_, name) => checkNodeName(name, MAX_NAME_BYTES - RUN_ID_LENGTH),
       undefined,
     ),
     bind: NODE_OPTIONS.rows.bind,

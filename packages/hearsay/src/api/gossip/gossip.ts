@@ -80,7 +80,7 @@ const CLOSED = "the node is not running: it was closed";
 type Running = RunningGossip & { readonly publications: GossipPublications };
 
 /** A node that knows only a few peers, returned by `createGossip`. See docs/gossip.md. */
-export class Gossip<Tenants extends readonly Tenant[] = []> {
+export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #options: CheckedGossipOptions;
   readonly #ports: Ports;
   readonly #wire: NodeWire;

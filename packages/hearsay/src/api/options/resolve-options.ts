@@ -134,7 +134,7 @@ export function checkNodeOptions<Metadata = unknown>(
   const database = options.database?.connect(cluster);
   const defaultDiscovery = options.seeds.length === 0 ? database?.discovery : undefined;
   return {
-    name: checkName(options.name, maxNameBytes),
+    name: checkNodeName(options.name, maxNameBytes),
     bind: checkBind(options.bind, transport === undefined),
     advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
     seeds: checkSeeds(options.seeds),
@@ -211,7 +211,7 @@ function metadataTag<Metadata>(
   return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
 }
 
-export function checkName(name: unknown, maxBytes: number): string {
+export function checkNodeName(name: unknown, maxBytes: number): string {
   const expected = `a string of 1 to ${maxBytes} bytes`;
   if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
   if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);

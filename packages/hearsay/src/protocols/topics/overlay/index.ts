@@ -5,7 +5,7 @@
 export type { Contact } from "./contacts.ts";
 export type { ContactAnswered, NeighbourEvent } from "./events.ts";
 export * from "./hyparview/index.ts";
-export { Inquiries } from "./inquiries.ts";
+export { PeerInquiries } from "./inquiries.ts";
 export type { InquireCommand, Inquired } from "./inquiries.ts";
 export { OnDemandOverlay } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";

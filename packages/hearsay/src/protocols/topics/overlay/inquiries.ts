@@ -77,7 +77,7 @@ const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryR
 /** Bytes of an inquiry between gossip nodes, or of its reply. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 1024;
 
-export class Inquiries implements Tenant<Message, InquireCommand> {
+export class PeerInquiries implements Tenant<Message, InquireCommand> {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: CHANNEL, messages: [] };
   readonly deadline: Instant = NEVER;
