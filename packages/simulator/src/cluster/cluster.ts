@@ -35,13 +35,14 @@ import { World } from "../world/world.ts";
 import type { WorldOptions } from "../world/world-options.ts";
 
 /** Options of `Cluster`. */
-export interface ClusterWorldOptions<T extends Tenant = Tenant> extends WorldOptions<
-  Membership | T
-> {
+export interface ClusterWorldOptions<
+  T extends Tenant = Tenant,
+  List extends readonly T[] = readonly T[],
+> extends WorldOptions<Membership | List[number]> {
   /** The membership options of every node. @default the preset "lan" */
   readonly membership?: MembershipOptions;
   /** The protocols that every node runs in addition to membership. @default none */
-  readonly tenants?: (context: NodeContext, membership: Membership, node: string) => readonly T[];
+  readonly tenants?: (context: NodeContext, membership: Membership, node: string) => List;
   /**
    * Returns the limits for packets, queues and streams. Called once for each node.
    * @default the default limits
@@ -94,8 +95,14 @@ const JOIN_AGAIN_MS = 250;
 /** Number of addresses that an application stores. Enough that one of them lives. */
 const REMEMBERED_ADDRESSES = 8;
 
-export class Cluster<T extends Tenant = Tenant> {
-  readonly world: World<Membership | T>;
+/**
+ * A world whose nodes are members of one cluster.
+ *
+ * `T` is the union of the protocols. Omit `List`: the compiler infers it from `tenants`, which may
+ * return different protocols from different branches.
+ */
+export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = readonly T[]> {
+  readonly world: World<Membership | List[number]>;
   readonly #options: MembershipOptions;
   /** The seeds, resolved when the first node is added. */
   #config: MembershipConfig | undefined;
@@ -126,13 +133,13 @@ export class Cluster<T extends Tenant = Tenant> {
   /** Creates a cluster that runs only membership. */
   constructor(options: ClusterWorldOptions<never> & { readonly tenants?: never });
   /** Creates a cluster whose commands and events follow from `tenants`. */
-  constructor(options: ClusterWorldOptions<T>);
+  constructor(options: ClusterWorldOptions<T, List>);
   constructor(given: object) {
     const options = given as ClusterWorldOptions;
     warningTable({ ...WORLD_OPTIONS.rows, ...CLUSTER_OPTIONS.rows }).resolve(options);
     const { secrets } = options;
     this.#secrets = secrets;
-    this.world = new World<Membership | T>({
+    this.world = new World<Membership | List[number]>({
       ...pickOptions(WORLD_OPTIONS, options),
       ...(secrets !== undefined && { envelopes: (name: string) => secrets.envelopesOf(name) }),
       onEvent: (event) => {

@@ -138,6 +138,14 @@ test("events and commands have exactly the declared types", () => {
 
 // The functions below are only compiled.
 
+void ((rumors: RumorMongering, isEcho: boolean): [Crowd<Echo | RumorMongering>, Cluster] => {
+  const tenants = () => (isEcho ? [new Echo()] : [rumors]);
+  const crowd = new Crowd({ seed: 1, size: 1, tenants });
+  const cluster = new Cluster({ seed: 1, tenants });
+  expectTypeOf(crowd.tenant(FIRST, 0)).toEqualTypeOf<Echo | RumorMongering>();
+  return [crowd, cluster];
+});
+
 void ((driver: Driver<HyParView | Plumtree | Echo>, name: string, command: Command) => {
   driver.command("hyparview", { type: "join", contacts: [] });
   driver.post("plumtree", { type: "publish", topic: "t", payload });

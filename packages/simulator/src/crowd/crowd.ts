@@ -58,7 +58,10 @@ export interface CrowdContext {
 }
 
 /** Options of `Crowd`. */
-export interface CrowdOptions<T extends Tenant = Tenant> extends CrowdNetworkOptions {
+export interface CrowdOptions<
+  T extends Tenant = Tenant,
+  List extends readonly T[] = readonly T[],
+> extends CrowdNetworkOptions {
   /** The random seed, a whole number in `0..2**32-1`. */
   readonly seed: number;
   /** The initial number of nodes, in `1..MAX_CROWD`. */
@@ -67,11 +70,11 @@ export interface CrowdOptions<T extends Tenant = Tenant> extends CrowdNetworkOpt
    * Creates the protocols of one node, and is called again at each restart. Every node must have
    * the same kinds of protocols in the same order.
    */
-  readonly tenants?: (context: CrowdContext) => readonly T[];
+  readonly tenants?: (context: CrowdContext) => List;
   /** Creates state machines that each act for all nodes. Replaces `tenants`. */
-  readonly machines?: (context: CrowdMachineContext) => readonly (T & CrowdMachine)[];
+  readonly machines?: (context: CrowdMachineContext) => List & readonly CrowdMachine[];
   /** Called for every event of every node. A crowd does not store events. */
-  readonly onEvent?: (node: PeerId, event: EventOf<T>) => void;
+  readonly onEvent?: (node: PeerId, event: EventOf<List[number]>) => void;
 }
 
 const CROWD_OPTIONS = optionNames<CrowdOptions>({
@@ -99,7 +102,13 @@ const MAX_CAUSED_INPUTS = 1 << 26;
  */
 const PREFETCH_NODES = 16;
 
-export class Crowd<T extends Tenant = Tenant> {
+/**
+ * Runs protocols on up to a million nodes, without hosts or packets.
+ *
+ * `T` is the union of the protocols. Omit `List`: the compiler infers it from `tenants`, which may
+ * return different protocols from different branches.
+ */
+export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readonly T[]> {
   readonly peers: CrowdPeers = new CrowdPeers();
   readonly #options: CrowdOptions;
   readonly #live = new LiveNodes();
@@ -127,7 +136,7 @@ export class Crowd<T extends Tenant = Tenant> {
   #events = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(options: CrowdOptions<T>);
+  constructor(options: CrowdOptions<T, List>);
   constructor(options: CrowdOptions) {
     CROWD_OPTIONS.resolve(options);
     const { seed, size } = options;
@@ -187,10 +196,10 @@ export class Crowd<T extends Tenant = Tenant> {
    * Returns the protocol at this index in a node's list. For a dead node, the protocol has its last
    * state.
    */
-  tenant(node: PeerId, index: number): T {
+  tenant(node: PeerId, index: number): List[number] {
     const tenant = this.#tenants.at(node, index);
     invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
-    return tenant as T;
+    return tenant as List[number];
   }
 
   /** Adds a node and starts it. */
@@ -217,8 +226,8 @@ export class Crowd<T extends Tenant = Tenant> {
   /** Sends a command to the node's protocol with this name. */
   command<Name extends string, Type extends string>(
     node: PeerId,
-    tenant: NameArgument<T, Name>,
-    command: CommandArgument<T, Name, Type>,
+    tenant: NameArgument<List[number], Name>,
+    command: CommandArgument<List[number], Name, Type>,
   ): void;
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);
