@@ -1,7 +1,7 @@
 /**
  * Many publishers in a crowd: the default protocols of `createGossip`, compared with flooding.
  *
- *     npm run build && node bench/toolkit/publishers.mjs [nodes=1000] [seconds=30] [Plumtree's options as JSON…]
+ *     npm run build && node bench/toolkit/publishers.mjs [nodes=1000] [seconds=24] [Plumtree's options as JSON…]
  *
  * All nodes join through one seed at once. Then 20 nodes each publish 4 KB once a second. Each hop
  * takes 5 to 15 ms, and bandwidth is unlimited, which favours flooding. Payloads include those of
@@ -21,7 +21,7 @@ import {
 import { Crowd } from "hearsay/sim";
 
 const PUBLISHERS = 20;
-const [nodes = "1000", duration = "30", ...variants] = process.argv.slice(2);
+const [nodes = "1000", duration = "24", ...variants] = process.argv.slice(2);
 
 function flood({ name }) {
   return new Flood({ name, epoch: 0 });
