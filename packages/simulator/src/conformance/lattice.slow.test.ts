@@ -33,14 +33,28 @@ describe("the suite finds", () => {
         return super.value() + this.heard;
       }
     }
-    const broken = brokenLaws({
+    const subject: LatticeSubject<number> = {
       make: (replica) => {
         const crdt = new Twice({ replica });
         return { crdt, act: () => crdt.increment(), value: () => crdt.value() };
       },
-    });
+    };
+    const broken = brokenLaws(subject);
+    for (const { name, run } of latticeConformance(subject)) {
+      if (broken.includes(name)) expect(run).toThrow(/the values differ[^]*applies a write again/u);
+    }
     expect(broken).toContain("merging is idempotent");
     expect(broken).toContain("a mutation is equivalent to merging its delta");
+  });
+
+  test("an exception, and blames no law for it", () => {
+    const [first] = latticeConformance(
+      sets(
+        (replica) => new ORSet({ replica }),
+        () => JSON.parse("{"),
+      ),
+    );
+    expect(first?.run).toThrow(/^story 1: the type threw: .*JSON.*$/u);
   });
 
   test("a set that keeps the order in which things came to it", () => {

@@ -14,8 +14,11 @@ import type {
   TenantWire,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { writePlain } from "../../../hearsay/src/core/recording/index.ts";
+import { Diagnosis, messageOf } from "./diagnosis.ts";
 import { freeze, isSame } from "./plain-values.ts";
 import type { TenantTrial } from "./tenant-trial.ts";
+
+const NEED_A_PEER = new Set(["send", "sendLinked", "post", "link", "awaitLink", "gossip"]);
 
 export class EffectsCheck {
   readonly #wire: TenantWire;
@@ -30,11 +33,15 @@ export class EffectsCheck {
     this.#trial = trial;
   }
 
-  /** @param isLate whether a late timeout has caused it */
-  check(effect: TenantEffect, isLate: boolean): void {
+  /**
+   * Returns whether a node can perform the effect.
+   * @param isLate whether a late timeout has caused it
+   */
+  check(effect: TenantEffect, isLate: boolean): boolean {
+    const needsPeer = "peer" in effect && NEED_A_PEER.has(effect.type);
+    if (needsPeer && !this.#checkPeer(effect.peer, effect.type)) return false;
     switch (effect.type) {
       case "send":
-        this.#checkPeer(effect.peer, "send");
         this.#checkAudience(effect.peer);
         this.#checkDatagram(effect.message);
         if (effect.second !== undefined) this.#checkDatagram(effect.second);
@@ -45,18 +52,10 @@ export class EffectsCheck {
         break;
       case "sendLinked":
       case "post":
-        this.#checkPeer(effect.peer, effect.type);
         this.#checkMessage(effect.message);
         break;
       case "link":
-        this.#checkPeer(effect.peer, "link");
         this.#checkAudience(effect.peer);
-        break;
-      case "awaitLink":
-        this.#checkPeer(effect.peer, "awaitLink");
-        break;
-      case "gossip":
-        this.#checkPeer(effect.peer, "gossip");
         break;
       case "dial":
         this.#checkDial(effect.exchange);
@@ -69,18 +68,24 @@ export class EffectsCheck {
         break;
       default:
     }
+    return true;
   }
 
   #blame(effect: TenantEffect): void {
     this.#trial.breach("lateTimeout", `a late timeout caused ${writePlain(effect)}`);
   }
 
-  /** Also throws, as a node would. */
-  #checkPeer(peer: PeerId, verb: string): void {
-    if (this.#peers.has(peer)) return;
-    const whom = peer === NO_PEER ? "NO_PEER" : `peer ${peer}, which no longer exists`;
-    this.#trial.breach("peers", `${verb} to ${whom}`);
-    throw new Error(`${verb} to ${whom}`);
+  #checkPeer(peer: PeerId, verb: string): boolean {
+    if (typeof peer !== "number") {
+      throw new Diagnosis(
+        `${verb} to ${String(peer)}, which is not a PeerId`,
+        "`sample` returns an array, which can be empty; for an address, use `sendTo`",
+      );
+    }
+    if (this.#peers.has(peer)) return true;
+    if (peer === NO_PEER) this.#trial.breach("strangers", `${verb} to NO_PEER`);
+    else this.#trial.breach("peers", `${verb} to peer ${peer}, which no longer exists`);
+    return false;
   }
 
   #checkAudience(peer: PeerId): void {
@@ -111,12 +116,13 @@ export class EffectsCheck {
       this.#trial.breach("messages", `${message.type}: ${what}`);
     };
     const wire = this.#typeOf(message);
-    if (wire === undefined) return breach("is sent, but is not in wire.messages");
-    const bytes = encode(wire, message);
+    if (wire === undefined) {
+      throw new Diagnosis(`${message.type}: is sent, but is not in wire.messages`);
+    }
+    const { bytes, read } = roundTrip(wire, message);
     const end = wire.encodeInto(message, new Uint8Array(bytes.length), 0);
     if (end !== bytes.length) breach(`sizeOf is ${bytes.length}, and its bytes are ${end}`);
     if (wire.prefix.some((byte, i) => byte !== bytes[i])) breach("does not begin with its prefix");
-    const read = wire.decode(bytes, wire.prefix.length, end);
     if (!isSame(message, read)) {
       breach(`was sent as ${writePlain(message)} and is read as ${writePlain(read)}`);
     }
@@ -129,6 +135,19 @@ export class EffectsCheck {
       this.#trial.breach("exchanges", `dials twice with the number ${exchange}`);
     }
     this.dialed.add(exchange);
+  }
+}
+
+function roundTrip(wire: MessageType, message: Message): { bytes: Uint8Array; read: Message } {
+  try {
+    const bytes = encode(wire, message);
+    return { bytes, read: wire.decode(bytes, wire.prefix.length, bytes.length) };
+  } catch (error) {
+    throw new Diagnosis(
+      `${writePlain(message)} cannot be encoded and decoded: ${messageOf(error)}`,
+      "a value is missing, has the wrong type, or exceeds the limit of its field",
+      { cause: error },
+    );
   }
 }
 

@@ -9,6 +9,8 @@
  * @module
  */
 import {
+  NEVER,
+  NO_PEER,
   RecordedEffects,
   restoreState,
   saveState,
@@ -27,6 +29,7 @@ import type {
   TenantWire,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { writePlain } from "../../../hearsay/src/core/recording/index.ts";
+import { Diagnosis, messageOf } from "./diagnosis.ts";
 import { freeze } from "./plain-values.ts";
 import { EffectsCheck, perform } from "./tenant-effects.ts";
 import { StreamTurns } from "./tenant-streams.ts";
@@ -39,8 +42,12 @@ import type { TenantTrial } from "./tenant-trial.ts";
 const LATE_MS = 1000;
 /** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */
 const MAX_TIMEOUTS_AT_ONCE = 1000;
+/** September 2001 on the wall clock, and over 30 years on the clock of a node. */
+const WALL_CLOCK_MS = 1e12;
 /** What received bytes are overwritten with. */
 const POISON = 0xa5;
+
+export const STUCK_DEADLINE = "`deadline` stays in the past, so the node is never idle";
 
 export class TenantSpy implements Tenant {
   readonly name: string;
@@ -85,7 +92,7 @@ export class TenantSpy implements Tenant {
     const asked = new RecordedEffects();
     this.#tenant.handleSession?.(input, now, rng, asked);
     for (const effect of asked.take()) {
-      this.check.check(effect, false);
+      if (!this.check.check(effect, false)) continue;
       this.#trial.log.push(`${now} ms, ${this.#node}, ${input.type}: ${writePlain(effect)}`);
       perform(effect, effects);
     }
@@ -125,12 +132,12 @@ export class TenantSpy implements Tenant {
     const due = this.deadline;
     const asked = new RecordedEffects();
     this.#lend(input, (lent) => {
-      this.#tenant.handle(lent, now, rng, asked);
+      this.#call(lent, now, rng, asked);
       const isTimeout = input.type === "timeout";
       if (isTimeout) this.#checkDeadline(due, now);
       else this.#timeoutsAtOnce = 0;
       for (const effect of asked.take()) {
-        this.check.check(effect, isTimeout && now - due >= LATE_MS);
+        if (!this.check.check(effect, isTimeout && now - due >= LATE_MS)) continue;
         if ("message" in effect) {
           this.#trial.answer(effect.message, input.type === "message" ? input.message : undefined);
         }
@@ -139,6 +146,27 @@ export class TenantSpy implements Tenant {
         perform(effect, effects);
       }
     });
+  }
+
+  #call(input: TenantInput, now: Instant, rng: Rng, effects: SessionEffects): void {
+    let result: unknown;
+    try {
+      result = this.#tenant.handle(input, now, rng, effects);
+    } catch (error) {
+      const isStranger = input.type === "message" && input.peer === NO_PEER;
+      const sender = isStranger ? ", whose `peer` is `NO_PEER`" : "";
+      const what = `handle threw on the input "${input.type}"${sender}: ${messageOf(error)}`;
+      throw new Error(what, { cause: error });
+    }
+    if (result instanceof Promise) {
+      throw new Diagnosis("handle returned a promise", "`handle` is async; wait with `deadline`");
+    }
+    const { deadline } = this;
+    if (deadline === NEVER || deadline < WALL_CLOCK_MS) return;
+    throw new Diagnosis(
+      `the deadline is ${deadline} at ${now} ms, so no timeout will arrive`,
+      "`deadline` is unset or comes from `Date.now()`; use `later(now, ms)` or `NEVER`",
+    );
   }
 
   /** Received bytes are the tenant's only while it handles them. */
@@ -179,7 +207,7 @@ export class TenantSpy implements Tenant {
     if (this.#timeoutsAtOnce < MAX_TIMEOUTS_AT_ONCE) return;
     const what = `after ${MAX_TIMEOUTS_AT_ONCE} timeouts at ${now} ms the deadline is ${this.deadline}`;
     this.#trial.breach("deadline", what);
-    throw new Error(what);
+    throw new Diagnosis(what, STUCK_DEADLINE);
   }
 }
 
@@ -188,6 +216,10 @@ function needed<Method extends "save" | "restore">(
   method: Method,
 ): NonNullable<Tenant[Method]> {
   const found = tenant[method];
-  if (found === undefined) throw new Error(`${tenant.name} has no method ${method}`);
+  if (found === undefined) {
+    throw new Diagnosis(
+      `${tenant.name} has no method ${method}: add it, or pass \`isSavable: false\``,
+    );
+  }
   return found;
 }

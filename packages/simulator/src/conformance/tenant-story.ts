@@ -148,6 +148,7 @@ export class TenantStory {
       ],
     ]);
     for (let at = 0; at < END_MS; at += TICK_MS) {
+      this.trial.replies = 0;
       events.get(at)?.();
       this.#tick();
       this.#run();

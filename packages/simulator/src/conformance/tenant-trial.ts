@@ -8,6 +8,7 @@ import type {
   NodeEvent,
   Rng,
 } from "../../../hearsay/src/core/kernel/index.ts";
+import { Diagnosis } from "./diagnosis.ts";
 
 /** What spies see in any story. */
 export type Rule =
@@ -15,6 +16,7 @@ export type Rule =
   | "datagramSize"
   | "audience"
   | "peers"
+  | "strangers"
   | "deadline"
   | "earlyTimeout"
   | "lateTimeout"
@@ -52,6 +54,8 @@ export interface Sample {
 const SAMPLES_PER_TYPE = 40;
 /** Far more than news needs to reach all nodes. A lost packet would often end a longer chain. */
 const MAX_ANSWERS = 50;
+/** A hundred times the injected flood. Replies that multiply would otherwise exhaust the memory. */
+const MAX_REPLIES_PER_TICK = 10_000;
 const SHOWN_LETTERS = 400;
 
 export class TenantTrial {
@@ -59,6 +63,8 @@ export class TenantTrial {
   /** Each effect with its input, in order. */
   readonly log: string[] = [];
   readonly samples: Sample[] = [];
+  /** The replies of all nodes in the current tick of the story. */
+  replies = 0;
   readonly #breaches = new Map<Rule, string>();
   readonly #sampled = new Map<string, number>();
   /** How many messages in a row each was caused by; known where messages travel as objects. */
@@ -76,6 +82,10 @@ export class TenantTrial {
   /** Notes the first breach of each rule. */
   breach(rule: Rule, what: string): void {
     if (!this.#breaches.has(rule)) this.#breaches.set(rule, what);
+  }
+
+  isBreached(rule: Rule): boolean {
+    return this.#breaches.has(rule);
   }
 
   /** Throws the first breach of one of these rules. */
@@ -100,6 +110,12 @@ export class TenantTrial {
 
   /** Notes that a message was sent while another one was handled, or none. */
   answer(message: Message, cause: Message | undefined): void {
+    if (cause !== undefined && ++this.replies > MAX_REPLIES_PER_TICK) {
+      throw new Diagnosis(
+        `"${message.type}" messages multiply: the nodes sent a burst of ${MAX_REPLIES_PER_TICK} replies`,
+        "every received message is forwarded; forward a message only if it is new",
+      );
+    }
     const causes = cause === undefined ? 0 : (this.#causes.get(cause) ?? 0) + 1;
     this.#causes.set(message, causes);
     if (causes < MAX_ANSWERS) return;

@@ -356,3 +356,70 @@ describe("the suite finds a protocol that breaks the rule", () => {
     expect(() => found?.run()).toThrow("\nUsual mistake: ");
   });
 });
+
+describe("a case that a mistake does not concern passes, or names that mistake", () => {
+  const failure = (changes: Partial<Teller> & ThisType<Teller>, rule: string): string => {
+    const make: Make = (context) => Object.assign(new Teller(context), changes);
+    const found = tenantConformance({ make }).filter(({ name }) => name.includes(rule));
+    expect(found).toHaveLength(1);
+    try {
+      found[0]?.run();
+      return "";
+    } catch (error) {
+      return (error as Error).message;
+    }
+  };
+
+  test("a reply to an unknown sender", () => {
+    const hear: Teller["hear"] = (note, peer, effects) => {
+      if (note.count > 0) effects.send(note.count === 1 ? NO_PEER : peer, { ...note, count: 0 });
+    };
+    expect(failure({ hear }, "letter")).toBe("");
+    expect(failure({ hear }, "unknown peers")).toMatch(/send to NO_PEER\n.*sendTo/u);
+  });
+
+  test("a shared variable is not blamed on `save`", () => {
+    const note = (): Note => ({ type: "note", from: "a", count: ++draws, payload: undefined });
+    expect(failure({ note }, "restored")).toMatch(/a variable that all nodes share\.$/u);
+  });
+
+  test("a missing `save`", () => {
+    expect(failure({ save: undefined as never }, "restored")).toMatch(/`isSavable: false`$/u);
+  });
+
+  const mistakes: [string, Partial<Teller> & ThisType<Teller>, RegExp][] = [
+    ["an exception", { hear: () => JSON.parse("{") }, /^handle threw on the input "message"/u],
+    ["an async handle", { handle: async () => {} }, /`handle` is async/u],
+    ["a stuck deadline", { round() {} }, /`deadline` stays in the past/u],
+    [
+      "a wall-clock deadline",
+      {
+        round() {
+          this.deadline = 1.7e12 as Instant;
+        },
+      },
+      /Date\.now/u,
+    ],
+    ["an unlisted message", { note: () => ({ type: "x" }) as never }, /not in wire\.messages/u],
+    ["a missing value", { note: () => ({ type: "note" }) as never }, /a value is missing/u],
+    [
+      "an empty sample",
+      { hear: (note, _, effects) => effects.send(undefined as never, note) },
+      /can be empty/u,
+    ],
+    [
+      "forwarding without an end",
+      {
+        hear(note, peer, effects) {
+          for (let i = 0; i < 3; i++) effects.send(peer, note);
+        },
+      },
+      /only if it is new/u,
+    ],
+  ];
+  test.each(mistakes)("%s", (_, changes, expected) => {
+    const message = failure(changes, "letter");
+    expect(message).toMatch(expected);
+    expect(message).not.toContain("letter");
+  });
+});

@@ -15,7 +15,9 @@
 import { borrowedLetter } from "../../../hearsay/src/core/composition/index.ts";
 import { PROGRAM_CHANNELS, protocolOf, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Command, Rng } from "../../../hearsay/src/core/kernel/index.ts";
+import { Diagnosis, explain } from "./diagnosis.ts";
 import { damaged, expectDecodeError, renamed } from "./mutations.ts";
+import { STUCK_DEADLINE } from "./tenant-spy.ts";
 import { TenantStory } from "./tenant-story.ts";
 import type { TenantStoryOptions, TenantSubject } from "./tenant-story.ts";
 import type { Rule, Sample } from "./tenant-trial.ts";
@@ -31,6 +33,17 @@ export interface TenantCase {
 /** Far above the state for six nodes, and below what the flood leaves without a limit. */
 const MAX_STATE_BYTES = 1 << 18;
 
+const UNBOUNDED = "each name from the network gets an entry";
+const TRUSTING = "a value from the network is trusted";
+const NOT_DETERMINISTIC = "`Date.now()`, `Math.random()`, or a variable that all nodes share";
+
+/** The mistakes behind effects that would throw in a node. The suite skips such effects. */
+const SKIPPED = {
+  peers: "a peer is still in a list after `peerDown`",
+  strangers:
+    "`input.peer` is used although it is `NO_PEER` for an unknown sender; ignore that message, or reply with `effects.sendTo(input.from, …)`",
+};
+
 /** Returns the conformance tests for a `Tenant`. */
 export function tenantConformance<C extends Command>(
   subject: TenantSubject<C>,
@@ -39,7 +52,7 @@ export function tenantConformance<C extends Command>(
   const rules: readonly [name: string, mistake: string, run: () => void][] = [
     [
       "its channel letter is free, and all its messages use that letter",
-      "the letter belongs to a protocol of hearsay",
+      "the letter is not free, or `wire.channel` and `channelMessage` have different letters",
       () => checks.checkChannelId(),
     ],
     [
@@ -57,26 +70,14 @@ export function tenantConformance<C extends Command>(
       "`sampler` is used without `Speakers`",
       () => checks.expectNone("audience"),
     ],
-    [
-      "a peer that no longer exists is not used",
-      "a peer is still in a list after `peerDown`",
-      () => checks.expectNone("peers"),
-    ],
-    [
-      "the same inputs cause the same effects",
-      "`Date.now()`, `Math.random()`, or a variable that all nodes share",
-      () => checks.expectSame({}),
-    ],
+    ["a peer that no longer exists is not used", SKIPPED.peers, () => checks.expectNone("peers")],
+    ["the same inputs cause the same effects", NOT_DETERMINISTIC, () => checks.checkDeterminism()],
     [
       "a timeout before the deadline changes nothing",
       "`handle` does not compare `now` with `deadline`",
       () => checks.play({ earlyTimeouts: 10 }).trial.expectNone("earlyTimeout"),
     ],
-    [
-      "a timeout advances the deadline",
-      "`deadline` stays in the past, so the node is never idle",
-      () => checks.expectNone("deadline"),
-    ],
+    ["a timeout advances the deadline", STUCK_DEADLINE, () => checks.expectNone("deadline")],
     [
       "every chain of replies ends",
       "a reply triggers another reply; let only a timeout or a command start a new exchange",
@@ -89,12 +90,12 @@ export function tenantConformance<C extends Command>(
     ],
     [
       "messages are not changed, and received bytes are not kept",
-      "a `chunk` is kept without a copy",
+      "a message is changed after it was sent or received, or a `chunk` is kept without a copy",
       () => checks.expectSame({ wire: "objects", freezes: true, poisons: true }),
     ],
     [
       "each stream has its own number, and ends",
-      "`finish` or `abort` is missing",
+      "`dial` reuses a number, or `finish` or `abort` is missing",
       () => checks.expectNone("exchanges"),
     ],
     [
@@ -104,41 +105,23 @@ export function tenantConformance<C extends Command>(
         for (const failures of [2, 5, 20]) checks.play({ failures });
       },
     ],
-    [
-      "messages from unknown peers do no harm",
-      "`peer` is `NO_PEER` and is used",
-      () => checks.checkStrangers(),
-    ],
-    [
-      "damaged messages are refused, or do no harm",
-      "a value from the network is trusted",
-      () => checks.checkDamage(),
-    ],
+    ["messages from unknown peers do no harm", SKIPPED.strangers, () => checks.checkStrangers()],
+    ["damaged messages are refused, or do no harm", TRUSTING, () => checks.checkDamage()],
   ];
   const ofState: typeof rules = [
     [
       "a restored tenant behaves like the tenant that was saved",
-      "`save` leaves a field out",
+      "`save` or `restore` leaves a field out",
       () => checks.expectSame({ renewals: 300 }),
     ],
     [
       "its state is bounded",
-      "each name from the network gets an entry",
+      UNBOUNDED,
       () => checks.checkFlood(subject.maxStateBytes ?? MAX_STATE_BYTES),
     ],
   ];
   const all = subject.isSavable === false ? rules : [...rules, ...ofState];
   return all.map(([name, mistake, run]) => ({ name, run: () => explain(mistake, run) }));
-}
-
-/** Runs a case. If it fails, the error also says what is usually wrong. */
-function explain(mistake: string, run: () => void): void {
-  try {
-    run();
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    throw new Error(`${message}\nUsual mistake: ${mistake}.`, { cause: error });
-  }
 }
 
 /**
@@ -157,7 +140,14 @@ class TenantChecks {
   }
 
   play(options: TenantStoryOptions): TenantStory {
-    return new TenantStory(this.#subject, options).play();
+    // First, so that a failure without any added difficulty is not blamed on the difficulty.
+    const plain = this.#plainStory.trial;
+    const story = new TenantStory(this.#subject, options).play();
+    for (const rule of ["peers", "strangers"] as const) {
+      // A violation in the plain story is reported once, by the case of its rule.
+      if (!plain.isBreached(rule)) explain(SKIPPED[rule], () => story.trial.expectNone(rule));
+    }
+    return story;
   }
 
   /** In the story without a further difficulty. */
@@ -167,7 +157,18 @@ class TenantChecks {
 
   /** That a difficulty changes nothing. */
   expectSame(options: TenantStoryOptions): void {
-    this.#plainStory.trial.expectSame(this.play(options).trial);
+    const { trial } = this.play(options);
+    try {
+      this.#plainStory.trial.expectSame(trial);
+    } catch (error) {
+      // The difficulty is only to blame if two runs without it are equal.
+      explain(NOT_DETERMINISTIC, () => this.checkDeterminism());
+      throw error;
+    }
+  }
+
+  checkDeterminism(): void {
+    this.#plainStory.trial.expectSame(this.play({}).trial);
   }
 
   checkChannelId(): void {
@@ -188,6 +189,7 @@ class TenantChecks {
   }
 
   checkStrangers(): void {
+    this.expectNone("strangers");
     this.#inject(1, (bytes) => bytes);
   }
 
@@ -202,13 +204,15 @@ class TenantChecks {
   }
 
   checkFlood(maxBytes: number): void {
-    this.#inject(FLOOD, renamed, (story) => {
+    const checkSize = (story: TenantStory): void => {
       if (story.cluster.world.now % 1000 !== 0) return;
       const bytes = story.stateOf(VICTIM).length;
       if (bytes <= maxBytes) return;
       const what = `${bytes} bytes of state after a flood of messages, expected at most ${maxBytes}`;
-      throw new Error(what);
-    });
+      throw new Diagnosis(what, UNBOUNDED);
+    };
+    // An exception during the flood says nothing about the size of the state.
+    explain(TRUSTING, () => this.#inject(FLOOD, renamed, checkSize));
   }
 
   /**
@@ -236,7 +240,10 @@ class TenantChecks {
   }
 
   get #plainStory(): TenantStory {
-    this.#plain ??= this.play({ reads: true });
+    // All cases share this story, so its failure is unrelated to the case that happens to run it.
+    this.#plain ??= explain(undefined, () =>
+      new TenantStory(this.#subject, { reads: true }).play(),
+    );
     return this.#plain;
   }
 }

@@ -126,15 +126,17 @@ async function senderMayReuse(fixture: DatagramFixture): Promise<void> {
   };
   const arrived = (seed: number): boolean =>
     b.recorder.datagrams.some(({ bytes }) => sameBytes(bytes, pattern(300, seed)));
+  const isOverwritten = (): boolean =>
+    b.recorder.datagrams.some(({ bytes }) => bytes.every((byte) => byte === 0));
   send();
   await fixture.until(
     "each datagram with the bytes that it had at send",
-    () => [1, 2, 3, 4, 5, 6, 7, 8].every(arrived),
+    () => isOverwritten() || [1, 2, 3, 4, 5, 6, 7, 8].every(arrived),
     send,
   );
   expectThat(
-    b.recorder.datagrams.every(({ bytes }) => bytes.some((byte) => byte !== 0)),
-    "a datagram carries what was written into the buffer after send",
+    !isOverwritten(),
+    "a datagram carries what was written into the buffer after send: copy the bytes before `send` returns",
   );
 }
 
@@ -170,7 +172,10 @@ async function nothingInsideSend(fixture: DatagramFixture): Promise<void> {
   const arrived = (): boolean => a.recorder.datagrams.length > 0 && b.recorder.datagrams.length > 0;
   await fixture.until("a datagram to another and to oneself", arrived, send);
   const early = [...a.recorder.tooEarly, ...b.recorder.tooEarly];
-  expectThat(early.length === 0, `received too early: ${early.join(", ")}`);
+  expectThat(
+    early.length === 0,
+    `received too early: ${early.join(", ")}; call the listener later, for example in a microtask`,
+  );
 }
 
 async function toNobody(fixture: DatagramFixture): Promise<void> {

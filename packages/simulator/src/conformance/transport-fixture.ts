@@ -58,6 +58,7 @@ export interface BoundTransport<T> {
 export class TransportFixture<T extends Closable> {
   readonly #subject: TransportSubject<T>;
   readonly #made: T[] = [];
+  readonly #bound: BoundTransport<T>[] = [];
 
   constructor(subject: TransportSubject<T>) {
     this.#subject = subject;
@@ -74,7 +75,9 @@ export class TransportFixture<T extends Closable> {
     const recorder = new TransportRecorder();
     const address = await transport.bind(recorder);
     recorder.bound = true;
-    return { transport, address, recorder };
+    const endpoint = { transport, address, recorder };
+    this.#bound.push(endpoint);
+    return endpoint;
   }
 
   /** A closed port on a running machine. */
@@ -93,7 +96,14 @@ export class TransportFixture<T extends Closable> {
   async until(what: string, happened: () => boolean, again?: () => void): Promise<void> {
     let sinceAgain = 0;
     for (let waited = 0; !happened();) {
-      if (waited >= TIMEOUT_MS) throw new Error(`${what}: timed out after ${TIMEOUT_MS} ms`);
+      if (waited >= TIMEOUT_MS) {
+        const seen = this.#bound.map(
+          ({ address, recorder }) => `\n  ${address}: ${recorder.summary}`,
+        );
+        throw new Error(
+          `${what}: timed out after ${TIMEOUT_MS} ms. The listeners received:${seen.join("")}`,
+        );
+      }
       const step = waited < 20 ? 1 : 5;
       await this.#subject.pause(step);
       waited += step;
@@ -148,6 +158,20 @@ export class TransportRecorder implements TransportListener {
   onAccept: (recorder: StreamRecorder) => void = () => {};
   /** Runs inside `datagram`, after it was written down. */
   onDatagram: (bytes: Uint8Array) => void = () => {};
+  /** The streams that this transport has opened. */
+  readonly dialed: StreamRecorder[] = [];
+
+  /** The latest calls of each kind, which show what a case that timed out received instead. */
+  get summary(): string {
+    const calls = ({ heard }: StreamRecorder): string => heard.slice(-5).join(", ") || "no call";
+    const kinds = [
+      this.datagrams.map(({ bytes }) => `a datagram of ${bytes.length} bytes`),
+      this.dialed.map((stream) => `an outgoing stream (${calls(stream)})`),
+      this.accepted.map((stream) => `an incoming stream (${calls(stream)})`),
+      this.troubles.map((error) => `trouble (${error.message})`),
+    ];
+    return kinds.flatMap((kind) => [...new Set(kind)].slice(-3)).join("; ") || "nothing";
+  }
 
   datagram(from: Address, bytes: Uint8Array): void {
     this.#check("a datagram");

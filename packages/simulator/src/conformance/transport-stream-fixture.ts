@@ -22,15 +22,14 @@ export async function connected(
   const b = await fixture.endpoint();
   b.recorder.onAccept = onAccept;
   const near = dial(a, b.address);
-  await fixture.until(
-    "opened and accepted",
-    () => near.calls > 0 && b.recorder.accepted.length > 0,
-  );
+  await fixture.until("a call of `accept` at the acceptor", () => b.recorder.accepted.length > 0);
+  await fixture.until("a call of `opened` at the dialer", () => near.calls > 0);
   return { a, b, near, far: b.recorder.accepted[0] as StreamRecorder };
 }
 
 export function dial(from: StreamEndpoint, to: Address): StreamRecorder {
   const recorder = new StreamRecorder();
+  from.recorder.dialed.push(recorder);
   recorder.stream = from.transport.open(to, recorder);
   return recorder;
 }

@@ -109,7 +109,7 @@ const broken: readonly [
   ],
   [
     "one of 1400 bytes arrives",
-    /1400 bytes .* timed out after/,
+    /1400 bytes .* timed out after[^]*a datagram of 512 bytes/,
     class extends Sound {
       override send(to: Address, bytes: Uint8Array): void {
         super.send(to, bytes.subarray(0, 512));
@@ -128,7 +128,7 @@ const broken: readonly [
   ],
   [
     "the sender may reuse its bytes",
-    /at send: timed out after/,
+    /copy the bytes before `send` returns/,
     class extends Sound {
       override send(to: Address, bytes: Uint8Array): void {
         queueMicrotask(() => super.send(to, bytes));
@@ -274,7 +274,7 @@ const broken: readonly [
   ],
   [
     "writable follows",
-    /writable: timed out after/,
+    /writable: timed out after[^]*an outgoing stream \(opened\)/,
     class extends Sound {
       protected override near(listener: StreamListener): StreamListener {
         return hearing(listener, { writable() {} });
