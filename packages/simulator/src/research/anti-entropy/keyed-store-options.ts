@@ -12,6 +12,7 @@ import {
   optionTable,
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { OptionTable, Rng } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { ValueField } from "../../../../hearsay/src/protocols/maps/crdt/index.ts";
 import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 
 /** Limits of a `KeyedStore`. */
@@ -60,10 +61,10 @@ export const KEYED_STORE_LIMIT_OPTIONS: OptionTable<KeyedStoreLimits> =
 export const KEYED_STORE_LIMITS: KeyedStoreLimits = KEYED_STORE_LIMIT_OPTIONS.defaults;
 
 export interface KeyedStoreOptions<V> {
-  /** This node's name, which its writes carry. */
+  /** This node's name, which its writes carry. `replica` is the same option under the name that CRDTs use. */
   readonly origin: string;
-  /** The codec for values. An encoded value may have at most `maxValueBytes`. @default bytes */
-  readonly value?: Field<V>;
+  /** The codec for values, such as `text` or `text(100)`. An encoded value may have at most `maxValueBytes`. @default bytes */
+  readonly value?: Field<V> | ValueField<V>;
   /** Limits that differ from the defaults. */
   readonly limits?: Partial<KeyedStoreLimits>;
   /**

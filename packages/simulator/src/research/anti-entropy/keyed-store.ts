@@ -74,11 +74,17 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   private last = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor(options: KeyedStoreOptions<V>) {
+  constructor(
+    given:
+      | KeyedStoreOptions<V>
+      | (Omit<KeyedStoreOptions<V>, "origin"> & { readonly replica: string }),
+  ) {
+    const options = "origin" in given ? given : { ...given, origin: given.replica };
     this.#config = resolveKeyedStoreOptions(options);
     const { limits } = this.#config;
     this.origin = options.origin;
-    this.#value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
+    const value = options.value ?? (bytes(limits.maxValueBytes) as Field<unknown> as Field<V>);
+    this.#value = typeof value === "function" ? value(limits.maxValueBytes) : value;
     this.field = wiring(entriesField(this.#value));
     this.table = new EntryTable<V>(limits.maxDepth);
   }
