@@ -142,7 +142,7 @@ if (runsAs(import.meta.url)) {
     "packages/*/src/entry/*",
     "packages/lab/src/crowds/index.ts",
   );
-  const docs = readFiles("docs/*.md", "*README.md", "examples/*.mjs");
+  const docs = readFiles("docs/*.md", "*README.md", "examples/*.mjs", "examples/*.ts");
   reportFindings("api", made.size + entries.size + docs.size, [
     ...checkReports(made, readFiles("api")),
     ...checkExplicit(entries),

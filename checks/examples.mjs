@@ -1,5 +1,5 @@
 /**
- * Runs the examples: every `examples/*.mjs`, and every block of a page marked "js run", must end by
+ * Runs the examples: every `examples/*.ts`, and every block of a page marked "js run", must end by
  * itself, without an error, in time. If there is a file `examples/<name>.out`, the example must
  * print exactly that.
  *
@@ -8,7 +8,9 @@
  */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { isNightly } from "../scripts/gate.mjs";
+import { compile } from "../scripts/source-hooks.mjs";
 import { isGuide } from "./guides.mjs";
 import { describe, each, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
@@ -53,11 +55,16 @@ function programs(top) {
   const folder = join(top, "examples");
   const files = existsSync(folder) ? readdirSync(folder).toSorted() : [];
   const examples = files
-    .filter((file) => file.endsWith(".mjs"))
+    // The examples of releases up to 0.4.1 are JavaScript.
+    .filter((file) => /\.(?:ts|mjs)$/u.test(file))
     .map((file) => {
-      const out = join(folder, file.replace(/\.mjs$/u, ".out"));
+      const out = join(folder, file.replace(/\.\w+$/u, ".out"));
       const expected = existsSync(out) ? readFileSync(out, "utf8") : undefined;
-      return { name: `examples/${file}`, args: [join(folder, file)], stdin: "", expected };
+      const [name, path] = [`examples/${file}`, join(folder, file)];
+      if (file.endsWith(".mjs")) return { name, args: [path], stdin: "", expected };
+      // Compiled here, because loading the compiler in each process costs more than most examples.
+      const stdin = compile(pathToFileURL(path).href, readFileSync(path, "utf8"));
+      return { name, args: ["--input-type=module", "-"], stdin, expected };
     });
   const docs = existsSync(join(top, "docs"))
     ? readdirSync(join(top, "docs"), { recursive: true, encoding: "utf8" })

@@ -37,7 +37,7 @@ async function verdict(files: Record<string, string>, timeoutMs?: number): Promi
 
 test("examples and README blocks that run and print what they promise pass", async () => {
   const files = {
-    "examples/a.mjs": `console.log("one"); console.log("two");`,
+    "examples/a.ts": `const one: string = "one"; console.log(one); console.log("two");`,
     "examples/a.out": "one\ntwo\n",
     "examples/b.mjs": "export {};",
     "README.md": "```js run\nawait import('node:fs');\n```\n\n```js\nnot run(\n```\n",
@@ -46,19 +46,19 @@ test("examples and README blocks that run and print what they promise pass", asy
 });
 
 test("an example that throws fails, and its last words are shown", async () => {
-  const said = await verdict({ "examples/a.mjs": `throw new Error("oh no");` });
+  const said = await verdict({ "examples/a.ts": `throw new Error("oh no");` });
   expect(said).toContain("oh no");
   expect(said).toContain("examples: 0 passed, 1 failed");
 });
 
 test("an example that never ends fails", async () => {
-  const said = await verdict({ "examples/a.mjs": "setInterval(() => {}, 1000);" }, 500);
+  const said = await verdict({ "examples/a.ts": "setInterval(() => {}, 1000);" }, 500);
   expect(said).toContain("did not end in time");
   expect(said).toContain("examples: 0 passed, 1 failed");
 });
 
 test("an example that prints something else fails", async () => {
-  const said = await verdict({ "examples/a.mjs": "console.log(1);", "examples/a.out": "2\n" });
+  const said = await verdict({ "examples/a.ts": "console.log(1);", "examples/a.out": "2\n" });
   expect(said).toContain("examples: 1 passed, 1 failed");
 });
 

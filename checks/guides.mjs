@@ -2,7 +2,7 @@
  * Runs the guides: this check does what a page of `docs/guides/` says, block by block, in a new
  * folder in which `hearsay` is installed.
  *
- *     ```js run                 a program that must end by itself, without an error
+ *     ```js run                 a program that must end by itself, without an error; also `ts run`
  *     ```js title="hello.mjs"   a file, written into the folder; any language
  *     ```sh run                 commands that must succeed
  *     ```sh terminal            commands in a terminal of their own, which runs until the end of the page
@@ -27,13 +27,15 @@ import {
 import { tmpdir } from "node:os";
 import { basename, delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { pathToFileURL } from "node:url";
 import { freePort } from "../scripts/free-port.mjs";
+import { compile } from "../scripts/source-hooks.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
 /**
  * @typedef {"program" | "file" | "commands" | "terminal" | "output" | "interrupt"} Kind
- * @typedef {{ kind: Kind, line: number, text: string, name?: string | undefined, terminal?: number }} Block
+ * @typedef {{ kind: Kind, line: number, text: string, name?: string | undefined, isTyped: boolean, terminal?: number }} Block
  *   `terminal` is the number of the terminal that the block is about, where that is not the one before it.
  * @typedef {{ output: string, code: number | null | undefined, end: (signal?: NodeJS.Signals) => void }} Running
  *   `code` is undefined while it runs.
@@ -54,6 +56,7 @@ export function guideBlocks(markdown) {
     line: markdown.slice(0, index).split("\n").length,
     text: groups["text"] ?? "",
     name: groups["name"],
+    isTyped: groups["language"] === "ts",
     ...(terminalOf(groups) !== undefined && { terminal: Number(terminalOf(groups)) }),
   }));
 }
@@ -119,14 +122,15 @@ export async function checkGuide(page, markdown, modules, assertions, patienceMs
   const terminals = [];
   const blocks = guideBlocks(withPorts(markdown));
   try {
-    for (const [index, { kind, line, text, name, terminal: number }] of blocks.entries()) {
+    for (const [index, { kind, line, text, name, isTyped, terminal: number }] of blocks.entries()) {
       const following = blocks[index + 1];
       const isShown = following?.kind === "output" && following.terminal === undefined;
       const expected = isShown ? following.text : "";
       const claim = `${page}:${line}`;
       if (kind === "file") writeFileSync(join(folder, basename(name ?? "")), text);
       if (kind === "program") {
-        writeFileSync(join(folder, `block-${line}.mjs`), text);
+        const code = isTyped ? compile(pathToFileURL(`block-${line}.ts`).href, text) : text;
+        writeFileSync(join(folder, `block-${line}.mjs`), code);
         const program = () => open(process.execPath, [`block-${line}.mjs`]);
         await checkCommands(claim, program, expected, assertions, patienceMs);
       }

@@ -1,6 +1,6 @@
 /**
  * Compiles the examples of the READMEs and the guides as a user would: each block as a TypeScript file, in strict mode, against the
- * declarations that the packages publish.
+ * declarations that the packages publish. It compiles `examples/` in the same way.
  *
  * A block that imports nothing goes on from the program before it on its page. One that has its types in comments stays JavaScript, and
  * is checked as strictly. Needs a build. Run it: `node checks/typed-examples.mjs`.
@@ -14,6 +14,7 @@ import { describe, run } from "./programs.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
 
+const tsc = join(root, "node_modules", ".bin", "tsc");
 const TIMEOUT_MS = 180_000;
 const compilerOptions = {
   strict: true,
@@ -59,7 +60,6 @@ export async function checkTypedExamples(pages, assertions) {
         return { place: `${page}:${line}`, path: `${page}/${file}` };
       });
     });
-    const tsc = join(root, "node_modules", ".bin", "tsc");
     const outcome = await run(tsc, ["--pretty", "false"], { cwd: folder, timeoutMs: TIMEOUT_MS });
     const errors = outcome.stdout.split("\n").filter((line) => line.includes("error TS"));
     for (const { place, path } of programs) {
@@ -80,5 +80,7 @@ if (runsAs(import.meta.url)) {
   const assertions = new Assertions();
   const pages = new Map(paths.map((path) => [path, readFileSync(join(root, path), "utf8")]));
   await checkTypedExamples(pages, assertions);
+  const outcome = await run(tsc, ["--project", "examples"], { cwd: root, timeoutMs: TIMEOUT_MS });
+  assertions.that(outcome.code === 0, "examples/ compiles", describe(outcome));
   assertions.conclude("typed examples");
 }

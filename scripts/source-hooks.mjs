@@ -10,8 +10,18 @@ import { transformSync } from "rolldown/utils";
 /** @type {import("node:module").LoadHook} */
 export function load(url, context, nextLoad) {
   if (!url.endsWith(".ts")) return nextLoad(url, context);
-  const file = fileURLToPath(url);
-  const { code, map, errors } = transformSync(file, readFileSync(file, "utf8"), {
+  const source = compile(url, readFileSync(fileURLToPath(url), "utf8"));
+  return { format: "module", source, shortCircuit: true };
+}
+
+/**
+ * Returns the JavaScript of a TypeScript module, with an inline source map.
+ * @param {string} url
+ * @param {string} text
+ * @returns {string}
+ */
+export function compile(url, text) {
+  const { code, map, errors } = transformSync(fileURLToPath(url), text, {
     target: "node20",
     sourcemap: true,
     tsconfig: false,
@@ -19,9 +29,5 @@ export function load(url, context, nextLoad) {
   if (errors.length > 0) throw errors[0];
   const json = JSON.stringify({ ...map, sources: [url], sourcesContent: undefined });
   const mapUrl = `data:application/json;base64,${Buffer.from(json).toString("base64")}`;
-  return {
-    format: "module",
-    source: `${code}\n//# sourceMappingURL=${mapUrl}`,
-    shortCircuit: true,
-  };
+  return `${code}\n//# sourceMappingURL=${mapUrl}`;
 }

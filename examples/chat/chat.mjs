@@ -20,8 +20,9 @@ const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = proc
 const { SHUTDOWN_DELAY_MS = 0 } = process.env;
 
 // Without a database, the node asks the platform for the other instances.
-const pool =
-  DATABASE_URL && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
+const pool = DATABASE_URL
+  ? new Pool({ connectionString: DATABASE_URL }).on("error", console.error)
+  : undefined;
 const node = sharedNode({ ...(pool && { database: postgres(pool) }), closeOnSignals: false });
 const flags = node.map("flags", { durable: node.hasDatabase });
 await Promise.all([node.ready(), flags.ready()]);

@@ -6,10 +6,15 @@ import { sharedNode } from "hearsay";
 
 const { SESSION_SECRET: secret = "only for a laptop" } = process.env;
 
-/** Resolves when this instance knows all sessions, and who is online. */
+/**
+ * Resolves when this instance knows all sessions, and who is online.
+ * @param {import("express").Express} app
+ * @param {import("socket.io").Server} io
+ */
 export async function addLogins(app, io) {
   // If the node has a database, the sessions are durable.
   const store = createExpressSessionStore();
+  /** @type {import("express-session").CookieOptions} */
   const cookie = { maxAge: 86_400_000, sameSite: "lax" };
   const sessions = session({ secret, store, cookie, resave: false, saveUninitialized: false });
   app.use(sessions);

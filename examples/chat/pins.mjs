@@ -3,10 +3,16 @@
 import express from "express";
 import { sharedNode } from "hearsay";
 
-/** Resolves when this instance has all pins. */
+/**
+ * Resolves when this instance has all pins.
+ * @param {import("express").Express} app
+ * @param {import("socket.io").Server} io
+ * @param {import("./jobs.mjs").Jobs} jobs
+ */
 export async function addPins(app, io, jobs) {
   const node = sharedNode();
   const pins = node.map("pins", { durable: node.hasDatabase });
+  /** @type {import("hearsay").ReplicatedMap<number>} */
   const numbers = node.map("numbers", { durable: node.hasDatabase });
 
   app.get("/pins", (_request, response) => response.json(Object.fromEntries(pins)));

@@ -42,8 +42,8 @@ test.each(named(/`node\.(\w+)/gu))("a node has %s", (member) => {
   expect(member in new VirtualCluster().createNode({ name: "a" })).toBe(true);
 });
 
-test.each(named(/(examples\/[\w-]+)\.mjs/gu))("%s exists, and CI compares its output", (path) => {
-  expect(existsSync(new URL(`${path}.mjs`, root))).toBe(true);
+test.each(named(/(examples\/[\w-]+)\.ts/gu))("%s exists, and CI compares its output", (path) => {
+  expect(existsSync(new URL(`${path}.ts`, root))).toBe(true);
   expect(existsSync(new URL(`${path}.out`, root))).toBe(true);
 });
 

@@ -1,0 +1,25 @@
+// `npm run example NAME`: from a fresh clone to a running example. Without a name, it lists the examples.
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { bootstrap, root } from "./bootstrap.mjs";
+import { runChild } from "./run-child.mjs";
+
+const folder = join(root, "examples");
+const files = readdirSync(folder).filter((file) => file.endsWith(".ts"));
+const name = process.argv[2];
+const chosen = `${basename(name ?? "", ".ts")}.ts`;
+
+if (name === undefined) {
+  for (const file of files) {
+    const [summary = ""] = readFileSync(join(folder, file), "utf8").split("\n", 1);
+    console.log(`${basename(file, ".ts").padEnd(23)}${summary.replace("// ", "")}`);
+  }
+} else if (files.includes(chosen)) {
+  bootstrap("build", ["library"]);
+  // Node.js 20 cannot run TypeScript by itself.
+  const hooks = new URL("register-sources.mjs", import.meta.url).href;
+  runChild(["--enable-source-maps", "--import", hooks, join(folder, chosen)], process.cwd());
+} else {
+  console.error(`There is no example "${name}". To list the examples, run: npm run example`);
+  process.exitCode = 2;
+}
