@@ -2,9 +2,9 @@
 // Each node joins through one address and keeps a few links (HyParView). Messages travel on a tree of
 // these links (Plumtree), and neighbours compare their logs to find missing messages.
 import { setTimeout as sleep } from "node:timers/promises";
-import { createGossip, type Gossip } from "hearsay/gossip";
+import { createGossip, type GossipNode } from "hearsay/gossip";
 
-const nodes: Gossip[] = [];
+const nodes: GossipNode[] = [];
 let deliveries = 0;
 
 while (nodes.length < 40) {

@@ -11,7 +11,7 @@ export class Diagnosis extends Error {
 }
 
 /** Runs a check, and explains its failure with `mistake`, unless the failure is already explained. */
-export function explain<T>(mistake: string | undefined, check: () => T): T {
+export function withHint<T>(mistake: string | undefined, check: () => T): T {
   try {
     return check();
   } catch (error) {

@@ -15,7 +15,7 @@
 import { borrowedLetter } from "../../../hearsay/src/core/composition/index.ts";
 import { PROGRAM_CHANNELS, protocolOf, Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Command, Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import { Diagnosis, explain } from "./diagnosis.ts";
+import { Diagnosis, withHint } from "./diagnosis.ts";
 import { damaged, expectDecodeError, renamed } from "./mutations.ts";
 import { STUCK_DEADLINE } from "./tenant-spy.ts";
 import { TenantStory } from "./tenant-story.ts";
@@ -121,7 +121,7 @@ export function tenantConformance<C extends Command>(
     ],
   ];
   const all = subject.isSavable === false ? rules : [...rules, ...ofState];
-  return all.map(([name, mistake, run]) => ({ name, run: () => explain(mistake, run) }));
+  return all.map(([name, mistake, run]) => ({ name, run: () => withHint(mistake, run) }));
 }
 
 /**
@@ -145,7 +145,7 @@ class TenantChecks {
     const story = new TenantStory(this.#subject, options).play();
     for (const rule of ["peers", "strangers"] as const) {
       // A violation in the plain story is reported once, by the case of its rule.
-      if (!plain.isBreached(rule)) explain(SKIPPED[rule], () => story.trial.expectNone(rule));
+      if (!plain.isBreached(rule)) withHint(SKIPPED[rule], () => story.trial.expectNone(rule));
     }
     return story;
   }
@@ -162,7 +162,7 @@ class TenantChecks {
       this.#plainStory.trial.expectSame(trial);
     } catch (error) {
       // The difficulty is only to blame if two runs without it are equal.
-      explain(NOT_DETERMINISTIC, () => this.checkDeterminism());
+      withHint(NOT_DETERMINISTIC, () => this.checkDeterminism());
       throw error;
     }
   }
@@ -212,7 +212,7 @@ class TenantChecks {
       throw new Diagnosis(what, UNBOUNDED);
     };
     // An exception during the flood says nothing about the size of the state.
-    explain(TRUSTING, () => this.#inject(FLOOD, renamed, checkSize));
+    withHint(TRUSTING, () => this.#inject(FLOOD, renamed, checkSize));
   }
 
   /**
@@ -241,7 +241,7 @@ class TenantChecks {
 
   get #plainStory(): TenantStory {
     // All cases share this story, so its failure is unrelated to the case that happens to run it.
-    this.#plain ??= explain(undefined, () =>
+    this.#plain ??= withHint(undefined, () =>
       new TenantStory(this.#subject, { reads: true }).play(),
     );
     return this.#plain;
