@@ -15,7 +15,7 @@ import type { PeerEntry } from "./peer-entry.ts";
 /** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
 export const MAX_REFERRALS = 5;
 
-export interface Probe {
+export interface ContactProbe {
   readonly type: "probe";
   readonly number: number;
   readonly sender: PeerEntry;
@@ -31,12 +31,12 @@ export interface ProbeReply {
   readonly referrals: readonly PeerEntry[];
 }
 
-export type ContactMessage = Probe | ProbeReply;
+export type ContactMessage = ContactProbe | ProbeReply;
 
 export function contactMessages(channel: Channel): readonly MessageType<ContactMessage>[] {
   const fields = { number: uint32(), sender: PEER_ENTRY };
   return [
-    channelMessage<Probe>(channel, 0xe0, "probe", fields),
+    channelMessage<ContactProbe>(channel, 0xe0, "probe", fields),
     channelMessage<ProbeReply>(channel, 0xe1, "probeReply", {
       ...fields,
       isBusy: bool(),

@@ -5,7 +5,7 @@
  */
 import type { Instant, Rng } from "../../../core/kernel/index.ts";
 import { MAX_REFERRALS } from "./contact-wire.ts";
-import type { Probe, ProbeReply } from "./contact-wire.ts";
+import type { ContactProbe, ProbeReply } from "./contact-wire.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
 /** Senders of recent probes that a node remembers. Beyond the limit, the oldest is forgotten. */
@@ -24,7 +24,7 @@ export class Referrals {
     this.#self = { name, address };
   }
 
-  answer({ number, sender }: Probe, now: Instant, rng: Rng): ProbeReply {
+  answer({ number, sender }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
     const { visitors } = this;
     while (now - (visitors[0]?.at ?? now) > VISITOR_MS) visitors.shift();
     const referrals = new Set<PeerEntry>();
