@@ -1,11 +1,11 @@
 // `createGossip` compared with js-libp2p's gossipsub: latency, CPU time and bytes of 100 encrypted nodes.
 //
 //   npm install --prefix bench/gossipsub --no-package-lock
-//   node bench/toolkit/gossip.mjs [--nodes 100] [--messages 100] [--bytes 256] [--rate 5] [--delay 0] [--only hearsay]
+//   node bench/toolkit/gossip.mjs [--nodes 100] [--messages 40] [--bytes 256] [--rate 2] [--delay 0] [--only hearsay]
 //
 // It needs Node.js 22 for libp2p, and Linux with `unshare` and `ip`. Each system runs all its nodes in
 // one process, in a network namespace of its own, so latency includes the wait for the shared core.
-// Twenty publishers take turns, after two messages each as a warm-up. Bytes are those of the loopback
+// Twenty publishers take turns, after one message each as a warm-up. Bytes are those of the loopback
 // interface, with headers and background traffic. `--delay` adds milliseconds to each hop, through a proxy.
 // Gossipsub signs each message by default and hearsay does not, so gossipsub also runs unsigned.
 import { execFileSync, fork } from "node:child_process";
@@ -22,9 +22,9 @@ const [FIRST_PORT, FIRST_PROXY_PORT] = [10_000, 20_000];
 const SECRET = randomBytes(32).toString("base64");
 const DEFAULTS = {
   nodes: "100",
-  messages: "100",
+  messages: "40",
   bytes: "256",
-  rate: "5",
+  rate: "2",
   delay: "0",
   only: "",
   child: "",
@@ -101,7 +101,7 @@ async function measure(start) {
     while (latencies.length < expected && performance.now() < deadline);
     return latencies.length / expected;
   };
-  await publish(2 * PUBLISHERS);
+  await publish(PUBLISHERS);
   const [cpu, bytes] = [process.cpuUsage(), loopbackBytes()];
   const share = await publish(Number(args.messages));
   const { user, system } = process.cpuUsage(cpu);
