@@ -15,6 +15,9 @@ import { BASELINES, baselinesFolder, isRepeated } from "./baseline.mjs";
  */
 const NEED_LUCK = new Set(["partial-views.mjs", "mean-load.mjs", "state.mjs"]);
 
+/** Outputs that a bug fix has changed. README.md names each fix. */
+const CORRECTED = join(root, "checks", "promises", "corrected");
+
 const PROGRAM = /\.(?:mjs|ts)$/u;
 
 /**
@@ -29,6 +32,7 @@ export async function checkPrograms(comparison, assertions) {
   cpSync(join(folder, "examples"), join(work, "examples"), { recursive: true });
   for (const file of readdirSync(join(work, "examples"))) {
     const path = join("examples", file);
+    if (existsSync(join(CORRECTED, file))) cpSync(join(CORRECTED, file), join(work, path));
     if (!PROGRAM.test(path)) continue;
     const hasOlder = earlier.some((version) => existsSync(join(baselinesFolder, version, path)));
     const isLeftOut = !isNightly && (hasOlder || NEED_LUCK.has(file));

@@ -220,7 +220,7 @@ export const PLUMTREE_CASES: readonly PaperCase[] = [
       what: `reliability, ${share} % crashed`,
       expected,
       tolerance,
-      quick: { expected, tolerance: 3 * tolerance + 0.02 },
+      quick: { expected, tolerance: Math.min(3 * tolerance + 0.02, 0.4) },
       why: OWN_LEAST,
       ours: reliability(0, share),
     })),

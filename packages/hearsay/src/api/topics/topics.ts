@@ -2,7 +2,7 @@
  * The topics of a node: those that its application has opened, and known ones of others.
  * @module
  */
-import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
+import type { Delivered, PublishRefused } from "../../protocols/topics/broadcast/index.ts";
 import {
   HearsayError,
   later,
@@ -146,6 +146,14 @@ export class Topics implements Subsystem, TopicOwner {
       case "delivered":
         this.#onBroadcast(event as Delivered);
         return true;
+      case "publishRefused": {
+        // `publish()` has checked the sizes. Other refusals come from the user's own protocols.
+        const { reason, topic } = event as PublishRefused;
+        if (reason !== "tooMuchMail") return false;
+        const message = `a message on topic ${topic} was dropped, because too many wait for direct mail: publish more slowly, or use the delivery "tree"`;
+        this.host.warn(new HearsayError("ERR_QUEUE_FULL", message));
+        return true;
+      }
       case "messagesLost":
         this.#onLost(event as MessagesLost);
         return true;

@@ -87,3 +87,20 @@ test("ready() does not resolve while the node searches for its seeds", async () 
     await ready;
   });
 });
+
+test("each message that direct mail drops is reported", async () => {
+  const cluster = new VirtualCluster();
+  const [a] = await cluster.form(["a", "b", "c"], { topics: { mail: { burst: 1 } } });
+  const troubles: Error[] = [];
+  let delivered = 0;
+  a.on("trouble", ({ error }) => void troubles.push(error));
+  const topic = a.topic("t", { delivery: "mail" });
+  topic.subscribe(() => delivered++);
+  await cluster.run(async () => {
+    await topic.ready();
+    await Promise.all(Array.from({ length: 300 }, (_, i) => topic.publish(i)));
+    await cluster.sleep("5s");
+  });
+  expect(troubles[0]).toMatchObject({ code: "ERR_QUEUE_FULL" });
+  expect(delivered + troubles.length).toBe(300);
+});

@@ -140,6 +140,14 @@ describe("a newcomer", () => {
     expect(bench.at(100)).toEqual(["unlink a", "link a"]);
   });
 
+  test("pauses before it dials a contact again that has refused the connection", () => {
+    const bench = new Bench({ shuffleIntervalMs: 0 });
+    bench.put(join("a"));
+    expect(bench.down("a", "refused")).toEqual([]);
+    expect(bench.at(99)).toEqual([]);
+    expect(bench.at(100)).toEqual(["link a"]);
+  });
+
   test("is taken by its contact, who sends it on a walk from each of its neighbours", () => {
     const bench = withNeighbours("abc");
     const words = bench.hears("n", { type: "neighbour", priority: PRIORITY.join });

@@ -91,6 +91,9 @@ const WIRE: TenantWire<HyParViewMessage> = {
   messages: HYPARVIEW_MESSAGES,
 };
 
+/** The pause of a node without any peer after a failed connection, which can fail within microseconds. */
+const REDIAL_MS = 100;
+
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
   readonly name: string = HYPARVIEW;
   readonly wire: TenantWire<HyParViewMessage> = wiring(WIRE);
@@ -106,6 +109,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   readonly #sampler: PeerSampler | undefined;
   private isAwake: boolean;
   private swapAt: Instant = NEVER;
+  private redialAt: Instant = NEVER;
   private dueAt: Instant = NEVER;
   private readonly contacts: Contacts;
   private readonly referrals: Referrals;
@@ -201,7 +205,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     }
     this.dueAt = earlier(
       earlier(this.requests.deadline, earlier(this.swapAt, this.contacts.deadline)),
-      earlier(this.shuffler.deadline, this.keepAlive?.deadline ?? NEVER),
+      earlier(this.shuffler.deadline, earlier(this.redialAt, this.keepAlive?.deadline ?? NEVER)),
     );
   }
 
@@ -319,6 +323,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (this.contacts.onTimeout(size === 0, now, rng, effects) && size < limit - 1) {
       this.#insist(this.passiveView.pick(NO_PEER, rng), now, effects);
     }
+    if (now >= this.redialAt) this.redialAt = NEVER;
     if (now >= this.swapAt) this.#swap(now, rng, effects);
     this.#fill(now, rng, effects);
   }
@@ -362,7 +367,9 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       this.contacts.lose(entryOf(peer, this.#peers), now, rng);
       this.passiveView.delete(peer);
     }
-    this.#fill(now, rng, effects);
+    const hasNoPeer = this.activeView.size === 0 && this.passiveView.size === 0;
+    if (asked && hasNoPeer) this.redialAt = later(now, REDIAL_MS);
+    else this.#fill(now, rng, effects);
   }
 
   #onSignal(signal: NodeSignal, now: Instant, rng: Rng, effects: Effects): void {
