@@ -19,10 +19,11 @@ import {
   Coordinated,
   DirectMail,
   Flood,
+  LargeRumors,
+  NamedSenders,
   Ordered,
   Plumtree,
   Repaired,
-  RumorMongering,
   SpanningTree,
 } from "hearsay/broadcast";
 import { text } from "hearsay/codec";
@@ -107,7 +108,7 @@ export class House {
       new PeerSampling({ self, peers }),
       new Ordered(new Repaired(tree, { sampler: links.neighbours })),
       new Flood({ ...origin, overlay: HYPARVIEW }),
-      new RumorMongering({ ...origin, sampler }),
+      new NamedSenders(new LargeRumors({ ...origin, sampler }), { name, peers }),
       new DirectMail({ ...origin, sampler }),
       new Coordinated({ ...origin, coordinator: NO_PEER, sampler }),
       new SpanningTree({ ...origin, branches: [] }),
