@@ -19,7 +19,7 @@ export const MAX_LABEL_BYTES = 255;
 /** The type byte and the length, as in memberlist. */
 const HEADER_BYTES = 2;
 
-export type { LabelRule };
+export type { LabelRule } from "./envelope-settings.ts";
 
 /** The rule of a cluster without a label. */
 export const NO_LABEL: LabelRule = { label: NO_BYTES, skipInboundCheck: false };

@@ -19,7 +19,7 @@ import type { Envelope } from "./envelope.ts";
 import type { Sealing } from "./envelope-settings.ts";
 import { TYPE_BYTE } from "./type-byte.ts";
 
-export type { Sealing };
+export type { Sealing } from "./envelope-settings.ts";
 
 /** Whether a node offers and advertises the handshake. @internal */
 export function hasHandshake(sealing: Sealing | undefined): boolean {
