@@ -108,7 +108,12 @@ class Lab {
       seed: 1,
       size: made,
       tenants: ({ name, self, peers }) => [
-        new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config }),
+        new HyParView({
+          self: { name, address: peers.addressOf(self) },
+          peers,
+          config,
+          rejoinMs: 0,
+        }),
         new Plumtree({ name, epoch: 1, config: tree }),
       ],
       onEvent: (_, { type }) => {

@@ -7,7 +7,10 @@
 const MAX_WATCHED_ORIGINS = 4096;
 
 interface Numbers {
-  /** Numbers up to this one are settled, or precede the first delivery. */
+  lowest: number;
+  /** Whether the origin published before this node started. If so, numbers below `lowest` are no loss. */
+  hasHistory: boolean;
+  /** Numbers up to this one are settled. */
   settled: number;
   /** The highest number at the last sweep, and the missing numbers up to it. */
   marked: number;
@@ -21,12 +24,14 @@ export class Gaps {
   readonly #origins = new Map<string, Numbers>();
 
   /** Notes a delivery. Each message is delivered only once. */
-  add(origin: string, number: number): void {
+  add(origin: string, number: number, isHistory: boolean): void {
     const row = this.#origins.get(origin) ?? {
-      settled: number,
-      marked: number,
+      lowest: number,
+      hasHistory: false,
+      settled: 0,
+      marked: 0,
       missingOld: 0,
-      highest: number,
+      highest: 0,
       missingNew: 0,
     };
     this.#origins.delete(origin);
@@ -35,6 +40,8 @@ export class Gaps {
       const [oldest = ""] = this.#origins.keys();
       this.#origins.delete(oldest);
     }
+    row.lowest = Math.min(row.lowest, number);
+    row.hasHistory ||= isHistory;
     if (number > row.highest) {
       row.missingNew += number - row.highest - 1;
       row.highest = number;
@@ -46,6 +53,7 @@ export class Gaps {
   sweep(): Map<string, number> {
     const lost = new Map<string, number>();
     for (const [origin, row] of this.#origins) {
+      if (row.hasHistory && row.settled === 0) row.missingOld -= row.lowest - 1;
       if (row.missingOld > 0) lost.set(origin, row.missingOld);
       row.settled = row.marked;
       row.marked = row.highest;

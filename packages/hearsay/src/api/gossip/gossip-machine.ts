@@ -60,7 +60,7 @@ import type { NodeWire } from "../lifecycle/node-wire.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
 /** Each process has its own origin, so one epoch is enough. */
-export const GOSSIP_EPOCH = 1;
+const GOSSIP_EPOCH = 1;
 
 export interface GossipConfigs {
   readonly composition: CompositionConfig;
@@ -82,7 +82,6 @@ interface Protocols {
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
-  readonly origin: string;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
   readonly ownTenants: readonly string[];
@@ -98,7 +97,11 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
     ? (["sampling", "rumor"] as const)
     : (["hyparview", "plumtree"] as const)) {
     if (options[unused] === undefined) continue;
-    throw optionError(unused, `none with the protocol "${protocol}"`, options[unused]);
+    throw optionError(
+      unused,
+      `none with the protocol "${protocol}"`,
+      Object.keys(options[unused]).join(", "),
+    );
   }
   checkNames(options.sampling ?? {}, { ...resolvePeerSamplingConfig(), preset: true }, "sampling");
   const composition = resolveCompositionConfig(options.composition);
@@ -136,7 +139,10 @@ export function makeGossipMachine(
     configs,
   );
   const { overlay, broadcast, view, log } = protocols;
-  const inquiries = new PeerInquiries(({ first, last, ...run }) => {
+  const holds = (number: number): boolean => log.has({ origin, epoch: GOSSIP_EPOCH, number });
+  const isStandalone = Array.isArray(options.seeds) && options.seeds.length === 0;
+  const asking = { origin, epoch: GOSSIP_EPOCH, peers, view, holds, isStandalone };
+  const inquiries = new PeerInquiries(asking, ({ first, last, ...run }) => {
     const origins = [{ ...run, floor: 0, ranges: [first, last] }];
     const hasAll = !log.isBehind({ complete: false, origins });
     return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };
@@ -163,7 +169,6 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
-    origin,
     repair: configs.repair,
     maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, configs.repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),

@@ -2,18 +2,18 @@
  * The messages that a gossip node publishes: back-pressure, and their confirmation before it closes.
  * @module
  */
-import { Fifo, Latch, later, NO_PEER, ROUND_TRIP_MS, Waiters } from "../../core/kernel/index.ts";
+import { Fifo, HearsayError, later, MINUTE_MS, Waiters } from "../../core/kernel/index.ts";
 import type { Address, Waiter } from "../../core/kernel/index.ts";
 import type { PublishCommand } from "../../protocols/topics/broadcast/index.ts";
 import { checkPayload, copyOf } from "../methods/payload.ts";
-import { noop } from "../noop.ts";
 import { publicationOverflow } from "../topics/topic-limits.ts";
-import { GOSSIP_EPOCH } from "./gossip-machine.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const POLL_MS = 20;
-/** Peers that are asked at a time, so that one slow peer does not delay `close()`. */
-const WITNESSES = 2;
+/** How long a message waits for room while the node has no peer. */
+const ALONE_TIMEOUT_MS = MINUTE_MS;
+/** Rumors are slow, so their window is sized as if the log held no more messages than this. */
+const RUMOR_CAPACITY = 256;
 /** Publishers wait while unconfirmed messages take this share of the log, so that repair can keep up. */
 const WINDOW_SHARE = 1 / 4;
 
@@ -27,7 +27,8 @@ export class GossipPublications {
   #queuedBytes = 0;
   #confirmed = 0;
   #unconfirmedBytes = 0;
-  #confirming: Promise<void> | undefined;
+  #confirming: { readonly count: number; readonly bytes: number } | undefined;
+  #sentAt = 0;
   /** A peer of the latest message. If the view empties, it shows whether the peers have exited or are cut off. */
   #lastPeer: Address | undefined;
   #cancelPoll: (() => void) | undefined;
@@ -66,67 +67,71 @@ export class GossipPublications {
   /** Resolves when a peer has the messages so far, or no peer is left. Rejects if the node stops. */
   async flush(): Promise<void> {
     const count = this.count + this.#queue.size;
-    while (this.count < count) await this.#released.wait();
-    while (this.#confirmed < count) await this.#confirm();
+    while (this.#confirmed < Math.min(count, this.count + this.#queue.size)) {
+      if (this.#node.signal.aborted) throw this.#node.signal.reason;
+      const progress = this.#released.wait();
+      this.#confirm();
+      await progress;
+    }
+  }
+
+  onConfirmed(): void {
+    if (this.#confirming === undefined) return;
+    this.#confirmed = this.#confirming.count;
+    this.#unconfirmedBytes -= this.#confirming.bytes;
+    this.#confirming = undefined;
+    this.#released.resolve();
+    this.#releaseIn(0);
+  }
+
+  /** Remembers a peer that gets the messages so far. */
+  notePeer(): void {
+    const [peer] = this.#node.view.members;
+    if (peer === undefined) return;
+    this.#lastPeer = this.#node.table.addressOf(peer);
   }
 
   close(error: Error): void {
     this.#cancelPoll?.();
     this.#released.reject(error);
+    this.#rejectQueued(error);
+  }
+
+  #rejectQueued(error: Error): void {
     for (; this.#queue.size > 0; this.#queue.shift()) this.#queue.first?.reject(error);
+    this.#queuedBytes = 0;
   }
 
-  #confirm(): Promise<void> {
-    const [count, bytes] = [this.count, this.#unconfirmedBytes];
-    return (this.#confirming ??= this.#awaitWitness(count).then(() => {
-      this.#confirming = undefined;
-      this.#confirmed = count;
-      this.#unconfirmedBytes -= bytes;
-      this.release();
-    }));
+  #confirm(): void {
+    if (this.#confirming !== undefined || this.#confirmed === this.count) return;
+    this.#confirming = { count: this.count, bytes: this.#unconfirmedBytes };
+    const range = { first: this.#confirmed + 1, last: this.count };
+    this.#node.driver.command("inquiries", { type: "confirm", ...range, lastPeer: this.#lastPeer });
   }
 
-  async #awaitWitness(last: number): Promise<void> {
+  #releaseIn(ms: number): void {
     const {
-      log,
-      origin,
-      inquire,
-      signal,
+      view,
       ports: { clock },
     } = this.#node;
-    const [asked, exited] = [new Set<Address>(), new Set<Address>()];
-    const witnessed = new Latch();
-    let first = this.#confirmed + 1;
-    const ask = async (address: Address): Promise<void> => {
-      asked.add(address);
-      const reply = await inquire(address, first, last);
-      asked.delete(address);
-      if (reply === "refused") exited.add(address);
-      else if (typeof reply !== "string" && reply.hasAll) witnessed.resolve();
-    };
-    for (let waitMs = POLL_MS; !witnessed.isSettled; waitMs = Math.min(2 * waitMs, ROUND_TRIP_MS)) {
-      // A message that has left the log cannot be sent again, so waiting for it would never end.
-      while (first <= last && !log.has({ origin, epoch: GOSSIP_EPOCH, number: first })) first++;
-      const peers = this.#witnesses().filter((address) => !exited.has(address));
-      const isLastNode = peers.length === 0 && (this.#lastPeer !== undefined || this.#isFirst());
-      if (first > last || isLastNode) return;
-      for (const address of peers.filter((one) => !asked.has(one)).slice(0, WITNESSES))
-        void ask(address);
-      const deadline = { clock, at: later(clock.now(), waitMs), onTimeout: noop };
-      await witnessed.wait({ signal, deadline });
-    }
-  }
-
-  #witnesses(): Address[] {
-    const { view, table, ports } = this.#node;
-    if (view.size === 0) return this.#lastPeer === undefined ? [] : [this.#lastPeer];
-    return view.sample(view.size, NO_PEER, ports.rng).map((peer) => table.addressOf(peer));
+    this.#cancelPoll?.();
+    this.#cancelPoll = clock.wake(later(clock.now(), ms), () => {
+      this.#cancelPoll = undefined;
+      this.release();
+      if (view.size > 0 || this.#queue.size === 0 || clock.now() - this.#sentAt < ALONE_TIMEOUT_MS)
+        return;
+      const message =
+        "the message was not published: the node has no peer, and too many earlier messages are unconfirmed. Check the seeds and the network";
+      this.#rejectQueued(new HearsayError("ERR_QUEUE_FULL", message));
+    });
   }
 
   /** The share of the log that unconfirmed messages take. */
   #unconfirmedShare(): number {
     const { maxCount, maxBytes } = this.#node.repair;
-    return Math.max((this.count - this.#confirmed) / maxCount, this.#unconfirmedBytes / maxBytes);
+    const capacity =
+      this.#node.options.protocol === "plumtree" ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
+    return Math.max((this.count - this.#confirmed) / capacity, this.#unconfirmedBytes / maxBytes);
   }
 
   /** If there is no room, `release` runs when that may have changed. */
@@ -137,24 +142,20 @@ export class GossipPublications {
       ports: { clock },
     } = this.#node;
     const share = this.#unconfirmedShare();
-    if (share >= WINDOW_SHARE / 2 && this.#confirming === undefined) {
-      this.#confirm().catch(noop);
-    }
+    if (share >= WINDOW_SHARE / 2) this.#confirm();
     const isInWindow = share < WINDOW_SHARE || (view.size === 0 && this.#isFirst());
     if (isInWindow && !machine.isWaitedFor(clock.now())) return true;
-    this.#cancelPoll ??= clock.wake(later(clock.now(), POLL_MS), () => {
-      this.#cancelPoll = undefined;
-      this.release();
-    });
+    if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
     return false;
   }
 
   #send(command: PublishCommand): void {
-    const { driver, broadcast, view, table } = this.#node;
+    const { driver, broadcast, ports } = this.#node;
     this.count++;
     this.#unconfirmedBytes += command.payload.length;
-    const [peer] = view.members;
-    this.#lastPeer = peer === undefined ? undefined : table.addressOf(peer);
+    this.#sentAt = ports.clock.now();
+    this.#lastPeer = undefined;
+    this.notePeer();
     driver.command(broadcast.name, command);
   }
 }

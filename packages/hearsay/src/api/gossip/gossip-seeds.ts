@@ -109,7 +109,7 @@ export class GossipSeeds {
 
   async #contact(address: Address): Promise<Failures> {
     const { inquire, overlay, driver, machine, options } = this.#node;
-    const reply = await inquire(address, 0, 0);
+    const reply = await inquire(address);
     if (typeof reply === "string") return [{ address, reason: reply }];
     // Not remembered, because a load balancer may lead to another node next time.
     if (reply.address === machine.address) return [];

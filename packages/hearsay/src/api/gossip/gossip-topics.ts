@@ -25,6 +25,7 @@ export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding">
 export class GossipTopics {
   delivered = 0;
   missed = 0;
+  startedAt = 0;
   readonly #owner: TopicOwner;
   readonly #open = new Map<string, Topic>();
   readonly #gaps = new Gaps();
@@ -60,7 +61,9 @@ export class GossipTopics {
   deliver(message: Delivered): void {
     if (this.#endReason !== undefined) return;
     this.delivered++;
-    this.#gaps.add(message.origin, message.number);
+    const isHistory =
+      message.ageMs !== undefined && this.#owner.clock.now() - message.ageMs <= this.startedAt;
+    this.#gaps.add(message.origin, message.number, isHistory);
     this.#open.get(message.topic)?.deliver({ ...message, origin: nameOfOrigin(message.origin) });
   }
 

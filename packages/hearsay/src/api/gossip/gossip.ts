@@ -40,7 +40,7 @@ import { NO_TRAFFIC } from "../methods/node-stats.ts";
 import { noop } from "../noop.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";
 import type { Topic } from "../topics/topic.ts";
-import { GOSSIP_EPOCH, gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
+import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import { checkGossipOptions } from "./gossip-options.ts";
 import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
 import { GossipPublications } from "./gossip-publications.ts";
@@ -285,8 +285,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     if (signal.aborted) throw signal.reason;
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     const made = makeGossipMachine(options, this.#wire, address, ports);
-    const inquire: Running["inquire"] = (to, first, last) =>
-      this.#inquire(to, first, last).catch(() => "stopped");
+    const inquire: Running["inquire"] = (to) => this.#inquire(to).catch(() => "stopped");
     this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });
     reportStart(options, ports, made.machine, bound);
   }
@@ -296,6 +295,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       if (seeds.isFirst || node.view.size > 0) this.#ready.resolve();
     });
     this.#running = { ...node, publications: new GossipPublications(node, () => seeds.isFirst) };
+    this.#topics.startedAt = node.ports.clock.now();
     node.driver.start(node.machine);
     for (const warning of node.warnings) this.#warn(warning);
     Promise.all([seeds.run(), this.#watchLosses(node)]).catch((error: Error) => {
@@ -310,19 +310,20 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     }
   }
 
-  async #inquire(to: Address, first: number, last: number): Promise<Inquired["result"]> {
-    const { driver, origin } = this.#need();
-    const inquiry = { type: "inquiry", origin, epoch: GOSSIP_EPOCH, first, last } as const;
+  async #inquire(to: Address): Promise<Inquired["result"]> {
+    const { driver } = this.#need();
     return this.#inquiries.start((id) => {
-      const command: InquireCommand = { type: "inquire", id, to, inquiry };
+      const command: InquireCommand = { type: "inquire", id, to };
       driver.command("inquiries", command);
     });
   }
 
   #onEvent(event: NodeEvent): void {
     if (event.type === "delivered" && "origin" in event) this.#topics.deliver(event as Delivered);
+    else if (event.type === "publicationsConfirmed") this.#running?.publications.onConfirmed();
     else if (event.type === "linksDrained") this.#running?.publications.release();
     else if (event.type === "neighbourUp" || event.type === "contactAnswered") {
+      this.#running?.publications.notePeer();
       if (this.peers().length > 0) this.#ready.resolve();
     } else if (event.type === "inquired") {
       const { id, result } = event as Inquired;

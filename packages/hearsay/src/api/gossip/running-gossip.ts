@@ -18,8 +18,8 @@ export interface RunningGossip extends GossipMachine {
   readonly troubles: Troubles;
   /** Aborts when the node stops. */
   readonly signal: AbortSignalLike;
-  /** Asks a node who it is, and whether it has this node's messages `first` to `last`. It never rejects. */
-  readonly inquire: (to: Address, first: number, last: number) => Promise<Inquired["result"]>;
+  /** Asks a node who it is. It never rejects. */
+  readonly inquire: (to: Address) => Promise<Inquired["result"]>;
 }
 
 /** Rejects if the node stops first. */

@@ -198,15 +198,17 @@ test(
   "messages that have left every log are reported as missed",
   simulated(async (cluster) => {
     const [a, b, ...others] = await form(cluster, 3, { repair: { maxCount: 16 } });
-    await a.news.publish(0);
     await cluster.sleep("5s");
     cluster.partition([a, ...others], [b]);
     await cluster.sleep("20s");
-    for (let i = 1; i < 50; i++) await a.news.publish(i);
+    for (let i = 0; i < 50; i++) await a.news.publish(i);
     cluster.repair();
     await cluster.sleep("90s");
     expect(b.troubles.at(-1)?.code).toBe("ERR_MISSED");
     expect(b.gossip.stats().missed).toBe(50 - b.got.length);
+    const late = await launch(cluster, "late");
+    await cluster.sleep("70s");
+    expect(late.gossip.stats()).toMatchObject({ delivered: 16, missed: 0 });
   }),
 );
 
@@ -246,3 +248,55 @@ test("a program runs unchanged in a spawned process", async () => {
   await cluster.sleep("5s").finally(() => cluster.close());
   expect(got).toEqual(["127.0.0.1:9000", "hello"]);
 });
+
+test(
+  "a node without peers refuses messages instead of waiting for ever",
+  simulated(async (cluster) => {
+    const { news } = await launch(cluster, "alone", { repair: { maxCount: 4 } });
+    await news.publish(1);
+    await expect(news.publish(2)).rejects.toMatchObject({ code: "ERR_QUEUE_FULL" });
+  }),
+);
+
+test(
+  "the only seed restarts, publishes and closes without a loss",
+  simulated(async (cluster) => {
+    const [seed, other] = await form(cluster, 3);
+    await cluster.sleep("5s");
+    await cluster.kill(seed);
+    const { gossip, news } = await launch(cluster, "n0");
+    await news.publish(1);
+    await gossip.close();
+    await cluster.until(() => other.got.length === 1);
+  }),
+);
+
+test(
+  "nodes that close together do not wait for each other",
+  simulated(async (cluster) => {
+    const [a, b] = [await launch(cluster, "n0"), await launch(cluster, "b")];
+    await b.news.publish(1);
+    await cluster.until(() => a.got.length === 1);
+    await Promise.all([a.gossip.close(), b.gossip.close()]);
+    expect(b.troubles).toEqual([]);
+  }),
+);
+
+test(
+  "concurrent bursts of rumors arrive, and do not look new to a later node",
+  simulated(async (cluster) => {
+    const count = sized(100, 1500);
+    const nodes = await form(cluster, 6, { protocol: "push" });
+    await Promise.all(
+      nodes.map(async ({ gossip }) => {
+        for (let i = 0; i < count; i++) await gossip.topic("live").publish(i);
+      }),
+    );
+    await cluster.sleep("30s");
+    for (const { gossip } of nodes) expect(gossip.stats().delivered).toBe(6 * count);
+    const { gossip } = await launch(cluster, "late", { protocol: "push" });
+    const live = gossip.topic("live", { history: false });
+    await cluster.sleep("15s");
+    expect(live.view().delivered).toBe(0);
+  }),
+);

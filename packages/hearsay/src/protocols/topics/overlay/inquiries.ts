@@ -26,6 +26,8 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../core/kernel/index.ts";
+import { Confirmation } from "./confirmation.ts";
+import type { ConfirmationOptions, ConfirmCommand } from "./confirmation.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
 /** Names a range of the publications of one process. */
@@ -48,7 +50,6 @@ export interface InquireCommand {
   /** A positive number that the event `inquired` repeats. */
   readonly id: number;
   readonly to: Address;
-  readonly inquiry: Inquiry;
 }
 
 export interface Inquired {
@@ -77,30 +78,44 @@ const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryR
 /** Bytes of an inquiry between gossip nodes, or of its reply. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 1024;
 
-export class PeerInquiries implements Tenant<Message, InquireCommand> {
+type InquiriesOptions = ConfirmationOptions & Pick<Inquiry, "origin" | "epoch">;
+
+export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCommand> {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: CHANNEL, messages: [] };
-  readonly deadline: Instant = NEVER;
+  readonly #options: InquiriesOptions;
   readonly #answer: (inquiry: Inquiry) => InquiryReply;
   /** The bytes that each exchange has received. Accepted exchanges have negative ids. */
   private readonly received = new Map<ExchangeId, readonly number[]>();
 
-  constructor(answer: (inquiry: Inquiry) => InquiryReply) {
+  private confirmation: Confirmation | undefined;
+  /** Confirmations use the odd exchange ids, and `inquire` uses the even ids. */
+  private lastOddId = -1;
+
+  constructor(options: InquiriesOptions, answer: (inquiry: Inquiry) => InquiryReply) {
+    this.#options = options;
     this.#answer = answer;
   }
 
+  get deadline(): Instant {
+    return this.confirmation?.deadline ?? NEVER;
+  }
+
   handle(
-    input: TenantInput<Message, InquireCommand>,
-    _now: Instant,
-    _rng: Rng,
+    input: TenantInput<Message, InquireCommand | ConfirmCommand>,
+    now: Instant,
+    rng: Rng,
     effects: TenantEffects,
   ): void {
     switch (input.type) {
-      case "command": {
-        const exchange = input.command.id as ExchangeId;
-        effects.dial(exchange, input.command.to);
-        return send(exchange, INQUIRY, input.command.inquiry, effects);
-      }
+      case "command":
+        if (input.command.type === "inquire")
+          return this.#ask(2 * input.command.id, input.command.to, 0, 0, effects);
+        this.confirmation = new Confirmation(input.command, this.#options);
+        return this.#poll(now, rng, effects);
+      case "timeout":
+        if (now >= this.deadline) this.#poll(now, rng, effects);
+        return;
       case "chunk": {
         const { exchange, bytes } = input;
         const before = this.received.get(exchange) ?? [];
@@ -114,6 +129,29 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
         return this.#end(input.exchange, input.reason, effects);
       default:
     }
+  }
+
+  #poll(now: Instant, rng: Rng, effects: TenantEffects): void {
+    const { confirmation } = this;
+    if (confirmation === undefined) return;
+    const witnesses = confirmation.nextRound(now, rng);
+    if (witnesses === undefined) return this.#confirmed(effects);
+    for (const to of witnesses) {
+      this.lastOddId += 2;
+      confirmation.asked.set(this.lastOddId, to);
+      this.#ask(this.lastOddId, to, confirmation.first, confirmation.last, effects);
+    }
+  }
+
+  #confirmed(effects: TenantEffects): void {
+    this.confirmation = undefined;
+    effects.notify({ type: "publicationsConfirmed" });
+  }
+
+  #ask(id: number, to: Address, first: number, last: number, effects: TenantEffects): void {
+    const { origin, epoch } = this.#options;
+    effects.dial(id as ExchangeId, to);
+    send(id as ExchangeId, INQUIRY, { type: "inquiry", origin, epoch, first, last }, effects);
   }
 
   #read(exchange: ExchangeId, effects: TenantEffects): void {
@@ -136,7 +174,13 @@ export class PeerInquiries implements Tenant<Message, InquireCommand> {
 
   #end(id: ExchangeId, result: Inquired["result"], effects: TenantEffects): void {
     this.received.delete(id);
-    if (id > 0) effects.notify({ type: "inquired", id, result } satisfies Inquired);
+    if (id > 0 && id % 2 === 0)
+      effects.notify({ type: "inquired", id: id / 2, result } satisfies Inquired);
+    const witness = this.confirmation?.asked.get(id);
+    if (witness === undefined) return;
+    this.confirmation?.asked.delete(id);
+    if (result === "refused") this.confirmation?.exited.add(witness);
+    else if (typeof result !== "string" && result.hasAll) this.#confirmed(effects);
   }
 }
 

@@ -89,6 +89,9 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const { payload = OMITTED } = publication;
     this.requested.delete(keyOf(publication));
+    // Rumors carry no age, so a repaired publication would look new if it were spread again.
+    if (publication.ageMs !== undefined)
+      return this.inner.deliverOnly(publication, hops, now, effects);
     const rumor = { ...publication, payload: this.#inRumor(payload) };
     return this.inner.takeUp(rumor, hops, now, this.#delivering(payload, now, effects));
   }

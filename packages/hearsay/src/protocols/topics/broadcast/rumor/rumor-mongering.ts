@@ -167,6 +167,14 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
+  /** Like `takeUp`, but the publication is not spread. @internal */
+  deliverOnly(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
+    const sighting = this.publisher.see(publication, now);
+    if (sighting === "new") effects.notify(delivered(publication, hops));
+    else effects.drop(sighting);
+    return this.publisher.hasSeen(publication);
+  }
+
   /**
    * Accepts a publication that came another way: it is delivered and spread as if a peer had sent
    * it.
