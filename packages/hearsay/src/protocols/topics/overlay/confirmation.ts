@@ -27,7 +27,7 @@ export interface ConfirmCommand {
 const WITNESSES = 2;
 const FIRST_WAIT_MS = 20;
 
-export class Confirmation {
+export class WitnessSearch {
   deadline: Instant = NEVER;
   first: number;
   readonly last: number;

@@ -26,7 +26,7 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../core/kernel/index.ts";
-import { Confirmation } from "./confirmation.ts";
+import { WitnessSearch } from "./confirmation.ts";
 import type { ConfirmationOptions, ConfirmCommand } from "./confirmation.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
@@ -88,7 +88,7 @@ export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCo
   /** The bytes that each exchange has received. Accepted exchanges have negative ids. */
   private readonly received = new Map<ExchangeId, readonly number[]>();
 
-  private confirmation: Confirmation | undefined;
+  private confirmation: WitnessSearch | undefined;
   /** Confirmations use the odd exchange ids, and `inquire` uses the even ids. */
   private lastOddId = -1;
 
@@ -111,7 +111,7 @@ export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCo
       case "command":
         if (input.command.type === "inquire")
           return this.#ask(2 * input.command.id, input.command.to, 0, 0, effects);
-        this.confirmation = new Confirmation(input.command, this.#options);
+        this.confirmation = new WitnessSearch(input.command, this.#options);
         return this.#poll(now, rng, effects);
       case "timeout":
         if (now >= this.deadline) this.#poll(now, rng, effects);
