@@ -25,7 +25,7 @@ test.for(SCOPES)("all properties hold while a lock passes among $nodes nodes, %#
 const FAULTS: PlantedFault[] = [
   {
     name: "a follower commits without a quorum",
-    file: "agreement/early-commit.ts",
+    file: "consensus/early-commit.ts",
     right: "isQuorumOf(rule, PAIR, voters.length, hasOldest)",
     wrong: "true",
     scope: { ...LISTED, nodes: 5, faults: [["release a"], ["split ab"]] },
@@ -33,7 +33,7 @@ const FAULTS: PlantedFault[] = [
   },
   {
     name: "a follower commits with half of the voters",
-    file: "agreement/early-commit.ts",
+    file: "consensus/early-commit.ts",
     right: "2 * PAIR === voters.length",
     wrong: "false",
     scope: { ...LISTED, nodes: 4, losesNothing: true, faults: [["release a"], ["crash ab"]] },

@@ -2,7 +2,7 @@
 import { afterEach, expect, test, vi } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
-import { Notices } from "../../../../hearsay/src/protocols/locks/agreement/notices.ts";
+import { Notices } from "../../../../hearsay/src/protocols/locks/agreement/consensus/notices.ts";
 import type { HearsayNode, SingleRun } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

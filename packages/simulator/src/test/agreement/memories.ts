@@ -9,11 +9,14 @@ import type {
   RingState,
   ViewMember,
 } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
-import { isAhead, viewsOf } from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
+import {
+  isAhead,
+  viewsOf,
+} from "../../../../hearsay/src/protocols/locks/agreement/consensus/ledger.ts";
 import type {
   Ledger,
   LedgerPosition,
-} from "../../../../hearsay/src/protocols/locks/agreement/ledger.ts";
+} from "../../../../hearsay/src/protocols/locks/agreement/consensus/ledger.ts";
 import type { Fleet, Memory, Process } from "./fleet.ts";
 import type { Setup } from "./setup.ts";
 

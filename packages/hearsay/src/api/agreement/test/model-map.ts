@@ -8,7 +8,7 @@
 import { encodeBase64 } from "../../../core/codec/index.ts";
 import type { Saved } from "../../../core/kernel/index.ts";
 import type { RingCommand } from "../../../protocols/locks/agreement/index.ts";
-import { checkpointsOf } from "../../../protocols/locks/agreement/checkpoints.ts";
+import { checkpointsOf } from "../../../protocols/locks/agreement/consensus/checkpoints.ts";
 import type { Delta } from "../../../protocols/maps/crdt/index.ts";
 import type { HostTime, UpdatesEvent } from "../../../protocols/maps/updates/index.ts";
 import type { Machine, ModelNode } from "./model-node.ts";

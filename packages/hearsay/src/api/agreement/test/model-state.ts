@@ -11,9 +11,9 @@ import type {
   RingCommand,
 } from "../../../protocols/locks/agreement/index.ts";
 import type { ViewMember } from "../../../protocols/locks/agreement/index.ts";
-import { viewsOf } from "../../../protocols/locks/agreement/ledger.ts";
-import { isLeased, isQuorum } from "../../../protocols/locks/agreement/quorums.ts";
-import { votersOf } from "../../../protocols/locks/agreement/tally.ts";
+import { viewsOf } from "../../../protocols/locks/agreement/consensus/ledger.ts";
+import { isLeased, isQuorum } from "../../../protocols/locks/agreement/consensus/quorums.ts";
+import { votersOf } from "../../../protocols/locks/agreement/consensus/tally.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../core/kernel/index.ts";
 import { isMapInput, ModelMap } from "./model-map.ts";
 import type { SavedMap } from "./model-map.ts";

@@ -34,7 +34,7 @@ const LISTED = { ...THREE, hasDiscovery: true };
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the prior view needs no quorum",
-    file: "agreement/ledger.ts",
+    file: "consensus/ledger.ts",
     right: "? [members] : [members, prior]",
     wrong: "? [members] : [members]",
     scope: { ...THREE, faults: [["leave c"], ["cut a"]] },
@@ -50,7 +50,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a restarted voter counts while the others can still be a quorum",
-    file: "agreement/tally.ts",
+    file: "consensus/tally.ts",
     right: "(one) => !isRestarted(one)",
     wrong: "() => false",
     scope: { ...THREE, faults: [["split a"], ["restart b"]] },
@@ -58,7 +58,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a member is evicted before its lease ends",
-    file: "agreement/next-view.ts",
+    file: "consensus/next-view.ts",
     right: "return now >= endsAt;",
     wrong: "return true;",
     scope: { ...THREE, faults: [["cut"]] },
@@ -74,7 +74,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a new coordinator ignores inherited leases",
-    file: "agreement/leadership.ts",
+    file: "consensus/leadership.ts",
     right: "later(now, leasesMs)",
     wrong: "now",
     scope: { ...THREE, faults: [["split"]] },
@@ -82,7 +82,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the first publication of a term changes the voters",
-    file: "agreement/leadership.ts",
+    file: "consensus/leadership.ts",
     right: "{ ...none, lastToken, elders }, prior)",
     wrong: "{ ...none, lastToken, elders })",
     scope: { ...THREE, hasDisks: true, faults: [["leave c"], ["restart a"], ["cut a"]] },
@@ -90,7 +90,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a candidate with a staler ledger gets votes",
-    file: "agreement/ledger.ts",
+    file: "consensus/ledger.ts",
     right: "one.version > other.version",
     wrong: "false",
     scope: { ...THREE, faults: [["delay ab"], ["release a"], ["cut a"]] },
@@ -111,7 +111,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "evidence alone recovers a ring, although a listed instance has not answered",
-    file: "agreement/roll-call.ts",
+    file: "recovery/roll-call.ts",
     right: "haveAllAnswered(step, election) && election.startedAt > since",
     wrong: "true",
     scope: { ...LISTED, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["crash ab"]] },
@@ -119,7 +119,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a ring is bootstrapped although a listed instance has not answered",
-    file: "agreement/roll-call.ts",
+    file: "recovery/roll-call.ts",
     right: "if (!isExpected) return true;",
     wrong: "return true;",
     scope: { ...LISTED, isCold: true, faults: [["estrange"]] },
@@ -127,7 +127,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "evidence removes a voter whose votes are on a disk",
-    file: "agreement/roll-call.ts",
+    file: "recovery/roll-call.ts",
     right: "(isVoter && process.hasDisk)",
     wrong: "false",
     scope: { ...LISTED, hasDisks: true, faults: [["crash ab"]] },
@@ -135,7 +135,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the older of two voters commits without the younger",
-    file: "agreement/coordinator.ts",
+    file: "consensus/leader.ts",
     right: "2 * lacking.length !== voters.length",
     wrong: "true",
     scope: { ...LISTED, nodes: 2, losesNothing: true, faults: [["release a"], ["crash a"]] },
@@ -143,7 +143,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a newcomer takes its keys before the others have given them up",
-    file: "agreement/next-view.ts",
+    file: "consensus/next-view.ts",
     right: "if (settledVersion < changedIn) return member;",
     wrong: "",
     scope: { ...THREE, nodes: 4, spares: 1, faults: [["join"], ["cut"]] },
@@ -151,7 +151,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "tokens follow the wall clock",
-    file: "agreement/next-grants.ts",
+    file: "grants/next-grants.ts",
     right: "Math.max(last + 1, drawTimed(step))",
     wrong: "drawTimed(step)",
     scope: { ...THREE, faults: [["kill"]] },
@@ -159,7 +159,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the tick of an evicted member is given again",
-    file: "agreement/next-grants.ts",
+    file: "grants/next-grants.ts",
     right: "if (grant.ttlMs > 0) {",
     wrong: "if (grant.ttlMs > 0 && isMember) {",
     scope: { ...THREE, faults: [["tick"], ["cut"]] },
@@ -167,7 +167,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a tick runs before the arbiter's record lists it",
-    file: "agreement/coordinator.ts",
+    file: "consensus/leader.ts",
     right: " || !areTicksRecorded(lead)",
     wrong: "",
     scope: { ...PAIR, faults: [["cut a"], ["tick"], ["kill a"]] },
@@ -175,7 +175,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a ring that has lost its memory grants the calls that waited",
-    file: "agreement/tick-memory.ts",
+    file: "grants/tick-memory.ts",
     right: "Math.max(memory.since, since)",
     wrong: "memory.since",
     scope: { ...THREE, hasDiscovery: true, faults: [["split ab"], ["tick"], ["crash ab"]] },
@@ -183,7 +183,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a seat that the arbiter does not list takes over as early as a listed one",
-    file: "agreement/arbitration.ts",
+    file: "arbiter/arbitration.ts",
     right: "const waitMs = isListed ?",
     wrong: "const waitMs = true ?",
     scope: { ...PAIR, faults: [["restart b"], ["pause a"]] },
@@ -191,7 +191,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a commit does not wait for the seats that the arbiter lists",
-    file: "agreement/coordinator.ts",
+    file: "consensus/leader.ts",
     right: "return missing.size === 0;",
     wrong: "return true;",
     scope: { ...PAIR, faults: [["release a"], ["kill a"]] },
@@ -207,7 +207,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a read lease does not end",
-    file: "agreement/read-lease.ts",
+    file: "grants/read-lease.ts",
     right: "now < stamp + timing.readLeaseMs",
     wrong: "stamp > -Infinity",
     scope: SHUNNED,
@@ -223,7 +223,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter gives its vote to a candidate of 0.3 in spite of its promise",
-    file: "agreement/candidate.ts",
+    file: "consensus/candidate.ts",
     right: "isVote && ring.promise !== undefined",
     wrong: "false",
     scope: { ...SHUNNED, old: "b" },
@@ -231,7 +231,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter of 0.3 counts for a read lease",
-    file: "agreement/coordinator.ts",
+    file: "consensus/leader.ts",
     right: "version, round, stamp, readStamp }",
     wrong: "version, round, stamp, readStamp = step.now }",
     scope: { ...SHUNNED, old: "bc" },
@@ -239,7 +239,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a read lease needs no quorum",
-    file: "agreement/read-lease.ts",
+    file: "grants/read-lease.ts",
     right: "hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp))",
     wrong: "[...lead.followers.values()].some(({ readStamp }) => isFresh(readStamp))",
     scope: SHUNNED,
@@ -247,7 +247,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter forgets its promise in a restart",
-    file: "agreement/voter-state.ts",
+    file: "consensus/voter-state.ts",
     right: "state.promisedTo !== undefined",
     wrong: "false",
     scope: { ...MAP, hasDisks: true, old: "c", faults: [["shun a"], ["restart b"]] },
@@ -255,7 +255,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a promise does not wait for the disk",
-    file: "agreement/read-lease.ts",
+    file: "grants/read-lease.ts",
     right: "holder.run) persist(ring);",
     wrong: "holder.run);",
     scope: {
@@ -269,7 +269,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the exit of any member ends a promise",
-    file: "agreement/read-lease.ts",
+    file: "grants/read-lease.ts",
     right: "cluster.exitedAt(promise.holder.process) === undefined",
     wrong: "!ring.ledger?.members.some((one) => cluster.hasExited(one))",
     scope: { ...MAP, nodes: 5, hasDiscovery: true, faults: [["shun a"], ["crash e"]] },
@@ -277,7 +277,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a read lease lasts until a seat may take over the arbiter's record",
-    file: "agreement/read-lease.ts",
+    file: "grants/read-lease.ts",
     right: "isFresh(ring.arbitration.wroteAt)",
     wrong: "now < ring.arbitration.wroteAt + timing.leaseMs",
     scope: { ...MAP, rule: "arbiter", faults: [["pause a"]] },
@@ -309,7 +309,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a newcomer is admitted without the last checkpoint",
-    file: "agreement/checkpoints.ts",
+    file: "consensus/checkpoints.ts",
     right: "kept === base || kept === next;",
     wrong: "true;",
     scope: { ...NEWCOMER, faults: [["join"], ["delay da"]] },
@@ -341,7 +341,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a ring gives up its history silently",
-    file: "agreement/roles.ts",
+    file: "consensus/roles.ts",
     right: "if (hasActed) step.notify(",
     wrong: "if (false) step.notify(",
     scope: APART,
@@ -349,7 +349,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the tokens of the other ring are ignored",
-    file: "agreement/roles.ts",
+    file: "consensus/roles.ts",
     right: "step.ring.strangersFloor = step.ring.floor;",
     wrong: ";",
     scope: APART,

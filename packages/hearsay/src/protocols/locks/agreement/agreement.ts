@@ -27,11 +27,11 @@ import type {
   TenantInput,
 } from "../../../core/kernel/index.ts";
 import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts";
-import { askAgain, reconsider, retrySoon } from "./candidate.ts";
+import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
-import { BYSTANDER_DELAY_MS } from "./early-commit.ts";
-import { expireLease } from "./follower.ts";
-import { isOfLaterTerm, viewsOf } from "./ledger.ts";
+import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
+import { expireLease } from "./consensus/follower.ts";
+import { isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
 import {
   advance,
   deadlineOf,
@@ -45,18 +45,23 @@ import {
 import { newRingState } from "./ring-state.ts";
 import type { RingState, RingStep } from "./ring-state.ts";
 import { ClusterState } from "./cluster-state.ts";
-import { haltOf, mayAct } from "./halt.ts";
-import type { Halt } from "./halt.ts";
-import { Notices } from "./notices.ts";
-import { hasReadLease } from "./read-lease.ts";
-import { awaitsDrop } from "./roll-call.ts";
-import { isInvited } from "./standby-voters.ts";
-import { closedStatus, noticeOf } from "./status-messages.ts";
-import { keptLedgerOf, storedLedgerOf, storedStatus, unreadStatus } from "./stored-ledgers.ts";
-import type { StoredLedger } from "./stored-ledgers.ts";
+import { haltOf, mayAct } from "./grants/halt.ts";
+import type { Halt } from "./grants/halt.ts";
+import { Notices } from "./consensus/notices.ts";
+import { hasReadLease } from "./grants/read-lease.ts";
+import { awaitsDrop } from "./recovery/roll-call.ts";
+import { isInvited } from "./consensus/standby-voters.ts";
+import { closedStatus, noticeOf } from "./consensus/status-messages.ts";
+import {
+  keptLedgerOf,
+  storedLedgerOf,
+  storedStatus,
+  unreadStatus,
+} from "./recovery/stored-ledgers.ts";
+import type { StoredLedger } from "./recovery/stored-ledgers.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
-import { restoreVoter, saveVoter } from "./voter-state.ts";
+import { restoreVoter, saveVoter } from "./consensus/voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
 import type { AgreementMessage, NoticeWave, RingMessage, RingStatus, VoteRequest } from "./wire.ts";
 
@@ -147,7 +152,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return hasReadLease({ ring, cluster: this.cluster, timing: this.#timing, now });
   }
 
-  /** Why this node may not act, or has no coordinator. */
+  /** Why this node may not act, or has no leader. */
   haltOf(ring: Readonly<RingState>): Halt {
     return haltOf(ring, this.cluster, this.#self);
   }
@@ -465,7 +470,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return hasReceived;
   }
 
-  /** A coordinator and its followers keep their link, so that each notices at once when the other's process ends. */
+  /** A leader and its followers keep their link, so that each notices at once when the other's process ends. */
   #relink(name: string, effects: Context["effects"]): void {
     const peer = this.cluster.peerOf(name);
     if (peer === NO_PEER) return;

@@ -1,6 +1,6 @@
 /**
  * What a node knows of the cluster, for all of its rings: the living members, those that have gone,
- * and each ring's coordinator.
+ * and each ring's leader.
  *
  * Only an operator's `forceLeave` and the rule in `roll-call.ts` remove a voter from a quorum.
  * @module
@@ -16,8 +16,8 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
-import { InstanceList } from "./instance-list.ts";
-import type { ViewMember } from "./ledger.ts";
+import { InstanceList } from "./recovery/instance-list.ts";
+import type { ViewMember } from "./consensus/ledger.ts";
 import { keepRecent } from "./recent-entries.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
@@ -202,7 +202,7 @@ export class ClusterState {
     return this.hints.get(ring);
   }
 
-  /** A coordinator's own announcements come in order. */
+  /** A leader's own announcements come in order. */
   onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
     const { ring, lineage, term, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
@@ -296,7 +296,7 @@ export class ClusterState {
     this.oldMembers = isOld ? [...others, name].toSorted() : others;
   }
 
-  /** Without a policy, two sides can have coordinators in the same term. */
+  /** Without a policy, two sides can have leaders in the same term. */
   #isLate(ring: string, { lineage, term, coordinator, serial }: HintOrder): boolean {
     const known = this.orders.get(ring);
     if (known?.lineage !== lineage || term > known.term) return false;

@@ -3,8 +3,8 @@
  * @module
  */
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
-import type { Checkpoints, LedgerRecord } from "./ledger.ts";
-import type { QuorumRule } from "./quorums.ts";
+import type { Checkpoints, LedgerRecord } from "./consensus/ledger.ts";
+import type { QuorumRule } from "./consensus/quorums.ts";
 import type { KeyClaim } from "./wire.ts";
 
 export interface OpenRingCommand {
@@ -67,7 +67,7 @@ export type RingCommand =
     }
   /** The work has ended, or is no longer wanted. */
   | { readonly type: "release"; readonly ring: string; readonly id: number }
-  /** At the coordinator: commits records, or with none proves that it still is the coordinator. `recorded` follows. */
+  /** At the leader: commits records, or with none proves that it still is the leader. `recorded` follows. */
   | {
       readonly type: "record";
       readonly ring: string;
@@ -127,13 +127,13 @@ export interface CommittedRecords {
 }
 
 export type RingEvent =
-  /** View, lease, coordinator or grants may have changed. */
+  /** View, lease, leader or grants may have changed. */
   | { readonly type: "ringChanged" }
   | { readonly type: "ringLeft"; readonly wasAwake: boolean }
   | { readonly type: "claimGranted"; readonly id: number; readonly token: number }
   /** If it was granted, its work must end, and then the command `release` follows. */
   | { readonly type: "claimEnded"; readonly id: number; readonly why: ClaimEnd }
-  /** If not `isCommitted`, the records may still be committed by the next coordinator. */
+  /** If not `isCommitted`, the records may still be committed by the next leader. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
   | ({ readonly type: "recordsChanged" } & CommittedRecords)
   /** The ring goes on, but has lost some agreed state. */

@@ -6,8 +6,8 @@
  *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
  *     candidate, tally, leadership               elections
  *     roll-call, instance-list                  when a ring may be bootstrapped or recovered
- *     status-messages, notices                  how the other members learn of a coordinator
- *     coordinator, next-view, next-grants       changes of the ledger
+ *     status-messages, notices                  how the other members learn of a leader
+ *     leader, next-view, next-grants       changes of the ledger
  *     try-claims, standby-voters                what only locks need
  *     checkpoints                               how records leave it
  *     voter-state, kept-ledgers                 what a disk keeps
@@ -29,18 +29,18 @@ export type {
   CommittedRecords,
   RingCommand,
 } from "./events.ts";
-export type { Checkpoints, LedgerRecord, ViewMember } from "./ledger.ts";
-export { MAP_RING_PREFIX } from "./ledger.ts";
+export type { Checkpoints, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
+export { MAP_RING_PREFIX } from "./consensus/ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
-export { minMembers } from "./quorums.ts";
-export type { QuorumRule } from "./quorums.ts";
+export { minMembers } from "./consensus/quorums.ts";
+export type { QuorumRule } from "./consensus/quorums.ts";
 export type { RingState } from "./ring-state.ts";
-export { listed, oldMembersHalt } from "./halt.ts";
-export type { Halt } from "./halt.ts";
-export { needsNoStandby } from "./standby-voters.ts";
-export { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
-export { isRowRecorded, tickRouteOf } from "./tick-rows.ts";
-export type { TickRoute } from "./tick-rows.ts";
+export { listed, oldMembersHalt } from "./grants/halt.ts";
+export type { Halt } from "./grants/halt.ts";
+export { needsNoStandby } from "./consensus/standby-voters.ts";
+export { TICK_MEMORY_FACTOR } from "./grants/tick-memory.ts";
+export { isRowRecorded, tickRouteOf } from "./grants/tick-rows.ts";
+export type { TickRoute } from "./grants/tick-rows.ts";
 export { READ_BEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
-export { needsOtherVoters, storedRingName, storedRingOf } from "./voter-state.ts";
+export { needsOtherVoters, storedRingName, storedRingOf } from "./consensus/voter-state.ts";

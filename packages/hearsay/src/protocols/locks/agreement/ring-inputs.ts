@@ -4,7 +4,7 @@
  */
 import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { onArbiterAnswer } from "./arbitration.ts";
+import { onArbiterAnswer } from "./arbiter/arbitration.ts";
 import {
   campaign,
   countAnswers,
@@ -12,23 +12,28 @@ import {
   onStatus,
   reconsider,
   retrySoon,
-} from "./candidate.ts";
-import { coordinate, dropFollower, onFollowerMessage, onOutsiderStatus } from "./coordinator.ts";
+} from "./consensus/candidate.ts";
+import {
+  coordinate,
+  dropFollower,
+  onFollowerMessage,
+  onOutsiderStatus,
+} from "./consensus/leader.ts";
 import type { RingCommand } from "./events.ts";
-import { onAnnounce, onCoordinatorMessage, reportRecords } from "./follower.ts";
-import { isOnlyRestored, keepsLedger } from "./kept-ledgers.ts";
-import { noteLedgerOf } from "./later-ledger.ts";
-import { winElection } from "./leadership.ts";
-import { NO_POSITION } from "./ledger.ts";
-import { addClaim, releaseClaim, reviewClaims, sendWish } from "./own-claims.ts";
+import { onAnnounce, onLeaderMessage, reportRecords } from "./consensus/follower.ts";
+import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
+import { noteLedgerOf } from "./recovery/later-ledger.ts";
+import { winElection } from "./consensus/leadership.ts";
+import { NO_POSITION } from "./consensus/ledger.ts";
+import { addClaim, releaseClaim, reviewClaims, sendWish } from "./grants/own-claims.ts";
 import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingState, RingStep } from "./ring-state.ts";
-import { isLeased } from "./quorums.ts";
-import { promiseDeadline, reviewPromise, wantReadLease } from "./read-lease.ts";
-import { becomeLeaderless, denyLeadership, staggerOf } from "./roles.ts";
-import { announceTo, askStatus } from "./status-messages.ts";
-import { inheritEnded, watchHolder } from "./tick-memory.ts";
-import { onSaved, onSaveFailed, restoreLate } from "./voter-state.ts";
+import { isLeased } from "./consensus/quorums.ts";
+import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";
+import { becomeLeaderless, denyLeadership, staggerOf } from "./consensus/roles.ts";
+import { announceTo, askStatus } from "./consensus/status-messages.ts";
+import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
+import { onSaved, onSaveFailed, restoreLate } from "./consensus/voter-state.ts";
 import type { Notice, RingMessage, RingWish } from "./wire.ts";
 
 export function deadlineOf(ring: RingState): Instant {
@@ -130,11 +135,11 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
       else if (lead === undefined && message.type === "enrol") denyLeadership(step, from);
       return;
     default:
-      return onCoordinatorMessage(step, from, message);
+      return onLeaderMessage(step, from, message);
   }
 }
 
-/** A notice may be out of date, so the node follows only the coordinator's own answer. */
+/** A notice may be out of date, so the node follows only the leader's own answer. */
 export function onNotice(step: RingStep, { coordinator, term }: Notice): void {
   const { ring, self } = step;
   if (coordinator === self || (coordinator === ring.coordinator && term === ring.term)) return;

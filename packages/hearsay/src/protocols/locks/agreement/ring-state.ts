@@ -1,16 +1,16 @@
 /**
  * All that a node knows of one ring, as plain data, and the step in which one input changes it.
  *
- *     leaderless ──timer──▶ candidate ──a quorum of votes──▶ coordinator ──no quorum, or hands over──▶ leaderless
+ *     leaderless ──timer──▶ candidate ──a quorum of votes──▶ leader ──no quorum, or hands over──▶ leaderless
  *         └───────announce──────┴──────────announce─────────────┴──▶ follower ──silence──▶ leaderless
  *
- * A coordinator also follows itself, by the same messages as all others.
+ * A leader also follows itself, by the same messages as all others.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
-import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
+import { MAP_RING_PREFIX, NO_POSITION } from "./consensus/ledger.ts";
 import type {
   Grant,
   Ledger,
@@ -18,8 +18,8 @@ import type {
   LedgerPosition,
   LedgerRecord,
   ViewMember,
-} from "./ledger.ts";
-import type { QuorumRule } from "./quorums.ts";
+} from "./consensus/ledger.ts";
+import type { QuorumRule } from "./consensus/quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
@@ -64,7 +64,7 @@ export interface RingState {
   /** Like `floor`, for a ledger from the other side of a split brain. */
   strangersFloor: number;
   /**
-   * What the program wants, and what was sent to the coordinator. They differ while the node still
+   * What the program wants, and what was sent to the leader. They differ while the node still
    * holds grants.
    */
   wanted: RingWish;
@@ -72,7 +72,7 @@ export interface RingState {
   /** It has asked to be removed, and acts no more until that is done. */
   isRetired: boolean;
   coordinator: string | undefined;
-  /** Since when it has no coordinator. */
+  /** Since when it has no leader. */
   leaderlessSince: Instant;
   isCommitted: boolean;
   /** The view of the last ledger that is known to be committed. */
@@ -83,17 +83,17 @@ export interface RingState {
   leaseUntil: Instant | undefined;
   /** The latest end of the leases that this node has helped to grant. */
   leasesEndAt: Instant;
-  /** The longest `graceMs` of a coordinator. */
+  /** The longest `graceMs` of a leader. */
   graceMs: number;
   lastBeat: { readonly term: number; readonly round: number };
   promise: LeasePromise | undefined;
   readonly claims: Map<number, OwnClaim>;
 
   // As a candidate.
-  /** The election timer: when the node gives up its coordinator or its attempt, or begins one. */
+  /** The election timer: when the node gives up its leader or its attempt, or begins one. */
   campaignAt: Instant;
   campaignedAt: Instant;
-  /** Attempts at an election in all, and failed ones since it last had a coordinator. */
+  /** Attempts at an election in all, and failed ones since it last had a leader. */
   attempts: number;
   failures: number;
   highestTerm: number;
@@ -102,9 +102,9 @@ export interface RingState {
   unanswered: Set<string>;
   /** Members that answered the last failed election, but may still open the ring. */
   starting: readonly string[];
-  /** In a large cluster, the members that have shown that they have the ring open, since it had a coordinator. */
+  /** In a large cluster, the members that have shown that they have the ring open, since it had a leader. */
   readonly contacts: Set<string>;
-  /** Members without which it may not found the ring; empty if others have a ledger, but no coordinator. */
+  /** Members without which it may not found the ring; empty if others have a ledger, but no leader. */
   awaited: readonly string[] | undefined;
   obstacle: ListObstacle | undefined;
   /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
@@ -112,7 +112,7 @@ export interface RingState {
   /** A member that has shown a ledger of a later term. See `later-ledger.ts`. */
   laterLedger: { readonly name: string; readonly position: LedgerPosition } | undefined;
 
-  lead: CoordinatorState | undefined;
+  lead: LeaderState | undefined;
   readonly arbitration: Arbitration;
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
@@ -173,7 +173,7 @@ export interface Election {
   winsAt?: Instant;
 }
 
-/** A claim as the coordinator keeps it. */
+/** A claim as the leader keeps it. */
 export interface QueuedClaim extends KeyClaim {
   /** With `isTry`: the round that the lock's holder must answer, and until when. */
   check?: { readonly round: number; readonly endsAt: Instant };
@@ -181,7 +181,7 @@ export interface QueuedClaim extends KeyClaim {
   token: number;
 }
 
-/** A stamp of a follower, and when the coordinator got it. */
+/** A stamp of a follower, and when the leader got it. */
 interface Stamp {
   readonly stamp: number;
   readonly at: Instant;
@@ -203,12 +203,12 @@ export interface Follower {
   offer: (Stamp & { readonly round: number }) | undefined;
   /** The stamp of a lease that the next beat brings. */
   granted: number | undefined;
-  /** When the coordinator sent the latest beat for which this follower has made a promise. */
+  /** When the leader sent the latest beat for which this follower has made a promise. */
   readStamp: number;
   readonly claims: Map<number, QueuedClaim>;
 }
 
-export interface CoordinatorState {
+export interface LeaderState {
   readonly electedAt: Instant;
   readonly followers: Map<string, Follower>;
   /** Members of the view that have said that they do not have the ring open. */
@@ -220,7 +220,7 @@ export interface CoordinatorState {
   /** Whether the ledger may need a change. */
   isDue: boolean;
   isPriorCommitSent: boolean;
-  /** When the coordinator next checks its timeouts. */
+  /** When the leader next checks its timeouts. */
   reviewAt: Instant;
   witnesses: Witnesses;
   /** Whether a follower may have a claim with `isTry` that is not granted. */
@@ -279,7 +279,7 @@ export interface CoordinatorState {
   readonly leasesEndAt: Map<number, Instant>;
 }
 
-/** What a coordinator keeps at an arbiter. */
+/** What a leader keeps at an arbiter. */
 export interface LeaderRecord {
   readonly term: number;
   readonly round: number;
@@ -325,7 +325,7 @@ export interface Arbitration {
   inDoubt: LeaderRecord | undefined;
   /** After a failure, no call before this. */
   pausedUntil: Instant;
-  /** The term whose coordinator has handed over to this node. */
+  /** The term whose leader has handed over to this node. */
   handedOver: number;
 }
 
@@ -354,7 +354,7 @@ export interface RingStep {
   readonly relink: (name: string) => void;
   /** Asks for evidence that the process of a member has exited. */
   readonly inquire: (name: string, process: string) => void;
-  /** Sends all members a notice of this coordinator. */
+  /** Sends all members a notice of this leader. */
   readonly spreadNotice: () => void;
 }
 
@@ -389,6 +389,11 @@ export function sendToEach(
 /** Marks the state as changed. Messages from now on wait until the disk has it. */
 export function persist({ disk }: RingState): void {
   if (disk.isUsed) disk.count++;
+}
+
+/** The name of the leader that this node follows, which may be this node itself. */
+export function leaderNameOf(ring: RingState): string | undefined {
+  return ring.coordinator;
 }
 
 export function ledgerPositionOf({ ledger }: RingState): LedgerPosition {

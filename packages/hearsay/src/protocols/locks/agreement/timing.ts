@@ -9,9 +9,9 @@
  */
 
 export interface AgreementTiming {
-  /** Between two beats of a coordinator. */
+  /** Between two beats of a leader. */
   readonly beatMs: number;
-  /** Without a beat for so long, members elect another coordinator. Their leases last five beats more. */
+  /** Without a beat for so long, members elect another leader. Their leases last five beats more. */
   readonly silenceMs: number;
   /** How long a member may act, counted from its stamp. */
   readonly leaseMs: number;
@@ -27,11 +27,11 @@ export interface AgreementTiming {
 
 /**
  * Beats without an answer after which a member is silent. It counts beats, not time, so a paused
- * coordinator blames no member. Two may be late.
+ * leader blames no member. Two may be late.
  */
 export const SILENT_BEATS = 3;
 /**
- * With more followers, a coordinator waits `staggerMs`, so that several share a round or a
+ * With more followers, a leader waits `staggerMs`, so that several share a round or a
  * publication. Small rings answer at once.
  */
 export const FEW_FOLLOWERS = 16;

@@ -3,9 +3,9 @@
  * messages to members.
  *
  *     candidate     canvass (pre-vote, then vote)      ──▶ ◀── status
- *     coordinator   announce ──▶ ◀── enrol, then wish, claim, release
+ *     leader   announce ──▶ ◀── enrol, then wish, claim, release
  *                   publish, beat ──▶ ◀── accepted;   commit, refusal, takeOver, farewell ──▶
- *     any member    notice of a coordinator ──▶ ◀── noticed
+ *     any member    notice of a leader ──▶ ◀── noticed
  *     operator      dismiss ──▶ ◀── dismissed
  *
  * @see docs/protocols/agreement.md
@@ -17,8 +17,8 @@ import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
-import type { Grant, LedgerChange, LedgerPosition, LedgerRecord } from "./ledger.ts";
-import type { MemberProcess, ViewMember } from "./ledger.ts";
+import type { Grant, LedgerChange, LedgerPosition, LedgerRecord } from "./consensus/ledger.ts";
+import type { MemberProcess, ViewMember } from "./consensus/ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
@@ -51,9 +51,9 @@ export interface KeyClaim {
   readonly isTry?: boolean | undefined;
 }
 
-/** A claim as its node sends it to the coordinator. */
+/** A claim as its node sends it to the leader. */
 export interface ReportedClaim extends KeyClaim {
-  /** Keeps its place in the queue when the coordinator changes. */
+  /** Keeps its place in the queue when the leader changes. */
   readonly waitedMs: number;
   /** The token with which its work runs; 0 if it does not. */
   readonly token: number;
@@ -188,7 +188,7 @@ export interface Accepted extends OfTerm<"accepted"> {
 
 export interface LedgerCommit extends OfTerm<"commit"> {
   readonly version: number;
-  /** Only the view before has given its quorum, and the coordinator cannot wait for the new one. */
+  /** Only the view before has given its quorum, and the leader cannot wait for the new one. */
   readonly isPriorOnly: boolean;
 }
 
@@ -205,10 +205,10 @@ type Release = OfTerm<"release"> & { readonly id: number };
 /** The lock of a claim with `isTry` is held. */
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
-/** What a follower sends its coordinator. */
+/** What a follower sends its leader. */
 export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
-/** What a coordinator sends its followers. */
-export type CoordinatorMessage =
+/** What a leader sends its followers. */
+export type LeaderMessage =
   | Publish
   | LedgerCommit
   | Beat
@@ -220,7 +220,7 @@ export type RingMessage =
   | RingStatus
   | RingAnnouncement
   | FollowerMessage
-  | CoordinatorMessage;
+  | LeaderMessage;
 
 interface Dismiss {
   readonly type: "dismiss";
@@ -241,7 +241,7 @@ export interface Notice extends Witnesses {
   readonly term: number;
   readonly lineage: number;
   readonly coordinator: string;
-  /** Orders the notices of one coordinator, which can overtake each other. */
+  /** Orders the notices of one leader, which can overtake each other. */
   readonly serial: number;
   readonly rule: string;
 }
@@ -294,7 +294,7 @@ const RECORD_BYTES: number = 64 << 20;
 const MAX_COUNT: number = Number.MAX_SAFE_INTEGER - 0x100_0000_0000;
 
 const count = int(0, MAX_COUNT);
-/** NaN would differ from itself, so the coordinator would publish it for ever. */
+/** NaN would differ from itself, so the leader would publish it for ever. */
 const weight: Field<number> = {
   ...float64(),
   read(reader) {

@@ -4,7 +4,7 @@
  *     committed records ──the map is ready──▶ store ──with a disk, its snapshot──▶ kept
  *     records that have left the ledger ──▶ a comparison with the leader ──┘
  *
- * @see protocols/locks/agreement/checkpoints.ts
+ * @see protocols/locks/agreement/consensus/checkpoints.ts
  * @module
  */
 import { later, NEVER, NO_PEER } from "../../../core/kernel/index.ts";

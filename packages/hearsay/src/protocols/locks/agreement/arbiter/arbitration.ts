@@ -1,0 +1,195 @@
+/**
+ * An arbiter in place of quorums, as in Vertical Paxos (Lamport, Malkhi and Zhou, 2009).
+ *
+ *     election   a compare-and-swap of the record, after it has not changed for a while
+ *     leases     each round of beats is confirmed by a swap, so a leader without the arbiter grants none
+ *     commits    need all seats that the record lists. A silent one is first removed from the record
+ *
+ * So each listed seat has all commits, like an in-sync replica of Kafka, and can go on alone. The
+ * arbiter sees one swap for each beat, and one for each batch of ticks, whatever the number of
+ * members and locks.
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import { callArbiter } from "./arbiter-calls.ts";
+import type { ArbiterAnswer } from "../events.ts";
+import { confirmRound, isSilent } from "../grants/leases.ts";
+import { startLeadership } from "../consensus/leadership.ts";
+import { defersTakeOver, mayRestoreRecord } from "./record-watch.ts";
+import { observeRecord, onArbiterFailure } from "./record-watch.ts";
+import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
+import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
+import type { LeaderState, RingStep, LeaderRecord } from "../ring-state.ts";
+import { becomeLeaderless } from "../consensus/roles.ts";
+import { recordSharing } from "../grants/tick-rows.ts";
+
+/** Fencing tokens that one swap reserves. Far more than a ring grants in one beat. */
+const RESERVED_TOKENS: number = 1 << 20;
+
+export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {
+  const { ring, now, timing } = step;
+  const { arbitration } = ring;
+  const { call, leader: before, seenAt } = arbitration;
+  if (call === undefined || id !== arbitration.calls) return;
+  arbitration.call = undefined;
+  if (hasFailed) onArbiterFailure(step);
+  if (hasFailed || (call.isSwap && record === undefined)) {
+    arbitration.inDoubt ??= call.leader;
+    return;
+  }
+  const { lead } = ring;
+  if (lead !== undefined && record === undefined && mayRestoreRecord(step)) {
+    arbitration.version = undefined;
+    return renew(step, lead);
+  }
+  observeRecord(step, record);
+  if (call.leader !== undefined) arbitration.wroteAt = call.at;
+  if (lead !== undefined) {
+    const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
+    if (!isOwn) return becomeLeaderless(step, timing.beatMs);
+    // A failed swap may still reach the arbiter. Only a successful one rules that out.
+    if (call.leader === undefined) return renew(step, lead);
+    arbitration.inDoubt = undefined;
+    lead.ticks.recorded = lead.ticks.recording;
+    confirmRound(step, lead, call.leader.round);
+  } else if (!call.isSwap) tryTakeOver(step);
+  else if (call.leader === undefined) arbitration.touchedAt = now;
+  else if (call.leader.round === 0 && call.leader.term > ring.term) {
+    arbitration.inDoubt = undefined;
+    completeTakeOver(step, call.leader, before, seenAt);
+  }
+}
+
+/**
+ * As the leader: swaps the record if there is a new round or a new tick, or if the seats in sync
+ * have changed.
+ */
+export function keepLeaderRecord(step: RingStep, lead: LeaderState): void {
+  const { call, leader, inDoubt, pausedUntil } = step.ring.arbitration;
+  if (call !== undefined || leader === undefined || step.now < pausedUntil) return;
+  if (inDoubt !== undefined) return callArbiter(step, undefined);
+  const seats = seatsInSync(step, lead);
+  const isSame =
+    seats.length === leader.seats.length && seats.every((s) => leader.seats.includes(s));
+  if (leader.round < lead.round || !isSame || !areTicksRecorded(lead)) renew(step, lead);
+}
+
+export function areTicksRecorded({ ticks }: LeaderState): boolean {
+  return ticks.recorded >= ticks.granted;
+}
+
+/** The seats whose answers a commit needs: all that the record lists, or may list by now. */
+export function listedSeats({ ring: { arbitration } }: RingStep): Set<number> {
+  const { leader, call, inDoubt } = arbitration;
+  return new Set([leader, call?.leader, inDoubt].flatMap((one) => one?.seats ?? []));
+}
+
+function renew(step: RingStep, lead: LeaderState): void {
+  const { ring } = step;
+  const { leader, inDoubt } = ring.arbitration;
+  // While a swap is in doubt, the seats do not change: this node remembers only two lists.
+  const seats = inDoubt?.seats ?? seatsInSync(step, lead);
+  const lastToken = Math.max(ring.ledger?.lastToken ?? 0, lead.floor);
+  const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
+  const own = { term: ring.term, coordinator: step.self, run: ring.run };
+  const memory = recordTicks(step, seats.length);
+  lead.ticks.recording = ledgerPositionOf(ring).version;
+  callArbiter(step, {
+    ...own,
+    round: Math.max(1, lead.round),
+    seats,
+    ceiling,
+    memory,
+    ...recordSharing(step),
+  });
+}
+
+function seatsInSync(step: RingStep, lead: LeaderState): number[] {
+  const { ledger, isCommitted, seat: own, arbitration } = step.ring;
+  if (ledger === undefined || (isCommitted && ledger.members.length === 0)) return [];
+  const listed = new Set(arbitration.leader?.seats);
+  const inSync = ledger.members.filter((member) => {
+    if (isSilent(step, lead, member)) return false;
+    const version = lead.followers.get(member.name)?.version ?? 0;
+    return listed.has(member.seat) || version >= Math.max(1, lead.committedVersion);
+  });
+  return [...new Set([own, ...inSync.map(({ seat }) => seat)])];
+}
+
+/** As a candidate that has read the record: takes it, if its leader has stopped renewing it. */
+function tryTakeOver(step: RingStep): void {
+  const { ring, cluster, now, timing } = step;
+  const { leader, seenAt, handedOver } = ring.arbitration;
+  if (ring.coordinator !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
+    return;
+  const seats = leader?.seats ?? [];
+  const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
+  // A seat that may lack commits waits until all leases have ended. That lets listed seats go
+  // first.
+  const graceMs = Math.max(ring.graceMs, timing.graceMs);
+  // The leader's read lease rests on this wait, so it follows the leader's timing if that is slower.
+  const waitMs = isListed ? (timing.silenceMs * graceMs) / timing.graceMs : graceMs;
+  const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
+  if (seats.length > 0 && !isListed && defersTakeOver(step)) return;
+  const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
+  const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
+  if (seats.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
+  const isGone = (seat: number): boolean => {
+    const member = ring.ledger?.members.find((one) => one.seat === seat);
+    if (member === undefined) return true;
+    return cluster.isGone(member.name) || (member.run === leader?.run && !isInvited);
+  };
+  const others = seats.filter((seat) => seat !== ring.seat && !isGone(seat));
+  const floor = Math.max(
+    leader?.ceiling ?? 0,
+    ring.ledger?.lastToken ?? 0,
+    ring.floor,
+    drawTimed(step),
+  );
+  const term = Math.max(ring.term, ring.highestTerm, leader?.term ?? 0) + 1;
+  const own = { term, round: 0, coordinator: step.self, run: ring.run };
+  // An unlisted seat adds itself only as the leader. Otherwise, after a swap in doubt, it
+  // could take its stale ledger for the latest.
+  const next = isListed ? [ring.seat, ...others] : seats;
+  const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
+  callArbiter(step, {
+    ...own,
+    seats: next,
+    ceiling: floor + RESERVED_TOKENS,
+    memory,
+    ...recordSharing(step),
+  });
+}
+
+/** @param seenAt since when the record `before` was known */
+function completeTakeOver(
+  step: RingStep,
+  leader: LeaderRecord,
+  before: LeaderRecord | undefined,
+  seenAt: RingStep["now"],
+): void {
+  const { ring, now, timing } = step;
+  const { lastBeat } = ring;
+  const isListed = before?.seats.includes(ring.seat) === true && ring.ledger !== undefined;
+  const hasSeenLastRound = lastBeat.term === before?.term && lastBeat.round >= before.round;
+  const graceMs = Math.max(ring.graceMs, timing.graceMs);
+  const leasesEndAt = hasSeenLastRound ? ring.leasesEndAt : later(seenAt, graceMs);
+  becomeLeaderless(step);
+  ring.term = leader.term;
+  ring.floor = Math.max(ring.floor, leader.ceiling - RESERVED_TOKENS);
+  if (isListed) return startLeadership(step, { leasesEndAt });
+  // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
+  const isLost = before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined);
+  // If the previous leader claimed rows too, the database has all ticks.
+  if (isLost && !(ring.claimsRows && before.sharedAt !== undefined)) {
+    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
+  }
+  inheritRecord(step, before, seenAt);
+  // Greater tokens may have been granted since, so jobs and locks end. Ticks stay, so that they do
+  // not run again.
+  for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
+    if (ttlMs === 0) ring.ledger?.grants.delete(key);
+  const { seat, run, told } = ring;
+  const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
+  startLeadership(step, { leasesEndAt: now, members: [own] });
+}

@@ -1,0 +1,105 @@
+/**
+ * What a candidate concludes from its reads of the arbiter's record.
+ *
+ * A record that does not change shows that its holders are gone only if they could have written it.
+ * So after a failed call, or if a member with a later ledger answers, a candidate first *touches*
+ * the record: it writes the same value again, and then gives the others time to take over.
+ *
+ * A record that has vanished was held. A placeholder that lists no real seat takes its place, so
+ * that every candidate waits until the leases have ended.
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import type { ArbiterRecord } from "../../../../core/kernel/index.ts";
+import { readLeaderRecord, toAsciiJson, touchRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
+import { isAhead } from "../consensus/ledger.ts";
+import { ledgerPositionOf } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import { noteHolder } from "../grants/tick-memory.ts";
+import type { RingStatus } from "../wire.ts";
+
+export function onArbiterFailure(step: RingStep): void {
+  const { arbitration } = step.ring;
+  arbitration.pausedUntil = later(step.now, step.timing.beatMs / 2);
+  arbitration.isDoubted = true;
+  arbitration.touchedAt = undefined;
+  noteHolder(step, "arbiter");
+}
+
+/** Takes the record that a read has found, or that a swap has written. */
+export function observeRecord(step: RingStep, record: ArbiterRecord | undefined): void {
+  const { arbitration } = step.ring;
+  const value = record?.value ?? placeholderOf(step);
+  arbitration.version = record?.version;
+  if (value !== arbitration.value) {
+    // The first read after an outage says nothing about writes.
+    arbitration.isDoubted &&= arbitration.value === undefined;
+    arbitration.value = value;
+    arbitration.leader = value === undefined ? undefined : readLeaderRecord(value);
+    arbitration.seenAt = step.now;
+    arbitration.touchedAt = undefined;
+  }
+  if ((arbitration.leader?.seats.length ?? 0) > 0) noteHolder(step, "arbiter");
+}
+
+/** A member with a later ledger goes before this node. */
+export function onRivalStatus({ ring }: RingStep, { rule, position }: RingStatus): void {
+  if (rule !== "arbiter" || ring.rule !== "arbiter") return;
+  if (isAhead(position, ledgerPositionOf(ring))) ring.arbitration.isDoubted = true;
+}
+
+/**
+ * For a candidate that the record does not list: whether members with more state must still get
+ * their chance. Touches the record if that is due.
+ */
+export function defersTakeOver(step: RingStep): boolean {
+  const { ring, now, timing } = step;
+  const { leader, version, seenAt, touchedAt, isDoubted } = ring.arbitration;
+  const isPlaceholder = leader?.coordinator === UNKNOWN_LEADER.coordinator;
+  const isSecond = isDoubted || (isPlaceholder && ring.ledger === undefined);
+  if (!isSecond && version !== undefined) return false;
+  if (touchedAt === undefined) {
+    // A living leader changes the record within this time, or restores it.
+    if (now >= later(seenAt, timing.silenceMs)) touchRecord(step);
+    return true;
+  }
+  // The others need one silence to miss their leader, and may then have to wait out its leases.
+  return now < later(touchedAt, timing.graceMs + 2 * timing.silenceMs);
+}
+
+/**
+ * Whether this candidate has seen that the record is no longer renewed, and is only waiting for the
+ * leases to end. A rival that began to read later would have to wait longer.
+ */
+export function isAboutToTakeOver({ ring, now, timing }: RingStep): boolean {
+  const { leader, seenAt } = ring.arbitration;
+  if (ring.rule !== "arbiter" || leader === undefined) return false;
+  const silentAt = later(seenAt, timing.silenceMs);
+  return ring.campaignedAt >= silentAt && now < later(silentAt, timing.graceMs);
+}
+
+/**
+ * Whether a leader that finds its record missing may create it again. No candidate takes over within
+ * `silenceMs` of a write, by a clock that may be a fifth faster.
+ */
+export function mayRestoreRecord({ ring, now, timing }: RingStep): boolean {
+  return (
+    now < later(ring.arbitration.wroteAt, (timing.silenceMs * timing.leaseMs) / timing.graceMs)
+  );
+}
+
+/** The value that stands in for a missing record; `undefined` if nothing shows that it was ever held. */
+function placeholderOf({ ring }: RingStep): string | undefined {
+  const { leader, value, version } = ring.arbitration;
+  if (version === undefined && leader?.coordinator === UNKNOWN_LEADER.coordinator) return value;
+  if (leader === undefined && ring.memory.heldUnder !== "arbiter") return undefined;
+  return toAsciiJson({
+    ...UNKNOWN_LEADER,
+    term: Math.max(ring.term, ring.highestTerm, leader?.term ?? 0),
+    ceiling: Math.max(leader?.ceiling ?? 0, ring.ledger?.lastToken ?? 0),
+    // Without `memoryMs`, because later ticks may have vanished with the record.
+    memory: { ...leader?.memory, memoryMs: undefined },
+    // This node has only failed to read. Nothing shows that a node without the database has used the ring.
+    ...(ring.claimsRows && leader === undefined && { sharedAt: 0 }),
+  });
+}

@@ -1,0 +1,70 @@
+/**
+ * The ticks in an arbiter's record. A tick is committed only when the record lists it, so whoever
+ * takes the record over inherits the ticks, also from a cluster that has crashed or was never met.
+ * @see docs/decisions/0060-the-arbiter-record-lists-ticks.md
+ * @module
+ */
+import { encodeUtf8 } from "../../../../core/codec/index.ts";
+import { DAY_MS, later } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { toAsciiJson } from "./arbiter-calls.ts";
+import { MAX_CLAIM_KEY_BYTES, MAX_RECORDED_TICK_BYTES } from "../limits.ts";
+import type { LeaderRecord, RecordedTicks, RingStep } from "../ring-state.ts";
+import { keepTicks, limitMemory, memoryMsOf, takenTick } from "../grants/tick-memory.ts";
+import { TICK_MEMORY_FACTOR, ticksOf } from "../grants/tick-memory.ts";
+
+const PREFIX = "tick:";
+/** The most that one seat, or the brackets of one `ttlMs`, add to a record. */
+const ENTRY_BYTES = 16;
+
+/** The newest ticks of the ledger that fit into a record with this many seats. */
+export function recordTicks(step: RingStep, seats: number): RecordedTicks {
+  const { ring, now } = step;
+  const all = ticksOf(ring.ledger);
+  if (all.length === 0) return { memoryMs: memoryMsOf(step) };
+  const wallMs = Math.floor(ring.wallOrigin + now);
+  const ticks: Record<string, string[]> = {};
+  let room = MAX_RECORDED_TICK_BYTES - seats * ENTRY_BYTES;
+  for (const { key, ttlMs } of all.toReversed()) {
+    const name = key.slice(PREFIX.length);
+    room -= toAsciiJson(name).length + (ttlMs in ticks ? 1 : ENTRY_BYTES);
+    if (room < 0) return { wallMs, ticks };
+    (ticks[ttlMs] ??= []).push(name);
+  }
+  return { memoryMs: memoryMsOf(step), wallMs, ticks };
+}
+
+/**
+ * Takes the ticks of the record that this node has taken over without being listed in it.
+ * @param seenAt since when this node knows that record
+ */
+export function inheritRecord(
+  step: RingStep,
+  record: LeaderRecord | undefined,
+  seenAt: Instant,
+): void {
+  const { ring, now } = step;
+  // The record comes from outside, so nothing in it is trusted to have its type.
+  const { memoryMs, wallMs, ticks } = record?.memory ?? {};
+  const ageMs = typeof wallMs === "number" ? ring.wallOrigin + now - wallMs : 0;
+  for (const [ttl, names] of Object.entries(ticks ?? {})) {
+    const ttlMs = Number(ttl);
+    if (!isDuration(ttlMs) || ttlMs > DAY_MS || ageMs > TICK_MEMORY_FACTOR * ttlMs) continue;
+    const oldestFirst = Array.isArray(names) ? names.filter(isName).toReversed() : [];
+    keepTicks(
+      step,
+      oldestFirst.map((name) => takenTick(PREFIX + name, ttlMs)),
+    );
+  }
+  // If the first read found the record missing or ended, no call has waited for another ring.
+  if (ring.memory.heldUnder === "") return;
+  limitMemory(step, isDuration(memoryMs) ? later(seenAt, -memoryMs) : now);
+}
+
+function isDuration(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) > 0;
+}
+
+function isName(value: unknown): boolean {
+  return typeof value === "string" && encodeUtf8(value).length <= MAX_CLAIM_KEY_BYTES;
+}

@@ -1,0 +1,298 @@
+/**
+ * Elections. A candidate first polls, which binds no voter, and asks for votes only if it would get
+ * them. So a node that is cut off never disturbs a leader (Raft's pre-vote).
+ *
+ *     first attempt    the members of its view; without one, a few members that may know the leader
+ *     later attempts   all members of the cluster; in a large one, only for a founding, a recovery, or after a restart
+ *
+ * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
+ * @module
+ */
+import { earlier, later } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { consultArbiter } from "../arbiter/arbiter-calls.ts";
+import { SKIPPED_TERMS } from "../recovery/later-ledger.ts";
+import { isAhead, viewsOf } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
+import { awaitsLostLease, onLeaseHolderStatus } from "../grants/read-lease.ts";
+import { isAboutToTakeOver, onRivalStatus } from "../arbiter/record-watch.ts";
+import { persist, ledgerPositionOf, sendTo } from "../ring-state.ts";
+import type { Election, RingStep } from "../ring-state.ts";
+import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
+import { awaitsDrop } from "../recovery/roll-call.ts";
+import { announceTo, sendStatus } from "./status-messages.ts";
+import { mayRecover, mayRunOtherwise, rivalsOf, tally } from "./tally.ts";
+import type { ElectionResult } from "./tally.ts";
+import { inheritAnswers, onHolderStatus } from "../grants/tick-memory.ts";
+import type { VoteRequest, RingStatus } from "../wire.ts";
+import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
+
+/** Members that a node asks for the leader. One may be down. */
+const FIRST_CONTACTS = 2;
+
+/**
+ * The election timer has fired: the leader is silent, an attempt has timed out, or a wait is
+ * over.
+ */
+export function campaign(step: RingStep): void {
+  const { ring, cluster, now, timing } = step;
+  if (ring.coordinator !== undefined) return becomeLeaderless(step);
+  if (ring.election !== undefined) return fail(step);
+  if (ring.promise !== undefined) {
+    ring.promise.isCampaignDue = true;
+    ring.campaignAt = ring.promise.endsAt;
+    return;
+  }
+  ring.campaignedAt = now;
+  const { participants } = cluster;
+  const mayFound = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
+  // After a restart, the voters of its ledger may have other names.
+  const knowsVoters = cluster.isLarge && ring.committed !== undefined;
+  const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0 && !knowsVoters;
+  // Members that start together must know each other before they found a ring.
+  const settledAt = later(
+    Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
+    2 * timing.beatMs,
+  );
+  const hasQuorums = isLeased(ring.rule) && ring.rule !== "arbiter";
+  if (ring.ledger === undefined && isWide && hasQuorums && now < settledAt) {
+    ring.campaignAt = later(settledAt, staggerOf(step));
+    return;
+  }
+  requestVotes(step, 0, isWide, isWide ? participants : nearest(step));
+  if (ring.rule === "arbiter" && ring.ledger !== undefined) consultArbiter(step);
+}
+
+/**
+ * Asks for votes without a pre-vote: the leader has handed over, or this node is it and needs
+ * a higher term.
+ */
+export function campaignNow(step: RingStep): void {
+  const { ring } = step;
+  becomeLeaderless(step, step.timing.silenceMs);
+  if (ring.rule !== "arbiter") return requestVotes(step, nextTerm(step), false, nearest(step));
+  ring.arbitration.handedOver = ring.term;
+  consultArbiter(step);
+}
+
+export function onVoteRequest(step: RingStep, from: string, message: VoteRequest): void {
+  const { ring, self, timing } = step;
+  const { attempt, term, position } = message;
+  const own = ledgerPositionOf(ring);
+  const isForeign = own.lineage !== 0 && own.lineage !== position.lineage;
+  const isFit = message.rule === String(ring.rule) && !isAhead(own, position);
+  // A candidate of an older ring has won its pre-vote, so this ring yields.
+  const isVote = isFit && term > ring.term;
+  if (isVote) {
+    if (isForeign) abandonHistory(step, from);
+    if (from !== self) becomeLeaderless(step, timing.silenceMs);
+    ring.term = term;
+    persist(ring);
+  } else if (ring.lead !== undefined) announceTo(step, [from]);
+  else if (isFit && from !== self && ring.coordinator === undefined)
+    yieldToCandidate(step, from, message);
+  if (isVote && ring.promise !== undefined) ring.promise.vote = { candidate: from, term, attempt };
+  else sendStatus(step, from, attempt, isVote);
+}
+
+export function onStatus(step: RingStep, from: string, status: RingStatus): void {
+  const { ring, cluster } = step;
+  const { election } = ring;
+  ring.highestTerm = Math.max(ring.highestTerm, status.term);
+  onHolderStatus(step, status);
+  onRivalStatus(step, status);
+  onLeaseHolderStatus(step, from, status);
+  if (election === undefined || status.attempt !== ring.attempts) return;
+  if (!election.pending.delete(from)) return;
+  election.answers.set(from, status);
+  const { coordinator } = status;
+  if (ring.ledger === undefined && status.position.lineage !== 0 && coordinator === "") {
+    ring.awaited = [];
+    if (status.rule === String(ring.rule))
+      ring.sighted = { name: from, lineage: status.position.lineage };
+  }
+  // A leader answers with its announcement.
+  const isNews = !election.asked.has(coordinator) && cluster.participates(coordinator);
+  if (isNews && election.term === 0) ask(step, election, coordinator);
+}
+
+/** Advances the election if its answers allow that. Returns the result if this node has won. */
+export function countAnswers(step: RingStep): ElectionResult | undefined {
+  const { election, rule } = step.ring;
+  if (election === undefined) return undefined;
+  const result = rule === "arbiter" ? undefined : tally(step, election);
+  if (result !== undefined) {
+    if (election.term >= lowestTerm(step, result, election.startedAt))
+      return awaitsLostLease(step, election, result) ? undefined : result;
+    const term = Math.max(nextTerm(step), lowestTerm(step, result, step.now));
+    requestVotes(
+      step,
+      term,
+      election.isWide,
+      election.asked,
+      rivalsOf(step, election).length === 0,
+    );
+  } else if (election.pending.size > 0) return undefined;
+  else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {
+    requestVotes(step, 0, true, step.cluster.participants);
+  } else fail(step);
+  return undefined;
+}
+
+/**
+ * The voters that a recovery gives up may have reached later terms, and their disks may return. Terms
+ * grow slower than the wall clock's milliseconds, so the recovered ledger is ahead of theirs.
+ * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
+ */
+function lowestTerm({ ring }: RingStep, { type }: ElectionResult, at: Instant): number {
+  if (type !== "recovered") return 1;
+  return Math.max(Math.floor(ring.wallOrigin + at), ledgerPositionOf(ring).term + SKIPPED_TERMS);
+}
+
+export function askAgain(step: RingStep, name: string): void {
+  const { election } = step.ring;
+  if (election !== undefined) ask(step, election, name);
+}
+
+/** A member has come or gone, or was dismissed: the next attempt may succeed. */
+export function reconsider(step: RingStep): void {
+  const { ring, now } = step;
+  if (ring.coordinator !== undefined || ring.election !== undefined || ring.isDormant) return;
+  // A node that has just voted or handed over waits for the outcome.
+  if (ring.campaignAt - now <= step.timing.silenceMs) return;
+  ring.campaignAt = later(now, staggerOf(step));
+}
+
+/** Evidence or a new list from discovery has arrived, for which the last attempt may have failed. */
+export function retrySoon(step: RingStep): void {
+  const { ring, now } = step;
+  if (ring.coordinator !== undefined || ring.election !== undefined || ring.isDormant) return;
+  if (ring.failures > 0)
+    ring.campaignAt = earlier(ring.campaignAt, later(now, 1 + staggerOf(step)));
+}
+
+function requestVotes(
+  step: RingStep,
+  term: number,
+  isWide: boolean,
+  names: Iterable<string>,
+  isUnrivaled = false,
+): void {
+  const { ring, now, timing } = step;
+  const election: Election = {
+    term,
+    isWide,
+    isUnrivaled,
+    startedAt: now,
+    asked: new Set(),
+    pending: new Set(),
+    answers: new Map(),
+  };
+  ring.election = election;
+  ring.attempts++;
+  ring.campaignAt = later(now, Math.min((ring.failures + 2) * timing.beatMs, timing.leaseMs / 2));
+  for (const name of new Set([step.self, ...names])) ask(step, election, name);
+}
+
+function ask(step: RingStep, election: Election, name: string): void {
+  const { ring, cluster } = step;
+  election.asked.add(name);
+  if (name !== step.self && !cluster.participates(name)) return;
+  // A member that refused the connection may be back, so it is asked. Only the pre-vote waits for
+  // it.
+  const isAwaited = election.term === 0 || !cluster.isGone(name);
+  if (isAwaited) election.pending.add(name);
+  const question = {
+    attempt: ring.attempts,
+    rule: String(ring.rule),
+    position: ledgerPositionOf(ring),
+  };
+  sendTo(step, name, { type: "canvass", term: election.term, ...question });
+}
+
+function nearest(step: RingStep): string[] {
+  const { ledger, failures, contacts } = step.ring;
+  if (ledger === undefined) return informants(step);
+  const inView = viewsOf(ledger).flatMap((view) => view.map(({ name }) => name));
+  if (failures === 0 || !step.cluster.isLarge) return inView;
+  // The ledger may be out of date.
+  return [...inView, ...contacts, ...informants(step, inView)];
+}
+
+/** The leader that the node last heard of, or a few members that may know a later one. */
+function informants({ ring, cluster, rng }: RingStep, asked: readonly string[] = []): string[] {
+  const hinted = cluster.hintOf(ring.name)?.coordinator;
+  if (hinted !== undefined && cluster.participates(hinted) && !asked.includes(hinted))
+    return [hinted];
+  const others = cluster.participants;
+  const draw = (): string[] => others.splice(rng.below(others.length), 1);
+  return Array.from({ length: Math.min(FIRST_CONTACTS, others.length) }, draw).flat();
+}
+
+function nextTerm({ ring }: RingStep): number {
+  return Math.max(ring.term, ring.highestTerm) + 1;
+}
+
+function fail(step: RingStep): void {
+  const { ring, now, timing } = step;
+  // Exponential backoff. The cap of 10 only keeps the shift small.
+  const pauseMs = timing.staggerMs * ((1 << Math.min(ring.failures++, 10)) - 1);
+  const longestMs = ring.rule === "arbiter" ? timing.beatMs : timing.leaseMs / 3;
+  const { election } = ring;
+  // The arbiter cannot tell whether the same ring runs under another policy.
+  const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
+  if (isNew && !mayRunOtherwise(step, election)) {
+    inheritAnswers(step, election.answers.values());
+    consultArbiter(step);
+  }
+  if (election !== undefined) askAboutMissing(step, election);
+  ring.unanswered = election?.pending ?? new Set();
+  ring.starting = [...(election?.answers ?? [])]
+    .filter(([, one]) => one.isStarting)
+    .map(([name]) => name);
+  ring.election = undefined;
+  ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
+  step.notify({ type: "ringChanged" });
+}
+
+/** Asks for what could let the next attempt succeed: evidence of exits, and a newer list. */
+function askAboutMissing(step: RingStep, election: Election): void {
+  const { ring } = step;
+  const { answers, isWide } = election;
+  const runs = new Set(Array.from(answers.values(), ({ run }) => run));
+  if (ring.ledger !== undefined) {
+    for (const { name, run, process } of new Set(viewsOf(ring.ledger).flat()))
+      if (process !== undefined && !runs.has(run)) step.inquire(name, process.id);
+  }
+  const witnesses = ring.ledger === undefined ? namedWitnesses(election) : (ring.awaited ?? []);
+  for (const name of isWide ? witnesses : [])
+    for (const process of witnessProcesses(step, election, name)) step.inquire(name, process);
+  const needsList = ring.obstacle !== undefined || (ring.dropsUnlisted && ring.failures > 1);
+  if (needsList || awaitsDrop(step)) step.notify({ type: "listWanted" });
+}
+
+/**
+ * Postpones this node's own campaign for another candidate. That one may be unable to win, so each
+ * node still campaigns at times; the higher its rank, the more rarely.
+ */
+function yieldToCandidate(step: RingStep, from: string, { position }: VoteRequest): void {
+  const { ring, now, timing } = step;
+  const isBetter = isAhead(position, ledgerPositionOf(ring));
+  if (isBetter && ring.ledger === undefined && ring.awaited === undefined) {
+    ring.awaited = [];
+    step.notify({ type: "ringChanged" });
+  }
+  if (ring.election !== undefined && !isBetter && from > step.self) return;
+  if (!isBetter && isAboutToTakeOver(step)) return;
+  // A node without a ledger may only be looking for the leader, and is then no rival.
+  if (position.lineage === 0 && ring.failures === 0) return;
+  if (now >= later(ring.campaignedAt, (rankOf(step) + 1) * timing.leaseMs)) return;
+  const waitMs = isLongLeaderless(step)
+    ? timing.leaseMs
+    : position.lineage === 0
+      ? timing.staggerMs
+      : timing.beatMs;
+  if (ring.election !== undefined) ring.failures++;
+  ring.election = undefined;
+  ring.campaignAt = later(now, waitMs + staggerOf(step));
+}

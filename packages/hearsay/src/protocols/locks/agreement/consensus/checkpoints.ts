@@ -1,0 +1,87 @@
+/**
+ * Compaction of a ledger's records: their protocol copies them into its own store, and they then
+ * leave the ledger.
+ *
+ *     many records ──▶ the leader names the next checkpoint ──▶ all members have kept it ──▶ it is the base
+ *
+ * A node has kept a checkpoint if its store has all records that were committed before. Only such a
+ * node is admitted to the view. So each member has all that was ever committed, in its store or in
+ * its ledger, as with the snapshots of Raft.
+ * @module
+ */
+import { decodeUtf8, encodeUtf8 } from "../../../../core/codec/index.ts";
+import { later } from "../../../../core/kernel/index.ts";
+import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import { exceeds } from "../limits.ts";
+import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingWish } from "../wire.ts";
+
+/** The key of the record that has the checkpoints. */
+export const CHECKPOINTS_KEY = "";
+
+/** Below these limits, records stay in the ledger and need no store. A snapshot stays small. */
+const FEW_RECORDS = 256;
+const FEW_BYTES: number = 32 << 10;
+const NONE: Checkpoints = { base: "", next: "" };
+
+/** Every commit reads the checkpoints, and few commits change them. */
+const decoded = /* @__PURE__ */ new WeakMap<Uint8Array, Checkpoints>();
+
+export function checkpointsOf({ records }: Ledger): Checkpoints {
+  const value = records.get(CHECKPOINTS_KEY);
+  if (value === undefined) return NONE;
+  let checkpoints = decoded.get(value);
+  if (checkpoints === undefined) {
+    const [base = "", next = ""] = decodeUtf8(value).split(" ");
+    decoded.set(value, (checkpoints = { base, next }));
+  }
+  return checkpoints;
+}
+
+/** Whether a node's store has all records that have left the ledger. */
+export function hasKeptBase(ledger: Ledger, { kept }: RingWish): boolean {
+  const { base, next } = checkpointsOf(ledger);
+  return base === "" || kept === base || kept === next;
+}
+
+/** Whether records have left the ledger, and this node has reported no checkpoint. */
+export function lacksStore(ledger: Ledger, { kept }: RingWish): boolean {
+  return kept === undefined && checkpointsOf(ledger).base !== "";
+}
+
+/** The records of the next publication: these writes, after a step towards the next checkpoint. */
+export function nextRecords(
+  { now, timing }: RingStep,
+  lead: LeaderState,
+  ledger: Ledger,
+  view: readonly ViewMember[],
+  writes: readonly LedgerRecord[],
+): readonly LedgerRecord[] {
+  const { checkpoint } = lead;
+  const { base, next } = checkpointsOf(ledger);
+  const records: LedgerRecord[] = [];
+  if (checkpoint.covered !== undefined) {
+    const isKept = ({ name, run }: ViewMember): boolean => {
+      const follower = lead.followers.get(name);
+      return follower?.run === run && follower.wish.kept === next;
+    };
+    if (view.length > 0 && view.every(isKept)) {
+      records.push(recordOf({ base: next, next: "" }));
+      for (const key of checkpoint.covered) records.push({ key, value: undefined });
+      checkpoint.covered = undefined;
+      // A pause, so that a distant node that waits for admission can catch up.
+      checkpoint.dueAt = later(now, timing.beatMs);
+    }
+  } else if (now >= checkpoint.dueAt && exceeds(ledger, FEW_RECORDS, FEW_BYTES)) {
+    checkpoint.series ||= ledger.position.id.toString(36);
+    records.push(recordOf({ base, next: `${checkpoint.series}.${++checkpoint.number}` }));
+    checkpoint.covered = new Set(ledger.records.keys());
+    checkpoint.covered.delete(CHECKPOINTS_KEY);
+  }
+  for (const { key } of writes) checkpoint.covered?.delete(key);
+  return records.concat(writes);
+}
+
+function recordOf({ base, next }: Checkpoints): LedgerRecord {
+  return { key: CHECKPOINTS_KEY, value: encodeUtf8(`${base} ${next}`) };
+}

@@ -1,0 +1,403 @@
+/**
+ * The leader, or leader, of a ring. It publishes one change at a time, and commits it when a
+ * quorum has accepted it. Requests that arrive meanwhile are batched into the next change.
+ * @module
+ */
+import { assertNever, earlier, later, NEVER } from "../../../../core/kernel/index.ts";
+import { areTicksRecorded, keepLeaderRecord, listedSeats } from "../arbiter/arbitration.ts";
+import { campaignNow } from "./candidate.ts";
+import { lacksStore, nextRecords } from "./checkpoints.ts";
+import { takeCommit } from "./follower.ts";
+import {
+  beat,
+  countRound,
+  scheduleExtraRound,
+  isAnswering,
+  isSilent,
+  hasQuorum,
+  unlistedUntil,
+} from "../grants/leases.ts";
+import { snapshotOf, viewsOf } from "./ledger.ts";
+import type { Grant, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { nextGrants } from "../grants/next-grants.ts";
+import { followerOf, nextView, viewChange } from "./next-view.ts";
+import { publish, witnessesOf } from "./leadership.ts";
+import { isLeased, isQuorum } from "./quorums.ts";
+import { sendTo, sendToEach } from "../ring-state.ts";
+import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import { becomeLeaderless, leaveRing } from "./roles.ts";
+import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
+import { votersOf } from "./tally.ts";
+import { forgetHolder } from "../grants/tick-memory.ts";
+import { refuseTries } from "../grants/try-claims.ts";
+import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "../wire.ts";
+
+export function onFollowerMessage(
+  step: RingStep,
+  lead: LeaderState,
+  from: string,
+  message: FollowerMessage,
+): void {
+  if (message.type === "enrol") return enrolFollower(step, lead, from, message);
+  const follower = lead.followers.get(from);
+  if (follower === undefined) return;
+  switch (message.type) {
+    case "accepted":
+      return onAccepted(step, lead, follower, message);
+    case "wish":
+      follower.wish = message.wish;
+      break;
+    case "claim":
+      queueClaim(step, lead, follower, message.claim);
+      break;
+    case "release":
+      follower.claims.delete(message.id);
+      break;
+    default:
+      assertNever(message);
+  }
+  lead.isDue = true;
+}
+
+/** The answer of a member that does not follow this leader. */
+export function onOutsiderStatus(
+  step: RingStep,
+  lead: LeaderState,
+  from: string,
+  status: RingStatus,
+): void {
+  const { ring } = step;
+  lead.isDue = true;
+  if (status.rule !== "" && lead.finalPoll !== undefined) lead.ticks.heirs.add(from);
+  if (status.rule !== String(ring.rule) || !status.wish.isEligible)
+    lead.finalPoll?.pending.delete(from);
+  if (status.rule !== String(ring.rule)) {
+    dropFollower(step, lead, from);
+    if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
+  } else if (status.term <= ring.term) {
+    if (status.attempt === 0 && status.coordinator === "") announceTo(step, [from]);
+  } else if (status.coordinator !== "" && status.coordinator !== step.self) becomeLeaderless(step);
+  else if (lead.committedVersion > 0) campaignNow(step);
+  // Without a pause, two leaders that share a voter but cannot reach each other would raise
+  // the term for ever.
+  else becomeLeaderless(step, step.timing.staggerMs);
+}
+
+/** The follower's session has ended, so messages to it may be lost. It must enrol again. */
+export function dropFollower(step: RingStep, lead: LeaderState, name: string): void {
+  lead.isDue = true;
+  if (!lead.followers.delete(name)) return;
+  lead.reviewAt = earlier(lead.reviewAt, later(step.now, step.timing.staggerMs));
+  step.relink(name);
+}
+
+/** Does the leader's work that the last input or the time has made possible. */
+export function coordinate(step: RingStep, lead: LeaderState): void {
+  const { ring } = step;
+  const ledger = ring.ledger as Ledger;
+  beat(step, lead);
+  if (ring.lead !== lead) return;
+  if (lead.isDue && hasLostQuorum(step, ledger)) return becomeLeaderless(step);
+  if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
+  if (!ring.isCommitted) commit(step, lead, ledger);
+  if (ring.isCommitted && lead.isDue) proceed(step, lead, ledger);
+  if (ring.rule === "arbiter" && ring.lead === lead) keepLeaderRecord(step, lead);
+}
+
+/** Whether so many voters have exited that only a recovery can continue the ring. */
+function hasLostQuorum({ ring: { rule }, cluster }: RingStep, ledger: Ledger): boolean {
+  if (!isLeased(rule) || rule === "arbiter") return false;
+  const hasExited = (member: ViewMember): boolean => cluster.hasExited(member);
+  if (!ledger.members.some(hasExited) && ledger.prior?.some(hasExited) !== true) return false;
+  const remains = (voter: ViewMember): boolean =>
+    !cluster.hasExited(voter) || voter.process?.hasDisk === true;
+  return viewsOf(ledger).some((view) => !isQuorum(rule, votersOf(view, remains)));
+}
+
+function enrolFollower(step: RingStep, lead: LeaderState, name: string, enrol: Enrol): void {
+  const { ring, now } = step;
+  const { seat, run, wish, id, floor, stamp } = enrol;
+  const ledger = ring.ledger as Ledger;
+  const { version } = ledger.position;
+  const follower: Follower = {
+    name,
+    seat,
+    run,
+    wish,
+    version: id === ledger.position.id ? version : 0,
+    round: 0,
+    missedBeats: 0,
+    latest: { stamp, at: now },
+    offer: undefined,
+    granted: undefined,
+    readStamp: -Infinity,
+    claims: new Map(),
+  };
+  for (const claim of enrol.claims) queueClaim(step, lead, follower, claim);
+  lead.followers.set(name, follower);
+  lead.finalPoll?.pending.delete(name);
+  lead.closed.delete(name);
+  lead.floor = Math.max(lead.floor, floor);
+  lead.ticks.offered = lead.ticks.offered.concat(enrol.ticks).slice(-MAX_GRANTS);
+  lead.strangersFloor = Math.max(lead.strangersFloor, enrol.strangersFloor);
+  lead.isDue = true;
+  step.relink(name);
+  if (follower.version === 0) {
+    const { opening } = lead;
+    const isNext = opening?.baseId === id && opening.position.version === version;
+    sendTo(step, name, { type: "publish", change: isNext ? opening : snapshotOf(ledger) });
+  }
+  if (ring.isCommitted) sendTo(step, name, { type: "commit", version, isPriorOnly: false });
+  scheduleExtraRound(step, lead, follower);
+}
+
+function queueClaim(
+  { now }: RingStep,
+  lead: LeaderState,
+  { claims }: Follower,
+  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry }: ReportedClaim,
+): void {
+  const since = later(now, -waitedMs);
+  claims.set(id, { id, key, ttlMs, replaces, rebalances, token, isTry, since });
+  lead.hasTries ||= isTry === true;
+}
+
+function onAccepted(
+  step: RingStep,
+  lead: LeaderState,
+  follower: Follower,
+  accepted: Accepted,
+): void {
+  const { version, round, stamp, readStamp } = accepted;
+  const isAwaited = lead.reweighedIn.size > 0 || !step.ring.told.isEligible;
+  const wasSilent = !isAnswering(follower);
+  if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
+  follower.version = Math.max(follower.version, version);
+  follower.round = Math.max(follower.round, Math.min(round, lead.round));
+  follower.missedBeats = 0;
+  follower.latest = { stamp, at: step.now };
+  if (readStamp !== undefined && readStamp <= step.now) follower.readStamp = readStamp;
+  countRound(step, lead, follower.round);
+  if (wasSilent) scheduleExtraRound(step, lead, follower);
+}
+
+function commit(step: RingStep, lead: LeaderState, ledger: Ledger): void {
+  const { ring } = step;
+  const { version } = ledger.position;
+  const hasAccepted = (follower: Follower): boolean => follower.version >= version;
+  // The leader's answer to itself proves that its disk has the ledger.
+  if ((lead.followers.get(step.self)?.version ?? 0) < version) return;
+  const isChosen =
+    ring.rule === "arbiter"
+      ? isWithAllListed(step, lead, hasAccepted)
+      : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, ledger, hasAccepted);
+  if (!isChosen) {
+    // A leaving leader may exit before the new voters answer. They could then never get the
+    // votes of the previous view.
+    const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
+    if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [ledger.prior ?? ledger.members])) return;
+    lead.isPriorCommitSent = true;
+  } else {
+    lead.committedVersion = version;
+    lead.opening = undefined;
+    lead.isDue = true;
+    takeCommit(step);
+    for (const id of lead.writing.splice(0))
+      step.notify({ type: "recorded", id, isCommitted: true });
+  }
+  const waiting: string[] = [];
+  for (const { name, earlyVersion } of lead.followers.values())
+    if (name !== step.self && earlyVersion !== version) waiting.push(name);
+  sendToEach(step, waiting, { type: "commit", version, isPriorOnly: !isChosen });
+}
+
+/**
+ * Half of the voters can be a quorum, such as the older of two. A commit still waits for one more
+ * voter while any answers, so that it survives the crash of that half.
+ */
+function awaitsOtherHalf(
+  step: RingStep,
+  lead: LeaderState,
+  { members }: Ledger,
+  hasAccepted: (one: Follower) => boolean,
+): boolean {
+  const voters = members.filter(({ isVoter }) => isVoter);
+  if (voters.length % 2 === 1) return false;
+  const lacking = voters.filter((member) => {
+    const follower = followerOf(lead, member);
+    return follower === undefined || !hasAccepted(follower);
+  });
+  if (!isLeased(step.ring.rule) || 2 * lacking.length !== voters.length) return false;
+  return lacking.some((member) => lead.followers.has(member.name) && !isSilent(step, lead, member));
+}
+
+/** The leader's own lease proves that no unlisted seat has taken over the record. */
+function isWithAllListed(
+  step: RingStep,
+  lead: LeaderState,
+  passes: (one: Follower) => boolean,
+): boolean {
+  if (step.ring.leaseUntil === undefined || !areTicksRecorded(lead)) return false;
+  const missing = listedSeats(step);
+  for (const follower of lead.followers.values())
+    if (passes(follower)) missing.delete(follower.seat);
+  return missing.size === 0;
+}
+
+/**
+ * The ledger is committed: releases the followers that leave, and publishes the next change, if
+ * there is one.
+ */
+function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
+  const { ring, cluster, self } = step;
+  if (ledger.members.length === 0) return announceRingEnd(step, lead);
+  lead.isDue = false;
+  for (const { name, run, seat, wish } of lead.followers.values()) {
+    if (!wish.isClosing || name === self || ledger.members.some((member) => member.run === run))
+      continue;
+    // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
+    if (ledger.members.some((member) => member.isVoter && member.seat === seat)) continue;
+    sendTo(step, name, { type: "farewell" });
+    dropFollower(step, lead, name);
+  }
+  renewWitnesses(step, lead);
+  const isUnfit = !ring.told.isEligible || lacksStore(ledger, ring.told);
+  if (isUnfit && lead.writes.length === 0 && handOver(step, lead, ledger)) return;
+  // If only a minority accepted a change, its ledgers would be ahead of those of all electable
+  // members.
+  if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
+    if (lead.beats > 1) return;
+  }
+  const view = nextView(step, lead, ledger);
+  if (view.length > 0) lead.finalPoll = undefined;
+  else if (awaitsSuccessor(step, lead, ledger)) return;
+  const { members, removed } = viewChange(ledger.members, view);
+  const { changes, lastToken } = nextGrants(step, lead, ledger, view);
+  refuseTries(step, lead, ledger, changes);
+  const elders = cluster.oldMembers;
+  const writes = lead.writes.splice(0);
+  const written: LedgerRecord[] = [];
+  for (const write of writes) for (const record of write.records) written.push(record);
+  const records = nextRecords(step, lead, ledger, view, written);
+  const isSame =
+    members.length + removed.length + changes.size + writes.length + records.length === 0;
+  if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
+  for (const run of removed) lead.reweighedIn.delete(run);
+  const grants: Grant[] = [];
+  const released: string[] = [];
+  for (const [key, grant] of changes) {
+    if (grant === undefined) released.push(key);
+    else grants.push(grant);
+  }
+  lead.writing = writes.map(({ id }) => id);
+  publish(step, lead, {
+    members,
+    removed,
+    grants,
+    released,
+    records,
+    lastToken,
+    elders,
+  });
+}
+
+function renewWitnesses(step: RingStep, lead: LeaderState): void {
+  const witnesses = witnessesOf(step);
+  const known = lead.witnesses;
+  const isSame = (field: "witnesses" | "processes"): boolean =>
+    witnesses[field].length === known[field].length &&
+    witnesses[field].every((value, i) => value === known[field][i]);
+  if (isSame("witnesses") && isSame("processes") && witnesses.wantsVoters === known.wantsVoters)
+    return;
+  lead.witnesses = witnesses;
+  announceToAll(step, new Set());
+}
+
+/**
+ * Transfers leadership to the youngest member that has the ledger: a rolling deployment replaces it
+ * last.
+ */
+function handOver(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+  const { members, position, grants } = ledger;
+  // First publish this node's releases. Otherwise its successor would count a returned tick as run.
+  if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
+    return false;
+  if (isLeavingPair(step, members)) return false;
+  const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.leader?.seats : undefined;
+  const successor = members.findLast((member) => {
+    const follower = followerOf(lead, member);
+    if (follower === undefined || listed?.includes(member.seat) === false) return false;
+    if (step.ring.told.isEligible && lacksStore(ledger, follower.wish)) return false;
+    return (
+      member.name !== step.self && follower.wish.isEligible && follower.version >= position.version
+    );
+  });
+  if (successor === undefined) return false;
+  sendTo(step, successor.name, { type: "takeOver" });
+  becomeLeaderless(step, step.timing.beatMs);
+  return true;
+}
+
+/**
+ * Whether this node closes as the one of two voters that is a quorum by itself. It then commits its
+ * own removal first, which the other voter can complete even if it is blocked until this node has exited.
+ */
+function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
+  const own = votersOf(members, ({ run }) => run === ring.run);
+  return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
+}
+
+/** Asks members that have not enrolled whether they still have the ring open. */
+function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): void {
+  const { ring, cluster, now, timing } = step;
+  const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
+  const names = absent.map(({ name }) => name).filter((name) => cluster.participates(name));
+  for (const { name, process } of absent) if (process !== undefined) step.inquire(name, process.id);
+  const isFirst = lead.reviewAt === lead.electedAt;
+  lead.isDue = true;
+  lead.reviewAt =
+    names.length === 0 ? NEVER : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.beatMs);
+  const until = unlistedUntil(lead, timing);
+  if (!isLeased(ring.rule) && !ring.isCommitted && now < until) {
+    lead.reviewAt = earlier(lead.reviewAt, until);
+  }
+  for (const [run, endsAt] of lead.leasesEndAt) if (endsAt <= now) lead.leasesEndAt.delete(run);
+  for (const name of lead.closed)
+    if (members.every((one) => one.name !== name)) lead.closed.delete(name);
+  if (isFirst) return;
+  askStatus(step, names);
+}
+
+/**
+ * Whether the last member must wait for a successor. The ring's ticks and records would end with
+ * the ring, so the leader asks all members of the cluster whether one has just opened it. It
+ * waits one beat at most: a voter that exits without being removed would halt the ring.
+ */
+function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }: Ledger): boolean {
+  const { cluster, now, timing } = step;
+  if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
+  if (lead.finalPoll === undefined) {
+    const asked = cluster.participants.filter((name) => !lead.followers.has(name));
+    askStatus(step, asked);
+    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
+  }
+  const { pending, endsAt } = lead.finalPoll;
+  const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
+  const hasCandidate = [...lead.followers.values()].some(({ wish }) => wish.isEligible);
+  if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
+  lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  return true;
+}
+
+/** The view without members is committed. The next node that opens the ring founds it again. */
+function announceRingEnd(step: RingStep, lead: LeaderState): void {
+  const { ring, cluster } = step;
+  if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;
+  const others = new Set([...cluster.participants, ...lead.followers.keys()]);
+  others.delete(step.self);
+  announceTo(step, others, true);
+  cluster.forgetHint(ring.name);
+  leaveRing(step);
+  forgetHolder(step);
+}

@@ -1,0 +1,232 @@
+/**
+ * How a candidate becomes the leader, and how the leader publishes a ledger.
+ * @module
+ */
+import { later, NEVER } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
+import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
+import { takeChange } from "./follower.ts";
+import { emptyLedger, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
+import type { LedgerChange, ViewMember } from "./ledger.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { isLeased } from "./quorums.ts";
+import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
+import type { Election, LeaderState, Follower, RingStep } from "../ring-state.ts";
+import { wantsVoters } from "./standby-voters.ts";
+import { announceTo, announceToAll } from "./status-messages.ts";
+import { supportersOf } from "./tally.ts";
+import type { ElectionResult } from "./tally.ts";
+import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
+import { NO_WITNESSES } from "../wire.ts";
+import type { Witnesses } from "../wire.ts";
+
+/** What a publication changes. */
+export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
+
+interface TermStart {
+  /** When all leases of earlier terms have ended. */
+  readonly leasesEndAt: Instant;
+  /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
+  readonly members?: readonly ViewMember[];
+  /** The view that must also accept `members`, if the ring resumes. */
+  readonly prior?: readonly ViewMember[] | undefined;
+  /** See `LeaderState.grantsAt`. */
+  readonly grantsAt?: Instant;
+}
+
+/**
+ * Voters that an announcement names. One voter is enough to prevent a second bootstrap of the ring,
+ * but some voters may leave.
+ */
+const MAX_WITNESSES = 5;
+
+/** With an arbiter there is only one history. */
+const ARBITRATED_LINEAGE = 1;
+
+export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
+  const { ring, now, timing } = step;
+  const supporters = [...supportersOf(step, election)];
+  const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
+  const inherited = { leasesEndAt: later(now, leasesMs) };
+  if (result.type === "elected") {
+    // A supporter that has given up another ring may still be ending that ring's jobs and locks.
+    const strangers = supporters.filter(([, { position }]) => position.lineage === 0);
+    const grantsAt = later(now, Math.max(0, ...strangers.map(([, status]) => status.leasesMs)));
+    return startLeadership(step, { ...inherited, grantsAt });
+  }
+  const before = ring.ledger?.members ?? [];
+  // A process that has given up its ledger votes with a new seat.
+  const seats = new Map(supporters.map(([, { run, seat }]) => [run, seat]));
+  const remaining = before.map((member) => {
+    return {
+      ...member,
+      seat: seats.get(member.run) ?? member.seat,
+      isVoter: seats.has(member.run),
+    };
+  });
+  const hasRemaining = remaining.some(({ isVoter }) => isVoter);
+  const newcomers = supporters
+    .filter(
+      ([name, { wish }]) =>
+        wish.isEligible || (name === step.self && !hasRemaining && before.length > 0),
+    )
+    .filter(([, { run }]) => before.every((member) => member.run !== run))
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, { seat, run, wish }]) => {
+      const settledWeight = before.length === 0 ? wish.weight : 0;
+      const { weight, process } = wish;
+      return { name, seat, run, weight, settledWeight, isVoter: true, process };
+    });
+  if (result.type === "resumed")
+    return startLeadership(step, { ...inherited, members: newcomers, prior: ring.ledger?.prior });
+  const { loss } = result;
+  if (loss !== undefined) {
+    step.notify({ type: "ringMemoryLost", ...loss });
+    ring.sighted = undefined;
+    limitMemory(step, now);
+  }
+  // Voters that lost their state cannot report the leases that they helped to grant. All such
+  // leases end within `graceMs`.
+  const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
+  inheritAnswers(step, election.answers.values());
+  const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
+  startLeadership(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers] });
+}
+
+/**
+ * Whether the lost voters can have left no work behind. A member with external work gets no grant
+ * before all members know of it (`next-grants.ts`), and this node's lease proves that it is a member.
+ */
+function hasNoExternalWork({ ring: { ledger, leaseUntil } }: RingStep): boolean {
+  if (ledger === undefined || leaseUntil === undefined) return false;
+  return viewsOf(ledger)
+    .flat()
+    .every(({ process }) => process?.hasExternalWork === false);
+}
+
+/**
+ * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
+ * that the ledger is the latest.
+ */
+export function startLeadership(step: RingStep, start: TermStart): void {
+  const { ring, cluster, now } = step;
+  const { members } = start;
+  const near = new Set(ring.election?.asked);
+  ring.election = undefined;
+  ring.campaignAt = NEVER;
+  ring.lead = newLead(now, start, ring.floor, isLeased(ring.rule));
+  const ledger = ring.ledger ?? emptyLedger();
+  // An earlier leader may have crashed before the arbiter had its last ticks.
+  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) ring.lead.ticks.granted = 1;
+  const elders = cluster.oldMembers;
+  if (members === undefined) {
+    const { lastToken, prior } = ledger;
+    const none = { members: [], removed: [], grants: [], released: [], records: [] };
+    publish(step, ring.lead, { ...none, lastToken, elders }, prior);
+  } else {
+    const founded = ring.rule === "arbiter" ? ARBITRATED_LINEAGE : drawTimed(step);
+    const { lineage, version } = ledger.position;
+    const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
+    const position = { lineage: lineage === 0 ? founded : lineage, ...next };
+    for (const tick of ring.ticks) {
+      if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
+      else limitMemory(step, now);
+    }
+    // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
+    // admitted.
+    if (start.prior === undefined && lacksStore(ledger, ring.told))
+      setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
+    const prior = start.prior ?? members;
+    takeChange(step, { ...snapshotOf(ledger), position, members, prior, elders });
+  }
+  ring.lead.witnesses = witnessesOf(step);
+  for (const { name } of ledger.members) near.add(name);
+  announceTo(step, [step.self]);
+  announceToAll(step, near);
+}
+
+export function publish(
+  step: RingStep,
+  lead: LeaderState,
+  edit: LedgerEdit,
+  prior?: readonly ViewMember[],
+): void {
+  const { ring } = step;
+  const { lineage, version, id: baseId } = ledgerPositionOf(ring);
+  const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
+  const change = { position, baseId, prior, ...edit };
+  const isContended = passesLock(ring.ledger, change);
+  takeChange(step, change);
+  lead.isPriorCommitSent = false;
+  if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
+    lead.ticks.granted = position.version;
+  if (lead.committedVersion === 0) lead.opening = change;
+  const commitsEarly = earlyCommitTest(step, lead, change);
+  const early: Follower[] = [];
+  const others: string[] = [];
+  for (const follower of lead.followers.values()) {
+    if (commitsEarly?.(follower) === true) {
+      follower.earlyVersion = position.version;
+      early.push(follower);
+    } else others.push(follower.name);
+  }
+  const bystanders = isContended ? bystandersOf(early, change) : undefined;
+  const names = early.map(({ name }) => name);
+  sendToEach(step, names, { type: "publish", change, completesQuorum: true }, bystanders);
+  sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
+}
+
+/** The voters that announcements name, so that a ring with quorums is not founded twice. */
+export function witnessesOf({ ring }: RingStep): Witnesses {
+  const { rule, ledger } = ring;
+  if (rule === "all" || rule === "arbiter" || ledger === undefined) return NO_WITNESSES;
+  const voters = ledger.members.filter(({ isVoter }) => isVoter).slice(0, MAX_WITNESSES);
+  return {
+    witnesses: voters.map(({ name }) => name),
+    processes: voters.map(({ process }) => (process?.hasDisk === false ? process.id : "")),
+    wantsVoters: wantsVoters(ring, voters),
+  };
+}
+
+function newLead(
+  now: Instant,
+  { leasesEndAt: inheritedEndAt, grantsAt = now }: TermStart,
+  floor: number,
+  hasBeats: boolean,
+): LeaderState {
+  return {
+    electedAt: now,
+    followers: new Map(),
+    closed: new Set(),
+    opening: undefined,
+    committedVersion: 0,
+    isDue: true,
+    isPriorCommitSent: false,
+    reviewAt: now,
+    witnesses: NO_WITNESSES,
+    hasTries: false,
+    floor,
+    strangersFloor: 0,
+    reweighedIn: new Map(),
+    ticksEndAt: new Map(),
+    ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
+    writes: [],
+    writing: [],
+    checkpoint: { series: "", number: 0, covered: undefined, dueAt: now },
+    round: 0,
+    confirmedRound: 0,
+    leasedRound: 0,
+    beats: 0,
+    unconfirmedBeats: 0,
+    beatAt: hasBeats ? now : NEVER,
+    extraRoundAt: NEVER,
+    readBeats: 0,
+    promisesEndAt: now,
+    finalPoll: undefined,
+    admitsAt: -Infinity as Instant,
+    grantsAt,
+    inheritedEndAt,
+    leasesEndAt: new Map(),
+  };
+}

@@ -1,0 +1,183 @@
+/**
+ * What the members of a ring agree on: its view, its grants, and records of other protocols.
+ *
+ * The leader publishes one change at a time. A node has only the latest ledger that it has accepted, as in Elasticsearch's
+ * cluster coordination; there is no log.
+ * @module
+ */
+
+/** What follows when the process of a member exits. */
+export interface MemberProcess {
+  /** Evidence of an exit names this id. */
+  readonly id: string;
+  /** Its votes are on a disk, so another process may return with them. */
+  readonly hasDisk: boolean;
+  /** Work under its leases can continue after it has exited, as that of an agent's clients does. */
+  readonly hasExternalWork: boolean;
+}
+
+/** One process in a view. */
+export interface ViewMember {
+  readonly name: string;
+  /**
+   * The voter's id. It lasts as long as its votes are remembered: with a disk, beyond the process
+   * and its name.
+   */
+  readonly seat: number;
+  /** Identifies the holder of leases and grants: one opening of the ring in one process. */
+  readonly run: number;
+  readonly weight: number;
+  /** The weight that all members are known to have accepted; 0 for a newcomer. */
+  readonly settledWeight: number;
+  /** A silent member loses its vote at once, and its keys only when its lease has ended. */
+  readonly isVoter: boolean;
+  /** Missing if the member runs 0.3, or if a leader of 0.3 has admitted it. */
+  readonly process?: MemberProcess | undefined;
+}
+
+/** A job, a lock or a tick that was granted to one claim. `token` is its fencing token. */
+export interface Grant {
+  readonly key: string;
+  readonly run: number;
+  readonly claim: number;
+  readonly token: number;
+  /** How long a tick is remembered; 0 for jobs and locks. */
+  readonly ttlMs: number;
+  /** The holder is asked to end its work and release it. */
+  readonly isRecalled: boolean;
+  /** The tick has run, or may have. */
+  readonly isTaken: boolean;
+}
+
+/** A value of another protocol; `undefined` removes it. */
+export interface LedgerRecord {
+  readonly key: string;
+  readonly value: Uint8Array | undefined;
+}
+
+/** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
+export interface Checkpoints {
+  /** Records from before it have left the ledger. */
+  readonly base: string;
+  readonly next: string;
+}
+
+/** The place of a ledger in the history of its ring. */
+export interface LedgerPosition {
+  /**
+   * When the ring was founded, with some random bits. If a split brain has founded a ring twice,
+   * the older one goes on.
+   */
+  readonly lineage: number;
+  readonly term: number;
+  readonly version: number;
+  /**
+   * Random for each publication: under the policy `all`, two sides can reach the same term and
+   * version.
+   */
+  readonly id: number;
+}
+
+export interface Ledger {
+  position: LedgerPosition;
+  /** The oldest first. The array is replaced, never changed. */
+  members: readonly ViewMember[];
+  /**
+   * The previous view, until this ledger is known to be committed. Until then both need a quorum
+   * (joint consensus).
+   */
+  prior: readonly ViewMember[] | undefined;
+  readonly grants: Map<string, Grant>;
+  /** Change it only with `setRecord`. */
+  readonly records: Map<string, Uint8Array>;
+  /** The bytes of all values in `records`. */
+  recordBytes: number;
+  lastToken: number;
+  /** Living members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
+  elders: readonly string[];
+}
+
+/** The difference from the ledger with the id `baseId`; a whole ledger if that is 0. */
+export interface LedgerChange {
+  readonly position: LedgerPosition;
+  readonly baseId: number;
+  /** Given unless it is the view of the base. */
+  readonly prior: readonly ViewMember[] | undefined;
+  /** New members, and new states of others. */
+  readonly members: readonly ViewMember[];
+  /** Runs that are no members any more. */
+  readonly removed: readonly number[];
+  readonly grants: readonly Grant[];
+  readonly released: readonly string[];
+  readonly records: readonly LedgerRecord[];
+  readonly lastToken: number;
+  readonly elders: readonly string[];
+}
+
+/** The name of a map's ring is this prefix and the name of its store. */
+export const MAP_RING_PREFIX = "hearsay.maps/";
+
+export const NO_POSITION: LedgerPosition = { lineage: 0, term: 0, version: 0, id: 0 };
+
+export function emptyLedger(): Ledger {
+  return {
+    position: NO_POSITION,
+    members: [],
+    prior: undefined,
+    grants: new Map(),
+    records: new Map(),
+    recordBytes: 0,
+    lastToken: 0,
+    elders: [],
+  };
+}
+
+/** Changes a ledger in place, and returns it. */
+export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
+  ledger.prior = change.prior ?? ledger.members;
+  if (change.members.length + change.removed.length > 0) {
+    const members = new Map(ledger.members.map((member) => [member.run, member]));
+    for (const run of change.removed) members.delete(run);
+    for (const member of change.members) members.set(member.run, member);
+    ledger.members = [...members.values()];
+  }
+  for (const key of change.released) ledger.grants.delete(key);
+  for (const grant of change.grants) ledger.grants.set(grant.key, grant);
+  for (const record of change.records) setRecord(ledger, record);
+  ledger.position = change.position;
+  ledger.lastToken = change.lastToken;
+  ledger.elders = change.elders;
+  return ledger;
+}
+
+export function setRecord(ledger: Ledger, { key, value }: LedgerRecord): void {
+  ledger.recordBytes += (value?.length ?? 0) - (ledger.records.get(key)?.length ?? 0);
+  if (value === undefined) ledger.records.delete(key);
+  else ledger.records.set(key, value);
+}
+
+/** A snapshot, for a node that lacks the previous ledger. */
+export function snapshotOf(ledger: Ledger): LedgerChange {
+  const { position, members, lastToken, elders } = ledger;
+  const grants = [...ledger.grants.values()];
+  const records = Array.from(ledger.records, ([key, value]) => ({ key, value }));
+  const prior = ledger.prior ?? members;
+  const none = { baseId: 0, removed: [], released: [] };
+  return { ...none, position, prior, members, grants, records, lastToken, elders };
+}
+
+/** The views that must each give a quorum. */
+export function viewsOf({ members, prior }: Ledger): (readonly ViewMember[])[] {
+  return prior === undefined || prior === members ? [members] : [members, prior];
+}
+
+/** Whether a node at `one` must not lose its ledger to a node at `other`. */
+export function isAhead(one: LedgerPosition, other: LedgerPosition): boolean {
+  if (one.lineage === 0 || other.lineage === 0) return one.lineage !== 0;
+  if (one.lineage !== other.lineage) return one.lineage < other.lineage;
+  return one.term === other.term ? one.version > other.version : one.term > other.term;
+}
+
+export function isOfLaterTerm(one: LedgerPosition, other: LedgerPosition): boolean {
+  return one.lineage === other.lineage && one.term > other.term;
+}

@@ -1,0 +1,169 @@
+/**
+ * The view that the leader proposes next.
+ *
+ * - A member that joins votes at once. It gets its keys when all members have accepted a view with
+ *   it, because they have then given up those keys.
+ * - A silent member loses its vote at once, so that killed members do not use up the quorum. It
+ *   loses its keys when its lease ends, or at once if its process has certainly exited.
+ * - A member that leaves is removed at once: it stopped acting before it asked.
+ *
+ * @module
+ */
+import { earlier, later } from "../../../../core/kernel/index.ts";
+import { hasKeptBase } from "./checkpoints.ts";
+import {
+  meetsFixedQuorum,
+  isAnswering,
+  isSilent,
+  leaseEndOf,
+  unlistedUntil,
+} from "../grants/leases.ts";
+import { MAP_RING_PREFIX } from "./ledger.ts";
+import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
+import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import { FEW_FOLLOWERS } from "../timing.ts";
+
+/** Returns `ledger.members` itself in steady state, so that locks and updates compare no views. */
+export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): readonly ViewMember[] {
+  const { members } = ledger;
+  if (members.length === lead.followers.size && members.every((one) => isSettled(step, lead, one)))
+    return members;
+  // Below a fixed quorum no member acts. The view then keeps its voters, because any of them can
+  // restore the quorum.
+  const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
+  const remaining = ledger.members.filter((member) => {
+    const follower = followerOf(lead, member);
+    if (follower !== undefined && !follower.wish.isEligible) return false;
+    return !(mayShrink && mayEvict(step, lead, member));
+  });
+  const accepted = remaining.map((member) => followerOf(lead, member)?.version ?? 0);
+  const settledVersion = Math.min(...accepted);
+  const view = remaining.map((member) => {
+    const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
+    // A new leader gives members time to enrol. That must not bring back the vote of one that is cut off.
+    const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
+    const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
+    const next = withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
+    // A process that has given up its ledger votes with a new seat.
+    const follower = followerOf(lead, member);
+    if (follower === undefined) return next;
+    const { seat, wish } = follower;
+    const isSame = seat === member.seat && wish.process?.id === member.process?.id;
+    return isSame ? next : { ...next, seat, process: wish.process };
+  });
+  admit(step, lead, ledger, view);
+  if (view.some(({ isVoter }) => isVoter)) return view;
+  // Absent members may never return, and must not become the only voters. Those that leave stay until their leases have ended.
+  const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
+  if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing) return [...ledger.members];
+  // Starts from the unchanged members, so that a vote that was removed and restored is no change.
+  return remaining.map((member) => withVote(member, true));
+}
+
+/** Whether a member is a voter that answers, and is what its follower wishes to be. */
+function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boolean {
+  const follower = followerOf(lead, member);
+  if (follower === undefined || !member.isVoter || isSilent(step, lead, member)) return false;
+  const { isEligible, weight, process } = follower.wish;
+  const hasWeight = weight === member.weight && weight === member.settledWeight;
+  return (
+    isEligible && hasWeight && follower.seat === member.seat && process?.id === member.process?.id
+  );
+}
+
+/** The new or changed members of a view, and the runs that it no longer has. */
+export function viewChange(
+  before: readonly ViewMember[],
+  view: readonly ViewMember[],
+): Pick<LedgerChange, "members" | "removed"> {
+  if (view === before) return { members: [], removed: [] };
+  const [known, runs] = [new Set(before), new Set(view.map(({ run }) => run))];
+  return {
+    members: view.filter((member) => !known.has(member)),
+    removed: before.map(({ run }) => run).filter((run) => !runs.has(run)),
+  };
+}
+
+/** The same object if nothing changes: only changed members are published. */
+function withVote(member: ViewMember, isVoter: boolean): ViewMember {
+  return isVoter === member.isVoter ? member : { ...member, isVoter };
+}
+
+export function followerOf(lead: LeaderState, { name, run }: ViewMember): Follower | undefined {
+  const follower = lead.followers.get(name);
+  return follower?.run === run ? follower : undefined;
+}
+
+/** Whether a member may be removed, so that others take over its keys and grants. */
+function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolean {
+  const { ring, cluster, now, timing } = step;
+  const { name, run } = member;
+  if (cluster.hasExited(member) && member.process?.hasExternalWork === false) return true;
+  let endsAt = leaseEndOf(lead, run);
+  if (isLeased(ring.rule)) {
+    // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to end.
+    const isUrgent = ring.told.isClosing && ring.name.startsWith(MAP_RING_PREFIX);
+    const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.living.has(name));
+    if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
+    if (isUrgent) return true;
+  } else {
+    if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
+    if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;
+    if (cluster.living.has(name)) return false;
+    endsAt = unlistedUntil(lead, timing);
+  }
+  if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  return now >= endsAt;
+}
+
+/** A weight changes in two steps. In between, the member uses the smaller one, and all others leave it the greater one. */
+function reweigh(
+  lead: LeaderState,
+  ledger: Ledger,
+  member: ViewMember,
+  settledVersion: number,
+): ViewMember {
+  const { run, weight, settledWeight } = member;
+  if (weight !== settledWeight) {
+    const changedIn = lead.reweighedIn.get(run) ?? ledger.position.version;
+    lead.reweighedIn.set(run, changedIn);
+    if (settledVersion < changedIn) return member;
+    lead.reweighedIn.delete(run);
+    return { ...member, settledWeight: weight };
+  }
+  const wished = followerOf(lead, member)?.wish.weight ?? weight;
+  return wished === weight || !(wished >= 0) ? member : { ...member, weight: wished };
+}
+
+function admit(
+  { cluster, now, timing }: RingStep,
+  lead: LeaderState,
+  ledger: Ledger,
+  view: ViewMember[],
+): void {
+  const runs = new Set(ledger.members.map(({ run }) => run));
+  const before = view.length;
+  for (const follower of lead.followers.values()) {
+    const { name, seat, run, wish } = follower;
+    if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
+      continue;
+    if (cluster.hasExited(wish)) continue;
+    // A process with the seat of a member runs on its disk, and so has its store, too.
+    if (!hasKeptBase(ledger, wish) && ledger.members.every((one) => one.seat !== seat)) continue;
+    const former = view.findIndex((member) => member.seat === seat && member.isVoter);
+    const holder = view[former];
+    // Two processes with copies of one disk must not vote twice.
+    if (holder !== undefined && followerOf(lead, holder) !== undefined) continue;
+    if (now < lead.admitsAt) {
+      lead.reviewAt = earlier(lead.reviewAt, lead.admitsAt);
+      return;
+    }
+    if (holder !== undefined) view[former] = { ...holder, isVoter: false };
+    const { weight, process } = wish;
+    view.push({ name, seat, run, weight, settledWeight: 0, isVoter: true, process });
+  }
+  // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
+  if (view.length > before && lead.followers.size > FEW_FOLLOWERS)
+    lead.admitsAt = later(now, timing.staggerMs);
+}

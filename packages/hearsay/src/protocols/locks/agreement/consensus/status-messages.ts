@@ -1,0 +1,126 @@
+/**
+ * The messages about a ring that go to any member: a node's status, and the leader's
+ * announcement.
+ * @module
+ */
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { MAX_DIRECT } from "../../../../core/multicast/index.ts";
+import { NO_POSITION } from "./ledger.ts";
+import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/tick-memory.ts";
+import type { AgreementTiming } from "../timing.ts";
+import { NO_WITNESSES } from "../wire.ts";
+import type { Notice, RingStatus } from "../wire.ts";
+import { knownWitnesses } from "../recovery/witnesses.ts";
+
+/**
+ * For so many lease times after its start, a process may still be opening its rings. A longer time
+ * delays recovery.
+ */
+const STARTING_LEASES = 2;
+
+/** @param attempt of the vote request that it answers; 0 if it answers none */
+export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
+  const { ring, cluster, now } = step;
+  const { seat, formerSeat, run, told: wish } = ring;
+  sendTo(step, to, {
+    type: "status",
+    attempt,
+    rule: String(ring.rule),
+    isVote,
+    position: ledgerPositionOf(ring),
+    seat,
+    formerSeat,
+    run,
+    wish,
+    leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
+    coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
+    ...knownWitnesses(cluster, ring.name),
+    isStarting: false,
+    // With an arbiter there are no votes.
+    ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
+    memoryMs: reportedMemoryMs(step),
+    floor: reportedFloor(step),
+  });
+}
+
+/** Asks members for their status, outside any election. */
+export function askStatus(step: RingStep, names: Iterable<string>): void {
+  const { ring } = step;
+  const question = {
+    term: 0,
+    attempt: 0,
+    rule: String(ring.rule),
+    position: ledgerPositionOf(ring),
+  };
+  for (const name of names) sendTo(step, name, { type: "canvass", ...question });
+}
+
+/** The answer of a node that does not have the ring open. */
+export function closedStatus(
+  ring: string,
+  attempt: number,
+  cluster: ClusterState,
+  timing: AgreementTiming,
+  now: Instant,
+): RingStatus {
+  return {
+    type: "status",
+    ring,
+    term: 0,
+    attempt,
+    rule: "",
+    isVote: false,
+    position: NO_POSITION,
+    seat: 0,
+    formerSeat: 0,
+    run: 0,
+    wish: { isEligible: false, weight: 0, isClosing: false },
+    leasesMs: 0,
+    coordinator: cluster.hintOf(ring)?.coordinator ?? "",
+    ...knownWitnesses(cluster, ring),
+    isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
+    ticks: [],
+    memoryMs: 0,
+    floor: 0,
+  };
+}
+
+export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
+  const { ring } = step;
+  const { lineage } = ledgerPositionOf(ring);
+  const witnesses = ring.lead?.witnesses ?? NO_WITNESSES;
+  const rule = String(ring.rule);
+  const lastToken = ring.ledger?.lastToken ?? 0;
+  const head = { type: "announce", rule, lineage, ...witnesses, isOver, lastToken } as const;
+  const ticks = isOver ? ticksOf(ring.ledger) : [];
+  const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
+  const { followers, ticks: { heirs } = {} } = ring.lead ?? {};
+  for (const name of names) {
+    const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;
+    sendTo(step, name, isHeir ? { ...head, memoryMs, ticks } : { ...head, memoryMs: 0, ticks: [] });
+  }
+}
+
+/**
+ * Announces this leader to these members, and to all others that do not follow it. If those
+ * are many, they get a notice.
+ */
+export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
+  const { ring, cluster } = step;
+  const names = cluster.participants.filter((name) => ring.lead?.followers.has(name) !== true);
+  const direct = names.filter((name) => near.has(name));
+  const areMany = names.length - direct.length > MAX_DIRECT;
+  announceTo(step, areMany ? direct : names);
+  if (areMany) step.spreadNotice();
+}
+
+export function noticeOf(ring: RingState, self: string, serial: number): Notice | undefined {
+  if (ring.lead === undefined) return undefined;
+  const { name, term, lead } = ring;
+  const { lineage } = ledgerPositionOf(ring);
+  const rule = String(ring.rule);
+  return { ring: name, term, lineage, coordinator: self, serial, rule, ...lead.witnesses };
+}

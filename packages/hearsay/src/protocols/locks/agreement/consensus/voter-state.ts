@@ -1,0 +1,139 @@
+/**
+ * What a voter keeps on a disk: its seat, its term and its ledger. With them, a restarted process is the same voter.
+ * @module
+ */
+import { DecodeError, later } from "../../../../core/kernel/index.ts";
+import { applyChange, emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { isQuorum } from "./quorums.ts";
+import type { QuorumRule } from "./quorums.ts";
+import { makePromise } from "../grants/read-lease.ts";
+import { DRAWS_PER_MS, persist } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import { becomeLeaderless } from "./roles.ts";
+import { votersOf } from "./tally.ts";
+import { keepTicks } from "../grants/tick-memory.ts";
+import { VOTER_STATE } from "../wire.ts";
+import type { VoterState } from "../wire.ts";
+
+/** Asks for a write, if something has changed and none is under way. */
+export function saveVoter({ ring, notify }: RingStep): void {
+  const { disk, name, term, seat, formerSeat, floor, ticks, recordedAtMs } = ring;
+  if (disk.asked === disk.count || disk.saved < disk.asked) return;
+  const ledger = ring.ledger && snapshotOf(ring.ledger);
+  const rule = String(ring.rule);
+  const state = {
+    type: "voterState",
+    ring: name,
+    term,
+    rule,
+    seat,
+    formerSeat,
+    floor,
+    ledger,
+    ticks,
+    promisedTo: ring.promise?.holder,
+    recordedAtMs,
+  } as const;
+  const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
+  VOTER_STATE.encodeInto(state, bytes, 0);
+  disk.asked = disk.count;
+  notify({ type: "ringSave", count: disk.count, bytes });
+}
+
+export function onSaved({ ring, now }: RingStep, count: number): void {
+  const { disk } = ring;
+  disk.saved = Math.max(disk.saved, Math.min(count, disk.asked));
+  if (!disk.isFailing) return;
+  disk.isFailing = false;
+  ring.campaignAt = now;
+}
+
+/** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
+export function onSaveFailed(step: RingStep): void {
+  const { ring } = step;
+  if (ring.disk.isFailing) return;
+  ring.disk.isFailing = true;
+  ring.outbox.length = 0;
+  becomeLeaderless(step);
+  step.notify({ type: "ringChanged" });
+}
+
+/** No write has succeeded yet, so no vote of this process has left it, and it can still become the earlier voter. */
+export function restoreLate(step: RingStep, bytes: Uint8Array): void {
+  const { ring } = step;
+  onSaveFailed(step);
+  ring.ledger = undefined;
+  ring.committed = undefined;
+  ring.isCommitted = false;
+  restoreVoter(step, bytes);
+  persist(ring);
+  onSaved(step, ring.disk.asked);
+}
+
+/** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
+export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
+  const { ring, now, timing } = step;
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== ring.name) return;
+  ring.floor = state.floor;
+  ring.ticks = state.ticks;
+  if (state.rule !== String(ring.rule)) {
+    ring.floor = Math.max(state.floor, state.ledger?.lastToken ?? 0);
+    keepTicks(step, state.ledger?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
+    return;
+  }
+  ring.seat = state.seat;
+  ring.formerSeat = state.formerSeat;
+  ring.term = state.term;
+  ring.recordedAtMs = state.recordedAtMs;
+  if (state.ledger === undefined) return;
+  ring.ledger = applyChange(emptyLedger(), state.ledger);
+  // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
+  ring.leasesEndAt = later(now, timing.graceMs);
+  if (state.promisedTo !== undefined)
+    makePromise(step, state.promisedTo, state.ledger.position.term);
+}
+
+/** The policy of the ring whose ledger a file has, and when that ring was bootstrapped; `undefined` if the file has no ledger. */
+export function storedRingOf(
+  name: string,
+  bytes: Uint8Array,
+): { readonly rule: string; readonly foundedMs: number } | undefined {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
+}
+
+/** Whether a file has a ledger of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
+export function needsOtherVoters(
+  self: string,
+  ring: string,
+  rule: QuorumRule,
+  bytes: Uint8Array,
+): boolean {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== ring || state.rule !== String(rule) || state.ledger === undefined)
+    return false;
+  const isOwn = ({ name, seat }: ViewMember): boolean =>
+    name === self || seat === state.seat || seat === state.formerSeat;
+  const views = viewsOf(applyChange(emptyLedger(), state.ledger));
+  return views.some((view) => !isQuorum(rule, votersOf(view, isOwn)));
+}
+
+/** The name of the ring whose state a file has. */
+export function storedRingName(bytes: Uint8Array): string | undefined {
+  return decodeVoterState(bytes)?.ring;
+}
+
+/** `undefined` for bytes that are no voter's state. */
+export function decodeVoterState(bytes: Uint8Array): VoterState | undefined {
+  const { prefix } = VOTER_STATE;
+  if (prefix.some((byte, i) => bytes[i] !== byte)) return undefined;
+  try {
+    return VOTER_STATE.decode(bytes, prefix.length, bytes.length);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}

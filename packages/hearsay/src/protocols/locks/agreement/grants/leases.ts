@@ -1,0 +1,166 @@
+/**
+ * The leader's heartbeats ("beats"), and the leases that they grant.
+ *
+ *     follower ── stamp ──▶ leader ── round r ──▶ a quorum answers ──▶ the stamp goes back, as a lease
+ *
+ * The quorum has answered after the stamp was taken, and had voted for no later term. Each later
+ * leader needs the vote of one of these members, and learns from it how long this lease can
+ * last. So leases outlive their leader, and its crash stops no other member.
+ * @module
+ */
+import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { viewsOf } from "../consensus/ledger.ts";
+import type { ViewMember } from "../consensus/ledger.ts";
+import { isLeased, isQuorumOf, minMembers } from "../consensus/quorums.ts";
+import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import type { Follower, LeaderState, RingStep, RingFacts } from "../ring-state.ts";
+import { becomeLeaderless } from "../consensus/roles.ts";
+import { FEW_FOLLOWERS, SILENT_BEATS } from "../timing.ts";
+import type { AgreementTiming } from "../timing.ts";
+import type { LeaseRequest } from "../wire.ts";
+
+/** Sends a round if one is due. A leader whose rounds get no quorum resigns, so that its followers are free to vote. */
+export function beat(step: RingStep, lead: LeaderState): void {
+  const { now, timing } = step;
+  if (now < earlier(lead.beatAt, lead.extraRoundAt)) return;
+  if (now >= lead.beatAt) {
+    if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeLeaderless(step, timing.beatMs);
+    lead.beatAt = later(now, timing.beatMs);
+    lead.beats++;
+    if (lead.readBeats > 0) lead.readBeats--;
+    lead.isDue = true;
+    for (const follower of lead.followers.values()) {
+      const { name, wish } = follower;
+      if (follower.missedBeats++ > 0 && wish.process) step.inquire(name, wish.process.id);
+    }
+  }
+  lead.extraRoundAt = NEVER;
+  const round = ++lead.round;
+  for (const follower of lead.followers.values()) {
+    follower.offer ??= { ...follower.latest, round };
+    sendBeat(step, lead, follower);
+  }
+}
+
+/** Schedules an extra round if a follower's lease could end before the next regular one. */
+export function scheduleExtraRound(step: RingStep, lead: LeaderState, follower: Follower): void {
+  if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
+  // Each round costs a message to every follower, so many followers share one.
+  const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
+  lead.extraRoundAt = earlier(lead.extraRoundAt, later(step.now, waitMs));
+}
+
+/** A follower has answered this round. */
+export function countRound(step: RingStep, lead: LeaderState, round: number): void {
+  if (round <= lead.leasedRound || step.ring.rule === "arbiter") return;
+  if (hasQuorum(step, lead, (follower) => follower.round >= round)) confirmRound(step, lead, round);
+}
+
+/** No later leader had been elected when this round began. */
+export function confirmRound(step: RingStep, lead: LeaderState, round: number): void {
+  if (round > lead.confirmedRound) lead.unconfirmedBeats = 0;
+  lead.confirmedRound = Math.max(lead.confirmedRound, round);
+  if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
+  lead.leasedRound = Math.max(lead.leasedRound, round);
+  for (const follower of lead.followers.values()) {
+    const { offer } = follower;
+    if (offer === undefined || offer.round > round) continue;
+    const isUrgent = isLeaseShort(step, lead, follower);
+    follower.offer = undefined;
+    follower.granted = offer.stamp;
+    lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
+    if (isUrgent && follower.missedBeats <= 1) sendBeat(step, lead, follower);
+  }
+}
+
+/** Whether the followers that pass a test are a quorum of each view that may be in force. */
+export function hasQuorum(
+  { ring: { ledger, rule }, cluster, now, timing }: RingFacts,
+  lead: LeaderState,
+  passes: (follower: Follower) => boolean,
+  views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
+): boolean {
+  const seats = new Set<number>();
+  for (const follower of lead.followers.values()) if (passes(follower)) seats.add(follower.seat);
+  // Without leases, each side is its own quorum.
+  const isHere = ({ name, seat }: ViewMember): boolean => {
+    const follower = lead.followers.get(name);
+    if (follower !== undefined) return follower.seat === seat;
+    if (cluster.isGone(name) || lead.closed.has(name)) return false;
+    return cluster.living.has(name) || now < unlistedUntil(lead, timing);
+  };
+  return views.every((view) => {
+    let count = 0;
+    let all = 0;
+    let hasOldest = false;
+    for (const member of view) {
+      if (!member.isVoter || !(isLeased(rule) || isHere(member))) continue;
+      all++;
+      if (!seats.has(member.seat)) continue;
+      count++;
+      hasOldest ||= all === 1;
+    }
+    return isQuorumOf(rule, count, all, hasOldest);
+  });
+}
+
+/** Without a policy, a member that membership does not list counts until then. It may have died before this node joined. */
+export function unlistedUntil({ electedAt }: LeaderState, timing: AgreementTiming): Instant {
+  return later(electedAt, timing.graceMs);
+}
+
+/** Whether at least the fixed quorum of members passes a test. True under the other policies. */
+export function meetsFixedQuorum(
+  { ring }: RingStep,
+  lead: LeaderState,
+  passes: (follower: Follower) => boolean,
+): boolean {
+  const min = minMembers(ring.rule);
+  if (min === 0) return true;
+  return (
+    [...lead.followers.values()].filter((one) => one.wish.isEligible && passes(one)).length >= min
+  );
+}
+
+export function isAnswering({ missedBeats }: Follower): boolean {
+  return missedBeats <= SILENT_BEATS;
+}
+
+/** Whether a member has stopped answering. One that has not enrolled gets as much time as any other. */
+export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewMember): boolean {
+  const { name, run } = member;
+  if (cluster.hasExited(member)) return true;
+  const follower = lead.followers.get(name);
+  if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
+  return cluster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;
+}
+
+/** When the lease of a run has surely ended. */
+export function leaseEndOf(lead: LeaderState, run: number): Instant {
+  return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
+}
+
+function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Follower): boolean {
+  return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
+}
+
+/** What a beat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
+function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefined {
+  const { ring, cluster, now, timing } = step;
+  if (lead.readBeats === 0 || ring.rule === "arbiter") return undefined;
+  const graceMs = Math.ceil(timing.readGraceMs);
+  lead.promisesEndAt = later(now, graceMs);
+  return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };
+}
+
+function sendBeat(step: RingStep, lead: LeaderState, follower: Follower): void {
+  const times = {
+    leaseMs: Math.floor(step.timing.leaseMs),
+    graceMs: Math.ceil(step.timing.graceMs),
+  };
+  const { version } = ledgerPositionOf(step.ring);
+  const own = { stamp: follower.granted, read: requestLease(step, lead) };
+  sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
+  follower.granted = undefined;
+}

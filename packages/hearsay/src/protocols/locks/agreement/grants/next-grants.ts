@@ -1,0 +1,228 @@
+/**
+ * The grants that the leader proposes next.
+ *
+ *     job    goes to the first claimant in the rendezvous order of its name, so jobs spread over the members
+ *     lock   goes to the claim that has waited longest
+ *     tick   goes to the first claim, and to no other unless that one returns it: a member that falls silent may have run it
+ *
+ * @module
+ */
+import { earlier, later } from "../../../../core/kernel/index.ts";
+import { Rendezvous } from "../../ownership/index.ts";
+import { meetsFixedQuorum, isAnswering } from "./leases.ts";
+import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { followerOf } from "../consensus/next-view.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import { drawTimed } from "../ring-state.ts";
+import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
+import { awaitsStandbys } from "../consensus/standby-voters.ts";
+import { limitMemory, TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+
+interface Claimant {
+  readonly follower: Follower;
+  readonly claim: QueuedClaim;
+}
+
+export interface GrantChanges {
+  /** By key; `undefined` for a grant that ends. */
+  readonly changes: Map<string, Grant | undefined>;
+  lastToken: number;
+}
+
+/**
+ * Expired ticks are swept in two of so many versions. A sweep reads all ticks, and there can be
+ * thousands.
+ */
+const SWEEP_EVERY = 16;
+
+export function nextGrants(
+  step: RingStep,
+  lead: LeaderState,
+  ledger: Ledger,
+  view: readonly ViewMember[],
+): GrantChanges {
+  const next: GrantChanges = {
+    changes: new Map(),
+    lastToken: Math.max(ledger.lastToken, lead.floor),
+  };
+  if (ledger.grants.size + lead.ticks.offered.length === 0 && !hasClaims(lead)) return next;
+  const runs = new Set<number>();
+  for (const { run } of view) runs.add(run);
+  const followers = new Map<number, Follower>();
+  for (const follower of lead.followers.values()) followers.set(follower.run, follower);
+  const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
+  const mayGrant =
+    meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);
+  const ticks: Grant[] = [];
+  for (const grant of ledger.grants.values()) {
+    if (grant.isTaken) ticks.push(grant);
+    else {
+      const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
+      if (kept !== grant) next.changes.set(grant.key, kept);
+    }
+  }
+  let room = MAX_GRANTS - ledger.grants.size;
+  for (const tick of lead.ticks.offered.splice(0)) {
+    if (ledger.grants.has(tick.key) || next.changes.has(tick.key)) continue;
+    if (room-- > 0) next.changes.set(tick.key, tick);
+  }
+  for (const [key, queue] of queues) {
+    const before = ledger.grants.get(key);
+    const grant = next.changes.has(key) ? next.changes.get(key) : before;
+    const resolved = resolveConflicts(step, grant, queue);
+    if (resolved !== grant) next.changes.set(key, resolved);
+    if (resolved !== undefined || !mayGrant) continue;
+    if (step.now < lead.grantsAt && !key.startsWith("tick:")) {
+      lead.reviewAt = earlier(lead.reviewAt, lead.grantsAt);
+      continue;
+    }
+    if (before === undefined && room-- <= 0) {
+      const oldest = ticks.shift();
+      if (oldest === undefined) continue;
+      next.changes.set(oldest.key, undefined);
+      const endsAt = lead.ticksEndAt.get(oldest.key);
+      const memoryMs = TICK_MEMORY_FACTOR * oldest.ttlMs;
+      limitMemory(step, endsAt === undefined ? lead.electedAt : later(endsAt, -memoryMs));
+    }
+    const token = nextToken(step, next.lastToken);
+    if (token === undefined) continue;
+    next.lastToken = token;
+    next.changes.set(key, grantTo(winnerOf(key, queue, before), token));
+  }
+  for (const grant of next.changes.values())
+    next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
+  // Forgetting alone is no reason to publish: a ring at rest stays silent.
+  if (next.changes.size > 0 && ledger.position.version % SWEEP_EVERY < 2)
+    sweep(step, lead, ticks, next);
+  return next;
+}
+
+function hasClaims({ followers }: LeaderState): boolean {
+  for (const { claims } of followers.values()) if (claims.size > 0) return true;
+  return false;
+}
+
+/**
+ * The members that may get grants. Those with external work wait until every member knows that the
+ * ring has such work, so that any survivor of a crash knows whether it must wait for their leases.
+ */
+function mayClaim(
+  lead: LeaderState,
+  { members, position }: Ledger,
+  view: readonly ViewMember[],
+): readonly ViewMember[] {
+  const isExternal = ({ process }: ViewMember): boolean => process?.hasExternalWork === true;
+  if (!view.some(isExternal) || members.some((one) => isExternal(one) && one.settledWeight > 0))
+    return view;
+  const isCurrent = (one: ViewMember): boolean =>
+    followerOf(lead, one)?.version === position.version;
+  const isKnown = members.some(isExternal) && members.every(isCurrent);
+  return isKnown ? view : view.filter((one) => !isExternal(one));
+}
+
+/** The claims of members that answer, by key. */
+function queuesOf(
+  { ring, now }: RingStep,
+  lead: LeaderState,
+  view: readonly ViewMember[],
+): Map<string, Claimant[]> {
+  const queues = new Map<string, Claimant[]>();
+  for (const member of view) {
+    const follower = followerOf(lead, member);
+    if (follower === undefined || !isAnswering(follower)) continue;
+    for (const claim of follower.claims.values()) {
+      // Its tick may have run, and been forgotten.
+      const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
+      if (claim.ttlMs > 0 && isTooOld) continue;
+      const queue = queues.get(claim.key);
+      if (queue === undefined) queues.set(claim.key, [{ follower, claim }]);
+      else queue.push({ follower, claim });
+    }
+  }
+  return queues;
+}
+
+/** The next state of a grant, given its holder's claims. */
+function keep(
+  grant: Grant,
+  holder: Follower | undefined,
+  isMember: boolean,
+  lead: LeaderState,
+): Grant | undefined {
+  const claim = holder?.claims.get(grant.claim);
+  if (holder !== undefined && claim === undefined) return undefined;
+  if (grant.ttlMs > 0) {
+    return !isMember || (claim?.token ?? 0) > 0 ? { ...grant, isTaken: true } : grant;
+  }
+  if (!isMember) return undefined;
+  // The other side of a split brain has granted greater fencing tokens, so a guarded resource may
+  // refuse this one.
+  const isOutdated = grant.token < lead.strangersFloor && !grant.isRecalled;
+  return isOutdated ? { ...grant, isRecalled: true } : grant;
+}
+
+/**
+ * Resolves two conflicts: work that the other side of a partition has granted, and a job that
+ * should move to a member earlier in its order.
+ */
+function resolveConflicts(
+  { ring }: RingStep,
+  before: Grant | undefined,
+  queue: readonly Claimant[],
+): Grant | undefined {
+  let grant = before;
+  for (const claimant of queue) {
+    const { token, ttlMs } = claimant.claim;
+    if (ttlMs > 0 || token === 0) continue;
+    claimant.claim.token = 0;
+    if (token <= (grant?.token ?? 0)) continue;
+    if (!isLeased(ring.rule)) grant = grantTo(claimant, token);
+    else if (grant !== undefined) grant = { ...grant, isRecalled: true };
+  }
+  if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
+    return grant;
+  const { follower, claim } = firstInLine(grant.key, queue);
+  return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
+}
+
+function winnerOf(key: string, queue: readonly Claimant[], before: Grant | undefined): Claimant {
+  const successor = queue.find(({ follower, claim }) => {
+    return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
+  });
+  if (successor !== undefined) return successor;
+  if (key.startsWith("job:")) return firstInLine(key, queue);
+  return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
+}
+
+function firstInLine(key: string, queue: readonly Claimant[]): Claimant {
+  const line = new Rendezvous(queue.map(({ follower }) => ({ name: follower.name, weight: 1 })));
+  const first = line.owner(key.slice("job:".length));
+  return queue.find(({ follower }) => follower.name === first) as Claimant;
+}
+
+function grantTo({ follower: { run }, claim: { id, key, ttlMs } }: Claimant, token: number): Grant {
+  return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false };
+}
+
+/** The next fencing token; `undefined` while the arbiter has reserved no more. */
+function nextToken(step: RingStep, last: number): number | undefined {
+  const { rule, arbitration } = step.ring;
+  if (rule !== "arbiter") return Math.max(last + 1, drawTimed(step));
+  return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
+}
+
+function sweep(
+  { now }: RingStep,
+  lead: LeaderState,
+  ticks: readonly Grant[],
+  next: GrantChanges,
+): void {
+  const endsAt = new Map(lead.ticksEndAt);
+  lead.ticksEndAt.clear();
+  for (const { key, ttlMs } of ticks) {
+    const end = endsAt.get(key) ?? later(now, TICK_MEMORY_FACTOR * ttlMs);
+    if (now < end) lead.ticksEndAt.set(key, end);
+    else next.changes.set(key, undefined);
+  }
+}

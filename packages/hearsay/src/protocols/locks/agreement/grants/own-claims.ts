@@ -1,0 +1,175 @@
+/**
+ * The jobs, locks and ticks that this node wants, and whether it wants to be a member.
+ *
+ *     waiting ──a committed grant, and a lease──▶ held ──the lease ends, or the grant moves──▶ ending
+ *        └──────────────────── release ────────────┴───────────────────────────────────────────┘
+ *
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import type { ClaimEnd } from "../events.ts";
+import type { MemberProcess } from "../consensus/ledger.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import { leaderNameOf, sendTo } from "../ring-state.ts";
+import type { OwnClaim, RingState, RingStep } from "../ring-state.ts";
+import type { KeyClaim, ReportedClaim } from "../wire.ts";
+
+export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
+  const { ring } = step;
+  const { id, key, ttlMs, replaces, rebalances, isTry } = asked;
+  // Claims are copied field by field, because a spread with further fields takes microseconds.
+  const claim: OwnClaim = {
+    id,
+    key,
+    ttlMs,
+    replaces,
+    rebalances,
+    isTry,
+    since: later(step.now, -waitedMs),
+    phase: "waiting",
+    token: 0,
+  };
+  ring.claims.set(id, claim);
+  review(step, claim);
+  if (ring.claims.has(id)) sendClaim(step, claim);
+  releaseClaim(step, replaces);
+}
+
+export function releaseClaim(step: RingStep, id: number): void {
+  const { claims } = step.ring;
+  const leader = leaderNameOf(step.ring);
+  if (claims.delete(id) && leader !== undefined) {
+    sendTo(step, leader, { type: "release", id });
+  }
+}
+
+export function refuseClaim(step: RingStep, id: number): void {
+  const { claims } = step.ring;
+  if (claims.get(id)?.phase !== "waiting") return;
+  claims.delete(id);
+  step.notify({ type: "claimEnded", id, why: "held" });
+}
+
+export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedClaim {
+  const { id, key, ttlMs, replaces, rebalances, isTry } = claim;
+  const waitedMs = Math.floor(now - claim.since);
+  const token = claim.phase === "held" ? claim.token : 0;
+  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry };
+}
+
+/** Call it when the ledger, the lease or the wanted membership has changed. */
+export function reviewClaims(step: RingStep): void {
+  for (const claim of step.ring.claims.values()) review(step, claim);
+}
+
+/**
+ * Sends the leader what this node wants now. It asks to be removed only when the work of its
+ * grants has ended.
+ */
+export function sendWish(step: RingStep): void {
+  const { ring } = step;
+  const { wanted, told } = ring;
+  const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
+  const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
+  const isClosing = wanted.isClosing && !isEligible;
+  const { weight, kept } = wanted;
+  const { claimsRows } = ring;
+  const isSame =
+    isEligible === told.isEligible &&
+    isClosing === told.isClosing &&
+    claimsRows === (told.claimsRows === true);
+  const process = processOf(step);
+  if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
+  if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
+  ring.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
+  const leader = leaderNameOf(ring);
+  if (leader === undefined) return;
+  sendTo(step, leader, { type: "wish", wish: ring.told });
+}
+
+function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
+  const { process: id, hasExternalWork } = cluster;
+  if (ring.told.process !== undefined || id === "") return ring.told.process;
+  return { id, hasDisk: ring.disk.isUsed, hasExternalWork };
+}
+
+function isAtWork({ phase, ttlMs }: OwnClaim): boolean {
+  return phase !== "waiting" && ttlMs === 0;
+}
+
+function review(step: RingStep, claim: OwnClaim): void {
+  const why = claim.ttlMs > 0 ? reviewTick(step, claim) : reviewHolding(step, claim);
+  if (why === undefined) return;
+  step.notify({ type: "claimEnded", id: claim.id, why });
+  if (claim.phase === "waiting") releaseClaim(step, claim.id);
+  else claim.phase = "ending";
+}
+
+function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
+  const { ring } = step;
+  if (claim.phase === "ending") return undefined;
+  if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
+  const grant = ring.ledger?.grants.get(claim.key);
+  const isMine = grant?.run === ring.run && grant.claim === claim.id;
+  const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
+  if (claim.phase === "waiting") {
+    if (claim.isTry === true && grant !== undefined && !isMine && isLedBy03(ring)) return "held";
+    if (!isMine || !hasLease || !ring.isCommitted) return undefined;
+    take(step, claim, grant.token);
+  }
+  if (!hasLease) return "leaseEnded";
+  if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
+  if (grant === undefined || !ring.isCommitted) return undefined;
+  // When a partition heals, the run with the greater token goes on. With equal tokens, the ledger
+  // decides.
+  return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
+}
+
+/** A leader of 0.3 queues every claim, so the follower must judge by its own ledger. */
+function isLedBy03(ring: RingState): boolean {
+  const { ledger, isCommitted, told } = ring;
+  const leader = ledger?.members.find(({ name }) => name === leaderNameOf(ring));
+  if (leader === undefined || told.process === undefined) return false;
+  return isCommitted && leader.process === undefined;
+}
+
+/** A tick needs no lease: its grant never moves unless this node returns it. */
+function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
+  const { ring, now } = step;
+  const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
+  const isLate = now - claim.since >= claim.ttlMs;
+  if (claim.phase === "held") {
+    // Keep the claim while its grant is open. Otherwise the leader would think that the tick
+    // was returned.
+    const known = ring.ledger?.grants.get(claim.key);
+    const isOpen = known?.run === ring.run && known.claim === claim.id;
+    if (grant?.isTaken === true || (isLate && !isOpen)) releaseClaim(step, claim.id);
+    return undefined;
+  }
+  if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
+  const isMine = grant?.run === ring.run && grant.claim === claim.id;
+  if (!isMine && grant?.isTaken === true) return "taken";
+  if (isLate) return "late";
+  if (ring.isCommitted && claim.since < ring.memory.since) return "uncovered";
+  if (!isMine) return undefined;
+  take(step, claim, grant.token);
+  sendClaim(step, claim);
+  return undefined;
+}
+
+function take(step: RingStep, claim: OwnClaim, token: number): void {
+  claim.phase = "held";
+  claim.token = token;
+  step.notify({ type: "claimGranted", id: claim.id, token });
+}
+
+function sendClaim(step: RingStep, claim: OwnClaim): void {
+  const leader = leaderNameOf(step.ring);
+  if (leader === undefined) return;
+  sendTo(step, leader, { type: "claim", claim: reportedClaimOf(step, claim) });
+}
+
+/** The node is no longer in the view, so it may be admitted and act again. */
+export function endRetirement(ring: RingState): void {
+  ring.isRetired = false;
+}

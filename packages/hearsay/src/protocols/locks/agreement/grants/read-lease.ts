@@ -1,0 +1,97 @@
+/**
+ * The read lease: while it lasts, no later term has a leader, so the leader can answer reads from memory.
+ *
+ *     leader ── beat with a stamp ──▶ voter: promises to hold back its vote ── the stamp ──▶ a quorum of stamps is a lease
+ *
+ * The voters enforce the wait, so it also binds a candidate of 0.3. A voter of 0.3 returns no stamp, and does not count. A
+ * promise ends early when its leader has resigned, or has certainly exited.
+ * @see docs/decisions/0073-read-leases.md
+ * @module
+ */
+import { later, NEVER } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { hasQuorum } from "./leases.ts";
+import { MAP_RING_PREFIX, viewsOf } from "../consensus/ledger.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import { persist } from "../ring-state.ts";
+import type { Election, RingState, RingStep, RingFacts } from "../ring-state.ts";
+import { staggerOf } from "../consensus/roles.ts";
+import { sendStatus } from "../consensus/status-messages.ts";
+import { supportersOf } from "../consensus/tally.ts";
+import type { ElectionResult } from "../consensus/tally.ts";
+import { READ_BEATS } from "../timing.ts";
+import type { LeaseHolder, RingStatus } from "../wire.ts";
+
+/** Whether this node is the leader and has a read lease. The quorum is counted anew, because the view may have changed. */
+export function hasReadLease(view: RingFacts): boolean {
+  const { ring, now, timing } = view;
+  const { lead } = ring;
+  if (lead === undefined || !isLeased(ring.rule) || ring.ledger?.members.length === 0) return false;
+  const isFresh = (stamp: number): boolean => now < stamp + timing.readLeaseMs;
+  // No candidate takes over within `silenceMs` of a write to the arbiter.
+  if (ring.rule === "arbiter") return isFresh(ring.arbitration.wroteAt);
+  return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
+}
+
+/** As the leader: a read has come, so the next beats ask for promises. */
+export function wantReadLease({ ring: { lead, rule }, now }: RingStep): void {
+  if (lead === undefined || !isLeased(rule)) return;
+  if (lead.readBeats === 0 && rule !== "arbiter") lead.extraRoundAt = now;
+  lead.readBeats = READ_BEATS;
+}
+
+/** As a voter: holds back its votes from now on. The disk gets only the holder, so a renewal costs no write. */
+export function makePromise({ ring, now }: RingStep, holder: LeaseHolder, term: number): void {
+  if (ring.promise?.term !== term || ring.promise.holder.run !== holder.run) persist(ring);
+  const endsAt = later(now, holder.graceMs);
+  ring.promise = { holder, term, endsAt, vote: undefined, isCampaignDue: false };
+}
+
+/** A leader resigns for good, and has a ledger of its term only after its election. */
+export function onLeaseHolderStatus(step: RingStep, from: string, status: RingStatus): void {
+  const { promise } = step.ring;
+  if (promise?.holder.run !== status.run || status.position.term < promise.term) return;
+  if (status.coordinator !== from) promise.endsAt = step.now;
+}
+
+/** Ends a promise that binds no longer, and does what has waited for that. */
+export function reviewPromise(step: RingStep): void {
+  const { ring, cluster, now } = step;
+  const { promise } = ring;
+  if (promise === undefined) return;
+  if (now < promise.endsAt && cluster.exitedAt(promise.holder.process) === undefined) return;
+  ring.promise = undefined;
+  const { vote, isCampaignDue } = promise;
+  if (vote?.term === ring.term) sendStatus(step, vote.candidate, vote.attempt, true);
+  else if (isCampaignDue && ring.coordinator === undefined && ring.election === undefined)
+    ring.campaignAt = later(now, staggerOf(step));
+}
+
+export function promiseDeadline({ promise }: RingState): Instant {
+  return promise?.vote !== undefined || promise?.isCampaignDue === true ? promise.endsAt : NEVER;
+}
+
+/**
+ * Voters that have lost their state have also forgotten their promises. So a candidate that wins without a quorum waits out the
+ * read lease itself, unless all absent members have certainly exited. Returns whether it still waits.
+ */
+export function awaitsLostLease(
+  step: RingStep,
+  election: Election,
+  result: ElectionResult,
+): boolean {
+  const { ring, cluster, now, timing } = step;
+  if (!("loss" in result) || !ring.name.startsWith(MAP_RING_PREFIX)) return false;
+  const runs = new Set(Array.from(supportersOf(step, election).values(), ({ run }) => run));
+  const mayRead =
+    ring.ledger === undefined
+      ? result.loss?.cause === "unlisted"
+      : viewsOf(ring.ledger)
+          .flat()
+          .some((member) => !runs.has(member.run) && !cluster.hasExited(member));
+  if (!mayRead) return false;
+  // `ring.graceMs` is that of the leader with the slowest timing.
+  const waitMs = timing.readGraceMs * Math.max(1, ring.graceMs / timing.graceMs);
+  ring.campaignAt = election.winsAt ??= later(now, waitMs);
+  return now < election.winsAt;
+}

@@ -1,0 +1,182 @@
+/**
+ * The rule that keeps a tick from running twice when a ring takes the place of another one:
+ *
+ *     a ring grants a call only if it knows every tick that can have run since the call began
+ *
+ * A ring that inherits its predecessor's ticks also inherits the period that they cover. A ring
+ * that may lack some starts a new period, and older calls are skipped. A ring without a known
+ * predecessor covers all calls, so a new cluster needs no start-up margin.
+ *
+ * Messages carry the period as an age, `memoryMs`. A delay can only shorten the period.
+ * @see docs/decisions/0059-a-ring-grants-only-calls-that-its-memory-covers.md
+ * @module
+ */
+import { DAY_MS, later } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import type { Grant, Ledger } from "../consensus/ledger.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { DRAWS_PER_MS, persist } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { RingAnnouncement, RingStatus } from "../wire.ts";
+import { raiseTokenFloor } from "./token-floor.ts";
+
+/**
+ * A tick is remembered for this many times its `ttlMs`: one for the longest wait of a call, one for
+ * the skew of wall clocks, and one for the drift of monotonic clocks.
+ */
+export const TICK_MEMORY_FACTOR = 3;
+
+/** Older than any call, and than any one-time token of a map. */
+const FULL_MEMORY_MS: number = 10_000 * DAY_MS;
+
+/** A tick that has run in another history, so no claim here can take it. */
+export function takenTick(key: string, ttlMs: number): Grant {
+  return { key, run: 0, claim: 0, token: 0, ttlMs, isRecalled: false, isTaken: true };
+}
+
+/** Includes open grants, because their holders may have run them. */
+export function ticksOf(ledger: Ledger | undefined): Grant[] {
+  return [...(ledger?.grants.values() ?? [])].filter(({ ttlMs }) => ttlMs > 0);
+}
+
+/** Keeps ticks outside the ledger, until a committed ledger has them. */
+export function keepTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
+  if (ticks.length === 0) return;
+  const all = new Map([...ring.ticks, ...ticks].map(({ key, ttlMs }) => [key, ttlMs]));
+  ring.ticks = Array.from(all, ([key, ttlMs]) => takenTick(key, ttlMs)).slice(-MAX_GRANTS);
+  persist(ring);
+}
+
+/** Keeps the ticks of a ledger that this node gives up. An open grant may never have been committed. */
+export function keepOwnTicks(step: RingStep): void {
+  const { ledger, run, claims } = step.ring;
+  const hasRun = (tick: Grant): boolean =>
+    tick.isTaken || (tick.run === run && claims.get(tick.claim)?.phase === "held");
+  keepTicks(step, ticksOf(ledger).filter(hasRun));
+}
+
+/** Ticks that have run before this instant may be unknown. */
+export function limitMemory({ ring: { memory } }: RingStep, since: Instant): void {
+  memory.since = Math.max(memory.since, since) as Instant;
+}
+
+/** The length of the period that this node's ticks cover, at least 1. */
+export function memoryMsOf({ ring, now }: RingStep, since: number = ring.memory.since): number {
+  return Math.max(1, Math.min(FULL_MEMORY_MS, Math.floor(now - since)));
+}
+
+/** For a status or an announcement: 0 if this node knows of no earlier ring. */
+export function reportedMemoryMs(step: RingStep): number {
+  const since = Math.max(step.ring.memory.since, heldUntil(step));
+  return since === -Infinity ? 0 : memoryMsOf(step, since);
+}
+
+/** For a status: no token that this node can know of is greater. */
+export function reportedFloor({ ring, now }: RingStep): number {
+  const { ledger, floor, memory, wallOrigin } = ring;
+  const timed =
+    ledger === undefined
+      ? memory.tokenOrigin + now * DRAWS_PER_MS
+      : Math.max(ledger.lastToken, (wallOrigin + now) * DRAWS_PER_MS);
+  return Math.ceil(Math.max(floor, timed));
+}
+
+/** There is evidence that a ring with this policy has the name, and may run ticks. */
+export function noteHolder(step: RingStep, rule: string): void {
+  const { ring } = step;
+  const { ledger, memory } = ring;
+  if (ledger === undefined) noteOtherPolicy(step, rule);
+  const isForeign = rule !== String(ring.rule);
+  if (ledger === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
+}
+
+/** Collects what the cluster and the last election show of a ring that this node is not part of. */
+export function watchHolder(step: RingStep): void {
+  const { ring, cluster } = step;
+  if (ring.ledger !== undefined) return;
+  const hint = cluster.hintOf(ring.name);
+  if (hint !== undefined && !cluster.isGone(hint.coordinator)) noteHolder(step, hint.rule);
+  for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
+}
+
+/** The sender of a status may have a ledger of a ring that this node is not part of. */
+export function onHolderStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
+  const { ring, now } = step;
+  const { memory } = ring;
+  const { lineage, term } = position;
+  if (ring.ledger !== undefined || lineage === 0) return;
+  if (lineage === memory.ended.lineage && term <= memory.ended.term) return;
+  noteHolder(step, rule);
+  // If that ring crashes, its last token is unknown, but cannot have outrun its wall clocks.
+  memory.tokenOrigin = Math.max(memory.tokenOrigin, floor - now * DRAWS_PER_MS);
+}
+
+/** The last member has left a ring. Version 0.3 announces no ticks, and no `memoryMs`. */
+export function inheritEnded(step: RingStep, announcement: RingAnnouncement): void {
+  const { ring, now } = step;
+  const { rule, lineage, term, memoryMs, ticks, lastToken } = announcement;
+  raiseTokenFloor(ring, lastToken);
+  keepTicks(step, ticks);
+  if (ring.ledger !== undefined) return;
+  noteOtherPolicy(step, rule);
+  if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
+  ring.memory.ended = { lineage, term };
+  forgetHolder(step);
+}
+
+/** Before a ring is bootstrapped or recovered: takes what the members that answered remember. */
+export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): void {
+  const { ring, now } = step;
+  for (const { rule, ticks, memoryMs, floor, position } of answers) {
+    if (rule !== String(ring.rule)) continue;
+    keepTicks(step, ticks);
+    // A member without a ledger reports a gap because it has missed what this node's ledger has.
+    const isOutsider = position.lineage === 0 && ring.ledger !== undefined;
+    if (memoryMs > 0 && !isOutsider) limitMemory(step, later(now, -memoryMs));
+    if (position.lineage === 0) raiseTokenFloor(ring, floor);
+  }
+}
+
+/** This node follows a leader, and from now on relies on that leader's memory. */
+export function adoptMemory(step: RingStep, memoryMs: number): void {
+  const { ring, now } = step;
+  const { heldUnder } = ring.memory;
+  const own = String(ring.rule);
+  const isUnaware = memoryMs === 0 && heldUnder !== "" && heldUnder !== own;
+  if (isUnaware || memoryMs > 0) limitMemory(step, later(now, -memoryMs));
+  // While this node was away, the ring may have lost its memory.
+  if (own !== "all" && ring.leaseUntil === undefined && ring.lead === undefined) keepOwnTicks(step);
+  forgetHolder(step);
+  ring.memory.heldUnder = own;
+}
+
+export function forgetHolder({ ring: { memory } }: RingStep): void {
+  memory.heldUnder = "";
+  memory.tokenOrigin = -Infinity;
+  memory.awaited.clear();
+}
+
+function noteOtherPolicy({ ring, now }: RingStep, rule: string): void {
+  if (ring.claimsRows && rule !== ring.rule) ring.memory.otherPolicyAt = ring.wallOrigin + now;
+}
+
+/** Until when a ring that this node has not inherited from may have held the name. */
+function heldUntil({ ring, cluster, now }: RingStep): number {
+  const { heldUnder, awaited } = ring.memory;
+  if (ring.ledger !== undefined) return -Infinity;
+  if ([...awaited].some((name) => !cluster.living.has(name))) return now;
+  // Under `all`, a second run is better than none. With an arbiter, the record has the ticks.
+  const isExempt = ring.rule === "all" || ring.rule === "arbiter";
+  if (heldUnder !== "" && !(isExempt && heldUnder === ring.rule)) return now;
+  return isExempt ? -Infinity : cluster.strangerDroppedAt;
+}
+
+/** Takes the inherited ticks from the voter's file. */
+export function restoreTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
+  ring.ticks = ticks;
+}
+
+/** Inherited ticks need no second copy once a committed ledger has them. */
+export function dropCommittedTicks({ ring }: RingStep, { grants }: Ledger): void {
+  ring.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
+}

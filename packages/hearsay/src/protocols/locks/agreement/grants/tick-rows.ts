@@ -1,0 +1,75 @@
+/**
+ * Decides whether a node with a database may claim a tick by its row alone.
+ *
+ * Nodes without the database agree on ticks through the ring, and never see a row. While such nodes
+ * may have run a tick, the other nodes need the ring's grant before they claim the row. The leader
+ * writes into the arbiter's record when that was last the case, so nodes that start later and
+ * clusters that share only the database know it too. A record without that time was written by a
+ * leader that does not claim rows.
+ * @see docs/decisions/0068-ticks-are-rows.md
+ * @module
+ */
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { readLeaderRecord } from "../arbiter/arbiter-calls.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import type { LeaderRecord, RingState, RingStep } from "../ring-state.ts";
+import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+
+/** `unknown`: the ring has no record or has ended, so an election must first show who else uses its name. */
+export type TickRoute = "row" | "ringThenRow" | "unknown";
+
+/** A call of `ring.once`. */
+export interface TickCall {
+  readonly askedAt: Instant;
+  readonly ttlMs: number;
+}
+
+/** @param value the arbiter's record, read after the call began */
+export function tickRouteOf(
+  ring: Readonly<RingState>,
+  cluster: ClusterState,
+  value: string | undefined,
+  { askedAt, ttlMs }: TickCall,
+): TickRoute {
+  const record = value === undefined ? undefined : readLeaderRecord(value);
+  const wallMs = ring.wallOrigin + askedAt;
+  const sharedAt = lastSharedAt(ring, cluster, record, wallMs);
+  if (wallMs - sharedAt < TICK_MEMORY_FACTOR * ttlMs) return "ringThenRow";
+  return record === undefined || record.seats.length === 0 ? "unknown" : "row";
+}
+
+/**
+ * Whether a node that has not opened the ring yet may claim a row: the last leader claimed rows, and has recorded no recent member
+ * that did not. `wallMs` is when the call began.
+ */
+export function isRowRecorded(
+  cluster: ClusterState,
+  value: string | undefined,
+  wallMs: number,
+  ttlMs: number,
+): boolean {
+  const record = value === undefined ? undefined : readLeaderRecord(value);
+  if (typeof record?.sharedAt !== "number" || cluster.hasMemberWithoutDatabase) return false;
+  return record.seats.length > 0 && wallMs - record.sharedAt >= TICK_MEMORY_FACTOR * ttlMs;
+}
+
+/** The fields that a node which claims rows adds to the record that it writes next. */
+export function recordSharing({ ring, cluster, now }: RingStep): Pick<LeaderRecord, "sharedAt"> {
+  if (!ring.claimsRows) return {};
+  const wallMs = ring.wallOrigin + now;
+  return { sharedAt: Math.floor(lastSharedAt(ring, cluster, ring.arbitration.leader, wallMs)) };
+}
+
+function lastSharedAt(
+  { lead, memory }: Readonly<RingState>,
+  cluster: ClusterState,
+  record: LeaderRecord | undefined,
+  wallMs: number,
+): number {
+  const followers = [...(lead?.followers.values() ?? [])];
+  if (followers.some(({ wish }) => wish.isEligible && wish.claimsRows !== true)) return wallMs;
+  // Such a member may open the ring only when its tick is due.
+  if (cluster.hasMemberWithoutDatabase) return wallMs;
+  const recorded = record === undefined ? 0 : record.sharedAt;
+  return typeof recorded === "number" ? Math.max(recorded, memory.otherPolicyAt ?? 0) : wallMs;
+}

@@ -1,0 +1,50 @@
+/**
+ * Claims that take a lock only if it is free.
+ *
+ * The holder's release may still be in flight when such a claim arrives. So the leader refuses the
+ * claim only after the holder has answered a later round, which it does behind any earlier release.
+ * @module
+ */
+import { earlier, later } from "../../../../core/kernel/index.ts";
+import type { Grant, Ledger } from "../consensus/ledger.ts";
+import { sendTo } from "../ring-state.ts";
+import type { LeaderState, Follower, QueuedClaim, RingStep } from "../ring-state.ts";
+
+/** @param changes the grants that the next publication changes */
+export function refuseTries(
+  step: RingStep,
+  lead: LeaderState,
+  { grants }: Ledger,
+  changes: ReadonlyMap<string, Grant | undefined>,
+): void {
+  if (!lead.hasTries) return;
+  lead.hasTries = false;
+  for (const follower of lead.followers.values()) {
+    for (const claim of follower.claims.values()) {
+      const grant = grants.get(claim.key);
+      if (!claim.isTry || (grant?.run === follower.run && grant.claim === claim.id)) continue;
+      if (grant === undefined || changes.has(claim.key) || !isHeld(step, lead, grant, claim)) {
+        lead.hasTries = true;
+      } else refuse(step, follower, claim);
+    }
+  }
+}
+
+/** A holder that does not answer within a beat keeps the lock until its lease ends. */
+function isHeld(step: RingStep, lead: LeaderState, grant: Grant, claim: QueuedClaim): boolean {
+  const { now, timing } = step;
+  if (claim.check === undefined) {
+    claim.check = { round: lead.round + 1, endsAt: later(now, timing.beatMs) };
+    lead.extraRoundAt = earlier(lead.extraRoundAt, now);
+  }
+  const { round, endsAt } = claim.check;
+  const holder = [...lead.followers.values()].find(({ run }) => run === grant.run);
+  if ((holder?.round ?? 0) >= round || now >= endsAt) return true;
+  lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  return false;
+}
+
+function refuse(step: RingStep, follower: Follower, { id }: QueuedClaim): void {
+  follower.claims.delete(id);
+  sendTo(step, follower.name, { type: "refusal", id });
+}

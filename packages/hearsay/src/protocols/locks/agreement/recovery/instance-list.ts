@@ -1,0 +1,77 @@
+/**
+ * The latest list of a discovery provider that lists every instance, and when addresses left it.
+ * @module
+ */
+import { LazyMap, LazySet, OUTAGE_MS } from "../../../../core/kernel/index.ts";
+import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
+import { keepRecent } from "../recent-entries.ts";
+
+export class InstanceList {
+  /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */
+  isExpected = false;
+  latest: InstanceListing | undefined = undefined;
+  /** When the first list was asked for. */
+  since: Instant = Infinity as Instant;
+  private readonly droppedAt = new LazyMap<Address, Instant>();
+  /** When members joined whose address has not been listed since. */
+  private readonly joinedAt = new LazyMap<Address, Instant>();
+  /** The addresses of the latest list that had this node. A list without it proves no absence. */
+  private trusted: Set<Address> = new LazySet();
+
+  /** Returns whether the list differs from the previous one in more than its time. */
+  update(listing: InstanceListing | undefined): boolean {
+    const before = this.latest;
+    this.isExpected = true;
+    if (listing === undefined) return false;
+    this.latest = listing;
+    this.since = Math.min(this.since, listing.askedAt) as Instant;
+    if (listing.hasSelf) {
+      const listed = new Set(listing.addresses);
+      for (const address of this.trusted)
+        if (!listed.has(address)) keepRecent(this.droppedAt, address, listing.askedAt);
+      for (const address of listed) {
+        this.droppedAt.delete(address);
+        this.joinedAt.delete(address);
+      }
+      this.trusted = listed;
+    }
+    return before === undefined || contentOf(before) !== contentOf(listing);
+  }
+
+  onJoin(address: Address, now: Instant): void {
+    if (this.isExpected && !this.trusted.has(address)) keepRecent(this.joinedAt, address, now);
+  }
+
+  /**
+   * Whether an exact list has lost a member. A member that was never listed has either exited
+   * between two lists or, if it stayed for long, belongs to another list.
+   * @param aliveAt when the member last counted as alive
+   */
+  hasLost(address: Address, aliveAt: Instant): boolean {
+    const { isExact, hasSelf, asOf = -Infinity, overdue = [] } = this.latest ?? {};
+    if (!isExact || !hasSelf || this.trusted.has(address) || overdue.includes(address))
+      return false;
+    const joinedAt = this.joinedAt.get(address);
+    if (joinedAt === undefined) return this.droppedAt.has(address);
+    return joinedAt < asOf && aliveAt - joinedAt < OUTAGE_MS;
+  }
+
+  has(address: Address): boolean {
+    return this.trusted.has(address);
+  }
+
+  /** `undefined` if the address is listed, or never was. */
+  unlistedSince(address: Address): Instant | undefined {
+    return this.droppedAt.get(address);
+  }
+
+  /** When an address other than these last left the list. */
+  lastDroppedAt(except: ReadonlySet<Address>): Instant {
+    const drops = [...this.droppedAt].filter(([address]) => !except.has(address));
+    return Math.max(...drops.map(([, at]) => at)) as Instant;
+  }
+}
+
+function contentOf({ hasSelf, addresses, refusing, overdue }: InstanceListing): string {
+  return [hasSelf, addresses.toSorted(), refusing.toSorted(), overdue.toSorted()].join(" ");
+}

@@ -1,0 +1,30 @@
+/**
+ * The ring of a map keeps its ledger on disk after a graceful leave, so that its members can restart in any order.
+ *
+ *     a member that others outlived    its ledger names those others, so it cannot act without a quorum of them
+ *     the last members                 their ledger has no members, and a quorum of its prior view resumes the ring
+ *
+ * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
+ * @module
+ */
+import { viewsOf } from "../consensus/ledger.ts";
+import type { RingState } from "../ring-state.ts";
+
+/** Whether a node that closes the ring keeps its ledger. */
+export function keepsLedger(ring: RingState): boolean {
+  return ring.told.isClosing && isKeptOnDisks(ring);
+}
+
+/** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
+export function isKeptOnDisks({ disk, ledger }: RingState): boolean {
+  if (!disk.keepsLedger || ledger === undefined) return false;
+  return viewsOf(ledger).every((view) =>
+    view.every((one) => !one.isVoter || one.process?.hasDisk === true),
+  );
+}
+
+/** Whether the ledger comes from the disk, and this process has taken no part in the ring yet. */
+export function isOnlyRestored({ ledger, run, committed, coordinator }: RingState): boolean {
+  if (ledger === undefined || committed !== undefined || coordinator !== undefined) return false;
+  return viewsOf(ledger).every((view) => view.every((one) => one.run !== run));
+}

@@ -1,0 +1,50 @@
+/**
+ * Voters that a recovery has given up can return with their disks, and still be a quorum of their old view. They must not
+ * elect a leader while another member has the recovered ledger: that leader would take a later term, and replace it.
+ * If they meet no such member, they act, and report that when the recovered ledger reaches them.
+ *
+ * Without a recovery, such a member has only the first publication of its term, so the same quorum can elect that member.
+ * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
+ * @module
+ */
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
+import { isOfLaterTerm } from "../consensus/ledger.ts";
+import type { LedgerChange, LedgerPosition } from "../consensus/ledger.ts";
+import { DRAWS_PER_MS, ledgerPositionOf } from "../ring-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+
+/** A recovery skips at least this many terms, because an earlier one may have had a clock that is ahead. */
+export const SKIPPED_TERMS = 1024;
+
+/** A member has shown the position of its ledger, or `NO_POSITION` if it is lost. */
+export function noteLedgerOf(ring: RingState, name: string, position: LedgerPosition): void {
+  if (ring.disk.isUsed && isOfLaterTerm(position, ledgerPositionOf(ring)))
+    ring.laterLedger = { name, position };
+  else if (ring.laterLedger?.name === name) ring.laterLedger = undefined;
+}
+
+/** A member whose ledger is of a later term than this node's. */
+export function laterLedgerHolder(ring: RingState): string | undefined {
+  const { laterLedger } = ring;
+  return laterLedger && isOfLaterTerm(laterLedger.position, ledgerPositionOf(ring))
+    ? laterLedger.name
+    : undefined;
+}
+
+/**
+ * Call this before the node applies a change. The term of a recovery is its time, so a record that
+ * this node has accepted later than that is not in the recovered ledger.
+ */
+export function noteChange({ ring, now, timing, notify }: RingStep, change: LedgerChange): void {
+  if (change.baseId !== 0) {
+    if (change.records.some(({ key, value }) => value !== undefined && key !== CHECKPOINTS_KEY))
+      ring.recordedAtMs = Math.max(0, Math.floor(ring.wallOrigin + now));
+    return;
+  }
+  const { lineage, term } = change.position;
+  const own = ledgerPositionOf(ring);
+  const isRecovered = term >= Math.max(own.term + SKIPPED_TERMS, lineage / DRAWS_PER_MS);
+  // The margin covers clocks that differ, and the last records before the recovery.
+  if (lineage === own.lineage && isRecovered && ring.recordedAtMs > term + timing.graceMs)
+    notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.coordinator ?? ""] });
+}

@@ -1,0 +1,39 @@
+/**
+ * The voters of a ring that members outside the ring know of. A candidate that has joined after the
+ * ring's last announcement learns of them from the answers in its election.
+ * @module
+ */
+import type { ClusterState } from "../cluster-state.ts";
+import type { Election, RingStep } from "../ring-state.ts";
+import type { RingStatus } from "../wire.ts";
+
+type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes">;
+
+/** The voters of the ring's last announcement that may still act. */
+export function knownWitnesses(cluster: ClusterState, ring: string): KnownWitnesses {
+  const hint = cluster.hintOf(ring);
+  const witnesses = hint?.witnesses.filter((name) => !cluster.hasEnded(name)) ?? [];
+  const processOf = (name: string): string => hint?.processes[hint.witnesses.indexOf(name)] ?? "";
+  return { witnesses, processes: witnesses.map(processOf) };
+}
+
+/** All witnesses that the answers name. */
+export function namedWitnesses({ answers }: Election): string[] {
+  return [...new Set([...answers.values()].flatMap(({ witnesses }) => witnesses))];
+}
+
+/**
+ * The processes whose exit ends the vote of a witness. There are several if members have missed
+ * announcements, and none if no exit would end the vote.
+ */
+export function witnessProcesses(
+  { ring, cluster }: RingStep,
+  { answers }: Election,
+  name: string,
+): string[] {
+  const sources = [knownWitnesses(cluster, ring.name), ...answers.values()];
+  const ids = sources.flatMap(
+    ({ witnesses, processes }) => processes[witnesses.indexOf(name)] ?? [],
+  );
+  return ids.includes("") ? [] : [...new Set(ids)];
+}
