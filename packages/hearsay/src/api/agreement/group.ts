@@ -163,7 +163,7 @@ export class Group {
     const { state } = this;
     if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
     if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
-    return state?.coordinator === undefined && this.isEligible;
+    return state?.role.leader === undefined && this.isEligible;
   }
 
   /** False while the ring serves only ticks that are rows. A missing leader or lease is then no reason for a `trouble` event. */
@@ -182,7 +182,7 @@ export class Group {
 
   /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
   get coordinator(): string | undefined {
-    if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.coordinator;
+    if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.role.leader;
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
   }
 

@@ -197,12 +197,12 @@ export class Groups implements Subsystem {
         ledger,
         committed = [],
         run,
-        lead,
+        role,
         rule,
       } = this.host.need().agreement.ring(name) as RingState;
       if (isAlone && rule !== "arbiter" && !ledger?.grants.size) return false;
       return (
-        lead !== undefined ||
+        role.type === "leader" ||
         [...committed, ...(ledger?.members ?? [])].some((member) => member.run === run)
       );
     });

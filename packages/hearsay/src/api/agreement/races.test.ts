@@ -18,7 +18,7 @@ function ringOf(model: ModelState, i: number): Readonly<RingState> {
 /** With a as the coordinator. */
 function begin(setting: Setting): ModelState {
   const model = settledState(setting, machine);
-  expect(ringOf(model, A).lead).toBeDefined();
+  expect(ringOf(model, A).role.lead).toBeDefined();
   return model;
 }
 
@@ -70,7 +70,7 @@ describe("with quorums", () => {
   test("two coordinators that share a follower do not outbid each other for ever", () => {
     const model = begin({ rule: "majority", nodes: 3 });
     cut(model, [A]);
-    until(model, () => (ringOf(model, B).election?.term ?? 0) > 0);
+    until(model, () => (ringOf(model, B).role.election?.term ?? 0) > 0);
     heal(model);
     model.network.block(B, A);
     const { steps } = model;
@@ -86,7 +86,7 @@ describe("with quorums", () => {
     const { body } = model.network.take(vote());
     const { message } = body as { message: AgreementMessage };
     model.handle(B, { ...body, message: { ...message, term: 1 } } as NodeInput);
-    expect(ringOf(model, B).lead).toBeUndefined();
+    expect(ringOf(model, B).role.lead).toBeUndefined();
   });
 
   test("a node whose tags flap while it is cut off becomes a member", () => {

@@ -19,7 +19,7 @@ function withLease(setting: Partial<Setting> = {}): ModelState {
 
 function msUntilNextLeader(model: ModelState): number {
   const { time } = model.around;
-  const hasLeader = (): boolean => model.nodes.slice(1).some(({ ring }) => ring?.lead);
+  const hasLeader = (): boolean => model.nodes.slice(1).some(({ ring }) => ring?.role.lead);
   expect(model.runUntil(hasLeader)).toBe(true);
   return model.around.time - time;
 }

@@ -49,7 +49,7 @@ export function ringViewOf(group: Group, forMs: number): RingView {
   return {
     name,
     policy: options.policy === "listed-majority" ? options.policy : rule,
-    coordinator: state?.coordinator,
+    coordinator: state?.role.leader,
     voters: voters.map((voter) => voter.name),
     halt: group.isHalted ? { ...group.halt, forMs } : undefined,
   };

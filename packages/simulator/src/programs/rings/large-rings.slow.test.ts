@@ -50,7 +50,7 @@ test("all nodes open a ring at once, and its coordinator crashes", async () => {
       node.ring(name, { policy: name === "arbiter" ? { arbiter } : name });
     }
     await expectAgreed(name, 2000);
-    await cluster.kill(cluster.nodes[0]!.ring(name).group.state!.coordinator!);
+    await cluster.kill(cluster.nodes[0]!.ring(name).group.state!.role.leader!);
     // Its keys move when its lease has ended.
     await expectAgreed(name, 6500);
     for (const node of cluster.nodes) node.ring(name).close();

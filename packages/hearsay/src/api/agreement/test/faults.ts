@@ -248,7 +248,7 @@ function dismiss(model: ModelState, at: number, member: number): void {
 
 function call(model: ModelState, kind: CallKind): Fault[] {
   return running(model)
-    .filter((i) => model.nodes[i]!.ring?.lead !== undefined)
+    .filter((i) => model.nodes[i]!.ring?.role.lead !== undefined)
     .map((i) =>
       fault(`${kind} ${NAMES[i]}`, () => model.map?.handle(i, { type: "mapCall", kind })),
     );

@@ -103,7 +103,7 @@ export class ModelMap implements ReplicaOutputs {
   /** Whether the leader has answered its calls, and no replica has work left. */
   get isSettled(): boolean {
     return this.#programs.every(({ calls, isRefused }, i) => {
-      const isLeader = this.#model.nodes[i]!.ring?.lead !== undefined;
+      const isLeader = this.#model.nodes[i]!.ring?.role.lead !== undefined;
       return calls.length === 0 && !(isLeader && isRefused) && this.dueAt(i) === Infinity;
     });
   }
@@ -155,7 +155,7 @@ export class ModelMap implements ReplicaOutputs {
     this.#checkCopy(i);
     const { askedIn, isRefused } = this.#programs[i]!;
     const isDue = askedIn !== ring.term || (isRefused && input === "timeout");
-    if (!isDue || ring.lead === undefined || !nodes[i]!.mayAct(around.time)) return;
+    if (!isDue || ring.role.lead === undefined || !nodes[i]!.mayAct(around.time)) return;
     this.#update(i, { askedIn: ring.term, isRefused: false });
     for (const kind of ["latest", "add"] as const) network.send(i, i, { type: "mapCall", kind });
   }
@@ -230,7 +230,7 @@ export class ModelMap implements ReplicaOutputs {
     if (!isNumber) return;
     properties.reached.add("number given");
     for (const [other, { ring }] of nodes.entries()) {
-      if (other === i || ring?.lead === undefined) continue;
+      if (other === i || ring?.role.lead === undefined) continue;
       properties.reached.add("deposed leader is asked");
       network.send(other, other, { type: "mapCall", kind: "latest" });
     }

@@ -235,7 +235,7 @@ export class ModelState implements NodeOutputs {
     if (this.map !== undefined) this.properties.checkReadLeases(this.nodes, time);
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
-      ring.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
+      ring.role.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
     if (isRefounded && !this.#remembers(history.view)) this.#loseQuorum();
     if (!this.around.isVoid) this.properties.checkLedger(history, ring);
     if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
@@ -386,7 +386,8 @@ export class ModelState implements NodeOutputs {
     around.isVoid = setting.hasDiscovery !== true && !isForced;
     const isKept = nodes.some(({ ring }) => {
       return (
-        ring?.lead === undefined && this.#ids.descends(ring?.ledger?.position.id ?? 0, history.tip)
+        ring?.role.lead === undefined &&
+        this.#ids.descends(ring?.ledger?.position.id ?? 0, history.tip)
       );
     });
     // The dead voters may have used terms that no living node has seen.

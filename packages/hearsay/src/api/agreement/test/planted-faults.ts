@@ -50,7 +50,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a restarted voter counts while the others can still be a quorum",
-    file: "consensus/tally.ts",
+    file: "recovery/absence.ts",
     right: "(one) => !isRestarted(one)",
     wrong: "() => false",
     scope: { ...THREE, faults: [["split a"], ["restart b"]] },
@@ -112,16 +112,16 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "evidence alone recovers a ring, although a listed instance has not answered",
     file: "recovery/roll-call.ts",
-    right: "haveAllAnswered(step, election) && election.startedAt > since",
-    wrong: "true",
+    right: `since) return { type: "staleList" };`,
+    wrong: `since) return { type: "staleList" }; return undefined;`,
     scope: { ...LISTED, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["crash ab"]] },
     breaks: "no commit is lost",
   },
   {
     name: "a ring is bootstrapped although a listed instance has not answered",
     file: "recovery/roll-call.ts",
-    right: "if (!isExpected) return true;",
-    wrong: "return true;",
+    right: "if (!isExpected) return undefined;",
+    wrong: "return undefined;",
     scope: { ...LISTED, isCold: true, faults: [["estrange"]] },
     breaks: "no commit is lost",
   },
@@ -255,7 +255,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a promise does not wait for the disk",
-    file: "grants/read-lease.ts",
+    file: "grants/follower-leases.ts",
     right: "holder.run) persist(ring);",
     wrong: "holder.run);",
     scope: {
@@ -350,7 +350,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the tokens of the other ring are ignored",
     file: "consensus/roles.ts",
-    right: "step.ring.strangersFloor = step.ring.floor;",
+    right: "markFloorForeign(step.ring);",
     wrong: ";",
     scope: APART,
     breaks: "tokens grow across rings",

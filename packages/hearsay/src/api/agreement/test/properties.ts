@@ -80,12 +80,12 @@ export class Properties {
     this.#ids = ids;
   }
 
-  checkLedger(history: History, { lead, ledger, isCommitted, run }: Readonly<RingState>): void {
+  checkLedger(history: History, { role, ledger, isCommitted, run }: Readonly<RingState>): void {
     if (ledger === undefined) return;
     const { id, lineage, term, version } = ledger.position;
-    if (lead !== undefined) this.#checkOffice(history, `${lineage} ${term}`, run);
+    if (role.type === "leader") this.#checkLeadership(history, `${lineage} ${term}`, run);
     // A coordinator can commit one ledger and publish the next in one step.
-    if (!isCommitted && (lead?.committedVersion ?? 0) === 0) return;
+    if (!isCommitted && (role.lead?.committedVersion ?? 0) === 0) return;
     const committed = isCommitted ? id : this.#ids.baseOf(id);
     if (term < history.firstTerm || this.#ids.descends(history.tip, committed)) return;
     if (!this.#ids.descends(committed, history.tip))
@@ -128,7 +128,7 @@ export class Properties {
 
   /** A read lease promises that no later term has a leader. */
   checkReadLeases(nodes: readonly ModelNode[], time: number): void {
-    const leaders = nodes.filter(({ ring }) => ring?.lead !== undefined);
+    const leaders = nodes.filter(({ ring }) => ring?.role.lead !== undefined);
     for (const reader of leaders) {
       const next = leaders.find(({ ring }) => ring!.term > reader.ring!.term);
       if (next !== undefined && reader.hasReadLease(time))
@@ -152,11 +152,11 @@ export class Properties {
     return bits;
   }
 
-  #checkOffice({ coordinators }: History, office: string, run: number): void {
-    const holder = coordinators.get(office);
+  #checkLeadership({ coordinators }: History, term: string, run: number): void {
+    const holder = coordinators.get(term);
     if (holder === run) return;
-    if (holder !== undefined) throw new Violation("one coordinator in a term", office);
-    coordinators.set(office, run);
+    if (holder !== undefined) throw new Violation("one coordinator in a term", term);
+    coordinators.set(term, run);
     this.reached.add("new coordinator");
   }
 
@@ -182,7 +182,7 @@ export function emptyHistory(): History {
 }
 
 export function beginAnew(history: History): void {
-  const terms = Array.from(history.coordinators.keys(), (office) => Number(office.split(" ")[1]));
+  const terms = Array.from(history.coordinators.keys(), (term) => Number(term.split(" ")[1]));
   history.firstTerm = Math.max(0, ...terms) + 1;
   history.tip = 0;
 }

@@ -204,12 +204,12 @@ class Search {
 function progressOf(node: ModelNode | undefined): string {
   const ring = node?.ring;
   if (ring === undefined) return "";
-  const { term, coordinator, ledger, isCommitted, leaseUntil, election, disk } = ring;
+  const { term, role, ledger, isCommitted, leaseUntil, disk } = ring;
   const { call, leader } = ring.arbitration;
   const swap = call?.leader;
   const isRoutine = swap?.term === leader?.term && swap?.seats.length === leader?.seats.length;
   return (
-    `${term} ${coordinator} ${election?.term ?? 0} ${ledger?.position.id} ${isCommitted} ` +
+    `${term} ${role.leader} ${role.election?.term ?? 0} ${ledger?.position.id} ${isCommitted} ` +
     `${leaseUntil === undefined} ${disk.saved} ${swap !== undefined && !isRoutine}`
   );
 }

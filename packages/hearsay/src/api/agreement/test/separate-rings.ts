@@ -45,7 +45,8 @@ export function afterStep(
 
 /** One ring has settled. A resource that has seen a token of the other ring must not refuse the present holders for ever. */
 export function checkMerged({ tokens }: SeparateRings, nodes: readonly ModelNode[]): void {
-  const { position, grants } = nodes.find(({ ring }) => ring?.lead !== undefined)!.ring!.ledger!;
+  const { position, grants } = nodes.find(({ ring }) => ring?.role.lead !== undefined)!.ring!
+    .ledger!;
   const foreign = tokens
     .filter(([lineage]) => lineage !== position.lineage)
     .map(([, token]) => token);

@@ -17,7 +17,7 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
   };
   for (const i of all) model.open(i, []);
   settle();
-  const founder = all.find((i) => model.nodes[i]!.ring?.lead !== undefined)!;
+  const founder = all.find((i) => model.nodes[i]!.ring?.role.lead !== undefined)!;
   const coordinator = NAMES.indexOf(setting.coordinator ?? "a");
   if (founder !== coordinator) {
     const { term } = model.nodes[founder]!.ring!;
@@ -50,7 +50,7 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
 export function isSettled({ nodes, network, around, map }: ModelState): boolean {
   if (network.inFlight.length > 0 || map?.isSettled === false) return false;
   const open = nodes.filter(({ ring }) => ring !== undefined);
-  const ledger = open.find(({ ring }) => ring?.lead !== undefined)?.ring?.ledger;
+  const ledger = open.find(({ ring }) => ring?.role.lead !== undefined)?.ring?.ledger;
   if (ledger === undefined) return open.length === 0;
   const held = new Set(open.flatMap(heldBy));
   const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
@@ -58,10 +58,10 @@ export function isSettled({ nodes, network, around, map }: ModelState): boolean 
     held.size === open.flatMap(heldBy).length &&
     ledger.members.length === eligible.length &&
     open.every((node) => {
-      const { ledger: own, coordinator, isCommitted, wanted, run, claims } = node.ring!;
+      const { ledger: own, role, isCommitted, wanted, run, claims } = node.ring!;
       const member = ledger.members.find((one) => one.run === run);
       const isServed = member?.isVoter === true && member.settledWeight === wanted.weight;
-      const isInStep = coordinator !== undefined && own?.position.id === ledger.position.id;
+      const isInStep = role.leader !== undefined && own?.position.id === ledger.position.id;
       const isGranted = [...claims.values()].every(({ key }) => held.has(key));
       const isActing = isCommitted && !wanted.isClosing && node.mayAct(around.time);
       return isInStep && isActing && isGranted && isServed === wanted.isEligible;

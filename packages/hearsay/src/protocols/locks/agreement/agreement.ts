@@ -16,42 +16,40 @@ import {
   LazyMap,
   NEVER,
   NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
 } from "../../../core/kernel/index.ts";
-import { restoreState, saveState, wiring } from "../../../core/kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers, Rng, Saved } from "../../../core/kernel/index.ts";
 import type {
+  InstanceListing,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  Rng,
   RouteEffects,
+  Saved,
   SessionEffects,
   SessionInput,
   Tenant,
   TenantInput,
+  TenantWire,
 } from "../../../core/kernel/index.ts";
-import type { InstanceListing, TenantWire } from "../../../core/kernel/index.ts";
-import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
-import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
-import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
-import { expireLease } from "./consensus/follower.ts";
-import { isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
-import {
-  advance,
-  deadlineOf,
-  onRingMessage,
-  onExit,
-  onMemberUp,
-  onMemberLost,
-  onNotice,
-  onRingCommand,
-} from "./ring-inputs.ts";
-import { newRingState } from "./ring-state.ts";
-import type { RingState, RingStep } from "./ring-state.ts";
 import { ClusterState } from "./cluster-state.ts";
-import { haltOf, mayAct } from "./grants/halt.ts";
-import type { Halt } from "./grants/halt.ts";
+import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
+import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
+import { isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
 import { Notices } from "./consensus/notices.ts";
-import { hasReadLease } from "./grants/read-lease.ts";
-import { awaitsDrop } from "./recovery/roll-call.ts";
 import { isInvited } from "./consensus/standby-voters.ts";
 import { closedStatus, noticeOf } from "./consensus/status-messages.ts";
+import { restoreVoter, saveVoter } from "./consensus/voter-state.ts";
+import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import { expireLease } from "./grants/follower-leases.ts";
+import { haltOf, mayAct } from "./grants/halt.ts";
+import type { Halt } from "./grants/halt.ts";
+import { hasReadLease } from "./grants/read-lease.ts";
+import { awaitMembers } from "./recovery/findings.ts";
+import { awaitsDrop } from "./recovery/roll-call.ts";
 import {
   keptLedgerOf,
   storedLedgerOf,
@@ -59,9 +57,20 @@ import {
   unreadStatus,
 } from "./recovery/stored-ledgers.ts";
 import type { StoredLedger } from "./recovery/stored-ledgers.ts";
+import {
+  advance,
+  deadlineOf,
+  onExit,
+  onMemberLost,
+  onMemberUp,
+  onNotice,
+  onRingCommand,
+  onRingMessage,
+} from "./ring-inputs.ts";
+import { newRingState } from "./ring-state.ts";
+import type { RingState, RingStep } from "./ring-state.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
-import { restoreVoter, saveVoter } from "./consensus/voter-state.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
 import type { AgreementMessage, NoticeWave, RingMessage, RingStatus, VoteRequest } from "./wire.ts";
 
@@ -196,7 +205,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (reason === "refused") this.cluster.refused(name);
     this.#endForceLeaves(name, effects);
     this.#eachRing({ now, rng, effects }, (step) => {
-      const wasAsked = step.ring.election?.pending.has(name) === true;
+      const wasAsked = step.ring.role.election?.pending.has(name) === true;
       onMemberLost(step, name);
       if (reason !== "replaced") return;
       // The new process has not received the request, so its silence must not count as an answer.
@@ -391,8 +400,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     });
     this.cluster.dismiss(name, context.now);
     this.#eachRing(context, (step) => {
-      const awaited = step.ring.awaited?.filter((other) => other !== name);
-      step.ring.awaited = awaited?.length === 0 ? undefined : awaited;
+      awaitMembers(step.ring, step.ring.awaited?.filter((other) => other !== name) ?? []);
       reconsider(step);
     });
     return isInView || this.cluster.isWitness(name);
@@ -476,7 +484,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (peer === NO_PEER) return;
     const rings = [...this.rings.values()];
     const isNeeded = rings.some(
-      ({ coordinator, lead }) => coordinator === name || lead?.followers.has(name),
+      ({ role }) => role.leader === name || role.lead?.followers.has(name),
     );
     effects.expect(peer, isNeeded);
   }

@@ -62,7 +62,7 @@ test("a notice that was overtaken changes no hint", () => {
   );
   announce(3, false);
   expect(take(3, 1, "e")).toBe("direct");
-  // A recovery can go on in a lower term.
+  // A recovery can continue in a lower term.
   announce(2, false);
   expect(take(2, 1, "f")).toBe("f");
   announce(2, true);

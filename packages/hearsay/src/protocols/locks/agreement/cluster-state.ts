@@ -1,5 +1,5 @@
 /**
- * What a node knows of the cluster, for all of its rings: the living members, those that have gone,
+ * What a node knows of the cluster, for all of its rings: the live members, those that have gone,
  * and each ring's leader.
  *
  * Only an operator's `forceLeave` and the rule in `roll-call.ts` remove a voter from a quorum.
@@ -16,9 +16,9 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
-import { InstanceList } from "./recovery/instance-list.ts";
 import type { ViewMember } from "./consensus/ledger.ts";
 import { keepRecent } from "./recent-entries.ts";
+import { InstanceList } from "./recovery/instance-list.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
@@ -41,7 +41,7 @@ const REFUTATION_MS = 6 * CONVERGENCE_MS;
 
 export class ClusterState {
   /**
-   * The living members that run hearsay 0.1 or 0.2, sorted. The array is replaced, never changed.
+   * The live members that run hearsay 0.1 or 0.2, sorted. The array is replaced, never changed.
    * @see docs/upgrading.md
    */
   oldMembers: readonly string[] = [];
@@ -62,13 +62,13 @@ export class ClusterState {
   /** Senders of messages, which membership may not list yet. */
   private readonly senders = new LazyMap<string, PeerId>();
   private readonly departed = new LazyMap<string, Departure>();
-  /** Members that were dismissed while they still counted as living, and when. */
+  /** Members that were dismissed while they still counted as live, and when. */
   private readonly dismissedAlive = new LazyMap<string, Instant>();
   private readonly hints = new LazyMap<string, RingHint>();
   private readonly orders = new LazyMap<string, HintOrder>();
   /** Living members whose address refuses connections. */
   private readonly refusing = new LazySet<string>();
-  /** The latest address of each living or departed member. */
+  /** The latest address of each live or departed member. */
   private readonly addresses = new Map<string, Address>();
   /** Processes that have certainly exited, and when this node learned of it. */
   private readonly exits = new LazyMap<string, Instant>();
@@ -81,12 +81,12 @@ export class ClusterState {
     this.#peers = peers;
   }
 
-  /** The living members that take part in agreement. */
+  /** The live members that take part in agreement. */
   get participants(): string[] {
     return [...this.living.keys()].filter((name) => this.participates(name));
   }
 
-  /** Whether this node has a database, and a living participant has none. */
+  /** Whether this node has a database, and a live participant has none. */
   get hasMemberWithoutDatabase(): boolean {
     const lacksOne = (name: string): boolean =>
       !this.#peers.understands(this.peerOf(name), HAS_DATABASE);
@@ -164,7 +164,7 @@ export class ClusterState {
   }
 
   /**
-   * Whether the failure detector counts it as dead or left. An unknown name is neither living nor
+   * Whether the failure detector counts it as dead or left. An unknown name is neither live nor
    * departed.
    */
   hasDeparted(name: string): boolean {

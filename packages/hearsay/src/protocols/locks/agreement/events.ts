@@ -76,7 +76,7 @@ export type RingCommand =
     }
   /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
   | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
-  /** A read has come to the leader, which then keeps a read lease for some beats. */
+  /** A read has come to the leader, which then keeps a read lease for some heartbeats. */
   | { readonly type: "read"; readonly ring: string }
   /** The disk has what `ringSave` gave with this count. */
   | { readonly type: "saved"; readonly ring: string; readonly count: number }
@@ -136,13 +136,13 @@ export type RingEvent =
   /** If not `isCommitted`, the records may still be committed by the next leader. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
   | ({ readonly type: "recordsChanged" } & CommittedRecords)
-  /** The ring goes on, but has lost some agreed state. */
+  /** The ring continues, but has lost some agreed state. */
   | {
       readonly type: "ringMemoryLost";
       readonly cause: "restarted" | "dismissed" | "unlisted" | "foundedApart" | "recoveredApart";
       readonly names: readonly string[];
     }
-  /** Another member founds or coordinates a ring that is not open here. */
+  /** Another member bootstraps or leads a ring that is not open here. */
   | { readonly type: "ringAsked"; readonly rule: string }
   /** This node should open the ring as a standby voter. */
   | { readonly type: "standbyWanted"; readonly rule: string }

@@ -2,21 +2,12 @@
  * Agreement decides which node may act: leader election, views, leases, and grants of jobs, locks
  * and ticks, as one pure machine.
  *
- *     agreement, ring-inputs                    the protocol of a node, and the inputs of one ring
- *     ledger, quorums, ring-state               what is agreed, who decides, and what a node keeps
- *     candidate, tally, leadership               elections
- *     roll-call, instance-list                  when a ring may be bootstrapped or recovered
- *     status-messages, notices                  how the other members learn of a leader
- *     leader, next-view, next-grants       changes of the ledger
- *     try-claims, standby-voters                what only locks need
- *     checkpoints                               how records leave it
- *     voter-state, kept-ledgers                 what a disk keeps
- *     stored-ledgers, later-ledger              when a disk counts after a restart
- *     leases, follower, own-claims              who may act now
- *     read-lease                                when a leader may answer reads from memory
- *     tick-memory, recorded-ticks               what a ring inherits from its predecessor
- *     tick-rows                                 when a tick in a database also needs the ring
- *     arbitration, record-watch                 a store outside the cluster in place of quorums
+ *     agreement, ring-inputs   the protocol of a node, and the inputs of one ring
+ *     ring-state, wire         what a node keeps and which file owns each part; the messages
+ *     consensus/               roles, elections, replication of the ledger, changes of the view, the voter's file
+ *     recovery/                when a ring may start, or continue without a quorum; start at `recovery.ts`
+ *     grants/                  leases, and the jobs, locks and ticks that depend on them
+ *     arbiter/                 a store outside the cluster in place of quorums
  *
  * @module
  */

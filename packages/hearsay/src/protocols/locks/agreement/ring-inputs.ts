@@ -5,39 +5,49 @@
 import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { onArbiterAnswer } from "./arbiter/arbitration.ts";
+import { markAllRecordsChanged } from "./consensus/acceptor.ts";
+import { forgetContact, noteSender, setElectionTimer } from "./consensus/campaign-state.ts";
 import {
   campaign,
   countAnswers,
-  onVoteRequest,
   onStatus,
+  onVoteRequest,
   reconsider,
   retrySoon,
 } from "./consensus/candidate.ts";
+import { onAnnounce, onLeaderMessage, reportRecords } from "./consensus/follower.ts";
 import {
-  coordinate,
+  advanceLeader,
   dropFollower,
   onFollowerMessage,
   onOutsiderStatus,
 } from "./consensus/leader.ts";
-import type { RingCommand } from "./events.ts";
-import { onAnnounce, onLeaderMessage, reportRecords } from "./consensus/follower.ts";
-import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
-import { noteLedgerOf } from "./recovery/later-ledger.ts";
 import { winElection } from "./consensus/leadership.ts";
 import { NO_POSITION } from "./consensus/ledger.ts";
-import { addClaim, releaseClaim, reviewClaims, sendWish } from "./grants/own-claims.ts";
-import { mayKeepLedger } from "./ring-state.ts";
-import type { Election, RingState, RingStep } from "./ring-state.ts";
 import { isLeased } from "./consensus/quorums.ts";
-import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";
-import { becomeLeaderless, denyLeadership, staggerOf } from "./consensus/roles.ts";
+import {
+  becomeLeaderless,
+  denyLeadership,
+  endCandidacy,
+  setLeft,
+  staggerOf,
+  wakeRing,
+} from "./consensus/roles.ts";
 import { announceTo, askStatus } from "./consensus/status-messages.ts";
+import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./consensus/voter-state.ts";
+import type { RingCommand } from "./events.ts";
+import { addClaim, releaseClaim, reviewClaims, sendWish } from "./grants/own-claims.ts";
+import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";
 import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
-import { onSaved, onSaveFailed, restoreLate } from "./consensus/voter-state.ts";
+import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
+import { noteLedgerOf } from "./recovery/later-ledger.ts";
+import { mayKeepLedger } from "./ring-state.ts";
+import type { Election, RingSettings, RingState, RingStep } from "./ring-state.ts";
 import type { Notice, RingMessage, RingWish } from "./wire.ts";
 
 export function deadlineOf(ring: RingState): Instant {
-  const { campaignAt, leaseUntil = NEVER, lead } = ring;
+  const { campaignAt, leaseUntil = NEVER } = ring;
+  const { lead } = ring.role;
   const own = earlier(earlier(campaignAt, leaseUntil), promiseDeadline(ring));
   return lead === undefined
     ? own
@@ -46,16 +56,17 @@ export function deadlineOf(ring: RingState): Instant {
 
 export function onRingCommand(step: RingStep, command: RingCommand): void {
   const { ring } = step;
+  const settings: RingSettings = ring;
   switch (command.type) {
     case "claim":
       return addClaim(step, command.claim, command.waitedMs);
     case "release":
       return releaseClaim(step, command.id);
     case "record":
-      if (ring.lead === undefined)
+      if (ring.role.lead === undefined)
         return step.notify({ type: "recorded", id: command.id, isCommitted: false });
-      ring.lead.writes.push({ id: command.id, records: command.records });
-      ring.lead.isDue = true;
+      ring.role.lead.writes.push({ id: command.id, records: command.records });
+      ring.role.lead.isDue = true;
       return;
     case "read":
       return wantReadLease(step);
@@ -68,16 +79,15 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "restore":
       return restoreLate(step, command.bytes);
     case "discard":
-      ring.disk.keepsLedger = false;
-      return;
+      return setKeepsLedger(ring, false);
     case "open":
-      ring.disk.keepsLedger = mayKeepLedger(command);
-      if (!command.isDormant) wake(step, 0);
-      ring.dropsUnlisted = command.dropsUnlisted === true;
-      ring.takesStandbys = command.takesStandbys === true;
-      ring.claimsRows = command.claimsRows === true;
+      setKeepsLedger(ring, mayKeepLedger(command));
+      if (!command.isDormant) wakeRing(step, 0);
+      settings.dropsUnlisted = command.dropsUnlisted === true;
+      settings.takesStandbys = command.takesStandbys === true;
+      settings.claimsRows = command.claimsRows === true;
       // The ring was still closing, and its new user needs all records.
-      ring.changedRecords = undefined;
+      markAllRecordsChanged(ring);
       reportRecords(step);
       return want(step, {
         isEligible: command.isEligible,
@@ -87,7 +97,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "wish":
       return want(step, { ...ring.wanted, isEligible: command.isEligible, weight: command.weight });
     case "keep":
-      ring.wanted = { ...ring.wanted, kept: command.checkpoint };
+      settings.wanted = { ...ring.wanted, kept: command.checkpoint };
       return;
     case "close":
       return want(step, { ...ring.wanted, isClosing: true });
@@ -98,14 +108,12 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
 
 export function onRingMessage(step: RingStep, from: string, message: RingMessage): void {
   const { ring } = step;
-  const { lead } = ring;
-  ring.unanswered.delete(from);
+  const { lead } = ring.role;
   const rule = "rule" in message ? message.rule : "";
   const isAlike = rule === "" || rule === String(ring.rule);
-  if (rule !== "" && ring.coordinator === undefined && step.cluster.isLarge)
-    ring.contacts.add(from);
+  noteSender(ring, from, rule !== "" && ring.role.leader === undefined && step.cluster.isLarge);
   if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
-  else if (ring.isDormant) wake(step, step.timing.beatMs + staggerOf(step));
+  else if (ring.isDormant) wakeRing(step, step.timing.beatMs + staggerOf(step));
   if (message.type === "canvass" || message.type === "status")
     noteLedgerOf(ring, from, message.position);
   switch (message.type) {
@@ -142,12 +150,12 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
 /** A notice may be out of date, so the node follows only the leader's own answer. */
 export function onNotice(step: RingStep, { coordinator, term }: Notice): void {
   const { ring, self } = step;
-  if (coordinator === self || (coordinator === ring.coordinator && term === ring.term)) return;
+  if (coordinator === self || (coordinator === ring.role.leader && term === ring.term)) return;
   askStatus(step, [coordinator]);
 }
 
 export function onMemberUp(step: RingStep, name: string): void {
-  const { lead } = step.ring;
+  const { lead } = step.ring.role;
   if (lead === undefined) return reconsider(step);
   lead.isDue = true;
   if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
@@ -156,13 +164,13 @@ export function onMemberUp(step: RingStep, name: string): void {
 /** The member has died or left, or the session with it has ended. */
 export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
-  ring.election?.pending.delete(name);
-  ring.contacts.delete(name);
+  ring.role.election?.pending.delete(name);
+  forgetContact(ring, name);
   noteLedgerOf(ring, name, NO_POSITION);
   for (const { name: member, process } of ring.ledger?.members ?? [])
     if (member === name && process !== undefined) step.inquire(name, process.id);
-  if (ring.lead !== undefined) dropFollower(step, ring.lead, name);
-  else if (ring.coordinator === name) becomeLeaderless(step);
+  if (ring.role.lead !== undefined) dropFollower(step, ring.role.lead, name);
+  else if (ring.role.leader === name) becomeLeaderless(step);
 }
 
 /** A process has certainly exited. Membership may not have declared its member dead yet. */
@@ -172,10 +180,10 @@ export function onExit(step: RingStep): void {
     if (!cluster.hasExited(member)) continue;
     const { name, run } = member;
     // Another process may have the same name by now.
-    if (ring.lead?.followers.get(name)?.run === run) dropFollower(step, ring.lead, name);
+    if (ring.role.lead?.followers.get(name)?.run === run) dropFollower(step, ring.role.lead, name);
   }
-  if (ring.lead === undefined) retrySoon(step);
-  else ring.lead.isDue = true;
+  if (ring.role.lead === undefined) retrySoon(step);
+  else ring.role.lead.isDue = true;
 }
 
 export function advance(step: RingStep): void {
@@ -185,42 +193,35 @@ export function advance(step: RingStep): void {
   watchHolder(step);
   sendWish(step);
   if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {
-    ring.election = undefined;
-    ring.hasLeft = true;
+    endCandidacy(ring);
+    setLeft(ring, true);
     return;
   }
   if (ring.disk.isFailing) {
-    ring.campaignAt = NEVER;
+    setElectionTimer(ring, NEVER);
     return;
   }
   const result = countAnswers(step);
-  if (result !== undefined) winElection(step, ring.election as Election, result);
+  if (result !== undefined) winElection(step, ring.role.election as Election, result);
   if (step.now >= ring.campaignAt) campaign(step);
-  if (ring.lead !== undefined) coordinate(step, ring.lead);
+  if (ring.role.lead !== undefined) advanceLeader(step, ring.role.lead);
 }
 
 /** Whether a node that closes the ring need not wait for its removal from the view. */
 function hasNoVoteToGiveUp(ring: RingState): boolean {
-  if (ring.ledger === undefined) return ring.coordinator === undefined;
+  if (ring.ledger === undefined) return ring.role.leader === undefined;
   return ring.disk.isFailing || (keepsLedger(ring) && isOnlyRestored(ring));
 }
 
 /** Whether this node follows `from` without heartbeats, so that only a message can end its leadership. */
 function trustsAsLeader({ ring, self }: RingStep, from: string): boolean {
-  return from === ring.coordinator && from !== self && !isLeased(ring.rule);
+  return from === ring.role.leader && from !== self && !isLeased(ring.rule);
 }
 
 function want(step: RingStep, wanted: RingWish): void {
-  step.ring.wanted = wanted;
+  const settings: RingSettings = step.ring;
+  settings.wanted = wanted;
   reviewClaims(step);
   if (wanted.isEligible && step.ring.ledger === undefined) reconsider(step);
   step.notify({ type: "ringChanged" });
-}
-
-function wake({ ring, now }: RingStep, waitMs: number): void {
-  if (!ring.isDormant) return;
-  ring.isDormant = false;
-  ring.leaderlessSince = now;
-  ring.campaignedAt = now;
-  ring.campaignAt = (now + waitMs) as Instant;
 }

@@ -1,10 +1,7 @@
 /**
  * All that a node knows of one ring, as plain data, and the step in which one input changes it.
  *
- *     leaderless ──timer──▶ candidate ──a quorum of votes──▶ leader ──no quorum, or hands over──▶ leaderless
- *         └───────announce──────┴──────────announce─────────────┴──▶ follower ──silence──▶ leaderless
- *
- * A leader also follows itself, by the same messages as all others.
+ * The state consists of parts. Each part has one owner, which is the only file that uses the part's writable type.
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
@@ -30,90 +27,36 @@ export type ListObstacle =
   | { readonly type: "noList" | "staleList" }
   | { readonly type: "unanswered"; readonly addresses: readonly Address[] };
 
-export interface RingState {
+/** `roles.ts` has the transitions. A role reads as `undefined` in the fields of the other roles. */
+type RingRole = Readonly<
+  | { type: "leaderless"; leader?: never; election?: never; lead?: never }
+  | { type: "candidate"; election: Election; leader?: never; lead?: never }
+  | { type: "follower"; leader: string; election?: never; lead?: never }
+  // `leader` is this node's name, as soon as the disk has the first ledger of the term.
+  | { type: "leader"; lead: LeaderState; leader?: string; election?: never }
+>;
+
+/** Read-only, so that the compiler refuses an assignment outside the file that owns the part. */
+export interface RingState
+  extends
+    Readonly<RingSettings>,
+    Readonly<RoleState>,
+    Readonly<AcceptorState>,
+    Readonly<CampaignState>,
+    Readonly<RecoveryFindings>,
+    Readonly<LaterLedgerState>,
+    Readonly<FollowerLeases>,
+    Readonly<OwnRequests>,
+    Readonly<TokenFloors>,
+    Readonly<InheritedTicks> {
   readonly name: string;
   readonly rule: QuorumRule;
   readonly run: number;
   /** The wall clock when the monotonic one was 0. */
   readonly wallOrigin: number;
-  /** See `OpenRingCommand.dropsUnlisted`. */
-  dropsUnlisted: boolean;
-  /** See `OpenRingCommand.takesStandbys`. */
-  takesStandbys: boolean;
-  /** See `OpenRingCommand.claimsRows`. */
-  claimsRows: boolean;
-  isDormant: boolean;
-  hasLeft: boolean;
-
-  // What a disk keeps.
-  seat: number;
-  formerSeat: number;
-  /** It accepts nothing of an earlier term. */
-  term: number;
-  ledger: Ledger | undefined;
-  /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
-  floor: number;
-  /** Ticks of other ledgers that no committed ledger of this ring is known to have. */
-  ticks: readonly Grant[];
-  /** When this node last accepted a new record, in ms since 1970; 0 if never. */
-  recordedAtMs: number;
-
-  readonly memory: TickMemory;
-
-  // As a follower.
-  /** Like `floor`, for a ledger from the other side of a split brain. */
-  strangersFloor: number;
-  /**
-   * What the program wants, and what was sent to the leader. They differ while the node still
-   * holds grants.
-   */
-  wanted: RingWish;
-  told: RingWish;
-  /** It has asked to be removed, and acts no more until that is done. */
-  isRetired: boolean;
-  coordinator: string | undefined;
-  /** Since when it has no leader. */
-  leaderlessSince: Instant;
-  isCommitted: boolean;
-  /** The view of the last ledger that is known to be committed. */
-  committed: readonly ViewMember[] | undefined;
-  /** Records that have changed since then; `undefined` if any may have. */
-  changedRecords: string[] | undefined;
-  /** The end of its lease; `undefined` if it has none. */
-  leaseUntil: Instant | undefined;
-  /** The latest end of the leases that this node has helped to grant. */
-  leasesEndAt: Instant;
-  /** The longest `graceMs` of a leader. */
-  graceMs: number;
-  lastBeat: { readonly term: number; readonly round: number };
-  promise: LeasePromise | undefined;
-  readonly claims: Map<number, OwnClaim>;
-
-  // As a candidate.
-  /** The election timer: when the node gives up its leader or its attempt, or begins one. */
-  campaignAt: Instant;
-  campaignedAt: Instant;
-  /** Attempts at an election in all, and failed ones since it last had a leader. */
-  attempts: number;
-  failures: number;
-  highestTerm: number;
-  election: Election | undefined;
-  /** Members that did not answer its last attempt, and have sent nothing since. */
-  unanswered: Set<string>;
-  /** Members that answered the last failed election, but may still open the ring. */
-  starting: readonly string[];
-  /** In a large cluster, the members that have shown that they have the ring open, since it had a leader. */
-  readonly contacts: Set<string>;
-  /** Members without which it may not found the ring; empty if others have a ledger, but no leader. */
-  awaited: readonly string[] | undefined;
-  obstacle: ListObstacle | undefined;
-  /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
-  sighted: { readonly name: string; readonly lineage: number } | undefined;
-  /** A member that has shown a ledger of a later term. See `later-ledger.ts`. */
-  laterLedger: { readonly name: string; readonly position: LedgerPosition } | undefined;
-
-  lead: LeaderState | undefined;
+  /** Owner: `arbiter/`. */
   readonly arbitration: Arbitration;
+  /** Owner: `consensus/voter-state.ts`. Other files request a write with `persist`. */
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
   readonly outbox: {
@@ -123,6 +66,110 @@ export interface RingState {
     /** See `bystandersOf`. */
     readonly mayWait: boolean;
   }[];
+}
+
+/** What the program has asked for. Owner: `ring-inputs.ts`. */
+export interface RingSettings {
+  /** See `OpenRingCommand.dropsUnlisted`. */
+  dropsUnlisted: boolean;
+  /** See `OpenRingCommand.takesStandbys`. */
+  takesStandbys: boolean;
+  /** See `OpenRingCommand.claimsRows`. */
+  claimsRows: boolean;
+  wanted: RingWish;
+}
+
+/** The node's part in the ring. Owner: `consensus/roles.ts`. */
+export interface RoleState {
+  role: RingRole;
+  /** Since when the node has had no leader. */
+  leaderlessSince: Instant;
+  isDormant: boolean;
+  hasLeft: boolean;
+}
+
+/** What the node has voted for and accepted. Owner: `consensus/acceptor.ts`. */
+export interface AcceptorState {
+  seat: number;
+  formerSeat: number;
+  /** The node accepts nothing of an earlier term. */
+  term: number;
+  ledger: Ledger | undefined;
+  isCommitted: boolean;
+  /** The view of the last ledger that is known to be committed. */
+  committed: readonly ViewMember[] | undefined;
+  /** Records that have changed since then; `undefined` if any may have. */
+  changedRecords: string[] | undefined;
+}
+
+/** What outlasts one election attempt. Owner: `consensus/campaign-state.ts`. */
+export interface CampaignState {
+  /** The election timer: when the node gives up its leader or its attempt, or begins one. */
+  campaignAt: Instant;
+  campaignedAt: Instant;
+  /** Attempts at an election in all, and failed ones since it last had a leader. */
+  attempts: number;
+  failures: number;
+  highestTerm: number;
+  /** Members that did not answer its last attempt, and have sent nothing since. */
+  unanswered: Set<string>;
+  /** Members that answered the last failed election, but may still open the ring. */
+  starting: readonly string[];
+  /** In a large cluster, the members that have shown that they have the ring open, since it had a leader. */
+  readonly contacts: Set<string>;
+}
+
+/** Why the ring cannot start or recover yet. Owner: `recovery/findings.ts`. */
+export interface RecoveryFindings {
+  /** Members without which the node may not bootstrap the ring; empty if others have a ledger, but no leader. */
+  awaited: readonly string[] | undefined;
+  obstacle: ListObstacle | undefined;
+  /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
+  sighted: { readonly name: string; readonly lineage: number } | undefined;
+}
+
+/** Signs of a recovery without this node. Owner: `recovery/later-ledger.ts`. */
+export interface LaterLedgerState {
+  /** A member that has shown a ledger of a later term. See `later-ledger.ts`. */
+  laterLedger: { readonly name: string; readonly position: LedgerPosition } | undefined;
+  /** When this node last accepted a new record, in ms since 1970; 0 if never. */
+  recordedAtMs: number;
+}
+
+/** The leases that the node holds or has helped to grant. Owner: `grants/follower-leases.ts`. */
+export interface FollowerLeases {
+  /** The end of its lease; `undefined` if it has none. */
+  leaseUntil: Instant | undefined;
+  /** The latest end of the leases that this node has helped to grant. */
+  leasesEndAt: Instant;
+  /** The longest `graceMs` of a leader. */
+  graceMs: number;
+  lastBeat: { readonly term: number; readonly round: number };
+  promise: LeasePromise | undefined;
+}
+
+/** What the node has asked of the leader. Owner: `grants/own-claims.ts`. */
+export interface OwnRequests {
+  /** Differs from `wanted` while the node still holds grants. */
+  told: RingWish;
+  /** The node has asked to be removed, and does not act until the removal is committed. */
+  isRetired: boolean;
+  readonly claims: Map<number, OwnClaim>;
+}
+
+/** Lower bounds for fencing tokens. Owner: `grants/token-floor.ts`. */
+export interface TokenFloors {
+  /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
+  floor: number;
+  /** Like `floor`, for a ledger from the other side of a split brain. */
+  strangersFloor: number;
+}
+
+/** What the node remembers of earlier rings. Owner: `grants/tick-memory.ts`. */
+export interface InheritedTicks {
+  /** Ticks of other ledgers that no committed ledger of this ring is known to have. */
+  ticks: readonly Grant[];
+  readonly memory: TickMemory;
 }
 
 /** A voter's part of a read lease: it sends no vote before `endsAt`. See `read-lease.ts`. */
@@ -201,9 +248,9 @@ export interface Follower {
   latest: Stamp;
   /** Becomes a lease when a quorum has answered that round. */
   offer: (Stamp & { readonly round: number }) | undefined;
-  /** The stamp of a lease that the next beat brings. */
+  /** The stamp of a lease that the next heartbeat brings. */
   granted: number | undefined;
-  /** When the leader sent the latest beat for which this follower has made a promise. */
+  /** When the leader sent the latest heartbeat for which this follower has made a promise. */
   readStamp: number;
   readonly claims: Map<number, QueuedClaim>;
 }
@@ -252,7 +299,7 @@ export interface LeaderState {
     recording: number;
     recorded: number;
   };
-  /** Commands `record` that wait, and the ids of those in the publication under way. */
+  /** Commands `record` that wait, and the ids of those in the publication in flight. */
   writes: { readonly id: number; readonly records: readonly LedgerRecord[] }[];
   writing: number[];
   readonly checkpoint: {
@@ -271,7 +318,7 @@ export interface LeaderState {
   beatAt: Instant;
   /** An extra round, for a follower without a lease. */
   extraRoundAt: Instant;
-  /** Beats that still renew the read lease, and about when the promises for it end. */
+  /** Heartbeats that still renew the read lease, and about when the promises for it end. */
   readBeats: number;
   promisesEndAt: Instant;
   /** When all leases of earlier terms have ended; and by run, those of this term. */
@@ -361,6 +408,9 @@ export interface RingStep {
 /** What a function needs that only looks at a ring. */
 export type RingFacts = Pick<RingStep, "ring" | "cluster" | "timing" | "now">;
 
+/** The same for a function that judges an election. */
+export type CandidateFacts = RingFacts & Pick<RingStep, "self">;
+
 type Body<M> = M extends unknown ? Omit<M, "ring" | "term"> & { readonly term?: number } : never;
 
 /** Sends a message of the present term, unless it names another. */
@@ -389,11 +439,6 @@ export function sendToEach(
 /** Marks the state as changed. Messages from now on wait until the disk has it. */
 export function persist({ disk }: RingState): void {
   if (disk.isUsed) disk.count++;
-}
-
-/** The name of the leader that this node follows, which may be this node itself. */
-export function leaderNameOf(ring: RingState): string | undefined {
-  return ring.coordinator;
 }
 
 export function ledgerPositionOf({ ledger }: RingState): LedgerPosition {
@@ -456,7 +501,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     wanted: wish,
     told: wish,
     isRetired: false,
-    coordinator: undefined,
+    role: { type: "leaderless" },
     leaderlessSince: now,
     isCommitted: false,
     committed: undefined,
@@ -472,7 +517,6 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     attempts: 0,
     failures: 0,
     highestTerm: 0,
-    election: undefined,
     unanswered: new Set(),
     starting: [],
     contacts: new Set(),
@@ -480,7 +524,6 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     obstacle: undefined,
     sighted: undefined,
     laterLedger: undefined,
-    lead: undefined,
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {
       isUsed: command.hasDisk,

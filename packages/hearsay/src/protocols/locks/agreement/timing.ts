@@ -1,7 +1,7 @@
 /**
  * The times of agreement. All follow from the interval of membership's probes, so a preset sets them too.
  *
- *     a member's stamp ──▶ next beat ──▶ a quorum answers ──▶ the beat after brings the lease
+ *     a member's stamp ──▶ next heartbeat ──▶ a quorum answers ──▶ the heartbeat after brings the lease
  *     │◀────────────────────────── leaseMs ─────────────────────────▶│ the member stops
  *     │◀────────────────────────── graceMs ─────────────────────────────────▶│ its keys move
  *
@@ -9,15 +9,15 @@
  */
 
 export interface AgreementTiming {
-  /** Between two beats of a leader. */
+  /** Between two heartbeats of a leader. */
   readonly beatMs: number;
-  /** Without a beat for so long, members elect another leader. Their leases last five beats more. */
+  /** Without a heartbeat for so long, members elect another leader. Their leases last five heartbeats more. */
   readonly silenceMs: number;
   /** How long a member may act, counted from its stamp. */
   readonly leaseMs: number;
   /** After this time a lease has surely ended, if no clock is more than a fifth faster than another. */
   readonly graceMs: number;
-  /** How long a leader may answer reads from memory, counted from its beat. */
+  /** How long a leader may answer reads from memory, counted from its heartbeat. */
   readonly readLeaseMs: number;
   /** After this time a read lease has surely ended. It is less than `silenceMs`, so it delays no election after a silence. */
   readonly readGraceMs: number;
@@ -26,7 +26,7 @@ export interface AgreementTiming {
 }
 
 /**
- * Beats without an answer after which a member is silent. It counts beats, not time, so a paused
+ * Heartbeats without an answer after which a member is silent. It counts heartbeats, not time, so a paused
  * leader blames no member. Two may be late.
  */
 export const SILENT_BEATS = 3;
@@ -36,11 +36,11 @@ export const SILENT_BEATS = 3;
  */
 export const FEW_FOLLOWERS = 16;
 
-/** Beats after the last read that still renew the read lease. */
+/** Heartbeats after the last read that still renew the read lease. */
 export const READ_BEATS = 10;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
-  // A lease of ten beats outlasts a silence of three and an election. The grace is a fifth longer,
+  // A lease of ten heartbeats outlasts a silence of three and an election. The grace is a fifth longer,
   // for clock drift. The stagger should exceed a round trip in a LAN.
   const beatMs = probeIntervalMs / 2;
   return {

@@ -69,14 +69,14 @@ export function endStoring(step: MapStep, isDone: boolean): void {
 /** Whether the ring has a history, such as one from before a restart, of which the store may lack updates. */
 export function isBehind({ map, ring }: MapStep): boolean {
   if (map.checkpoints !== undefined) return map.lacking !== undefined || map.waiting.size > 0;
-  return (ring.ledger ?? ring.awaited ?? ring.coordinator) !== undefined;
+  return (ring.ledger ?? ring.awaited ?? ring.role.leader) !== undefined;
 }
 
 function catchUp(step: MapStep): void {
   const { parts, map, ring, effects } = step;
   report(step, undefined);
   if (!retryLater(step)) return;
-  const peer = parts.agreement.cluster.peerOf(ring.coordinator ?? "");
+  const peer = parts.agreement.cluster.peerOf(ring.role.leader ?? "");
   mutate(step, UNAWAITED, { type: "askSeen" });
   const reconcile = { type: "reconcile", id: UNAWAITED, store: map.name };
   effects.command(parts.maps.name, peer === NO_PEER ? reconcile : { ...reconcile, peer });

@@ -19,7 +19,7 @@ const PATIENCE_MS = 5000;
 /** Call it before a whole ledger is taken. */
 export function inheritIfNew({ map, ring, now }: MapStep): void {
   const isFirst = map.checkpoints === undefined && ring.ledger?.records.size === 0;
-  const isFounder = isFirst && ring.lead !== undefined && map.rule !== "all";
+  const isFounder = isFirst && ring.role.lead !== undefined && map.rule !== "all";
   if (!isFounder && !map.hasSeenOtherRule) return;
   map.hasSeenOtherRule = false;
   map.inheritance = { pending: undefined, startedAt: now, askedAt: now, checkAt: now };

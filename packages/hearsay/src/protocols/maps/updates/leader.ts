@@ -51,7 +51,7 @@ export function addCall(step: MapStep, call: UpdateCall): void {
   } else if (map.rule === "all" || !("before" in asked) || asked.turn === undefined)
     map.turns.add(call);
   else {
-    const isRenewed = asked.turn === "none" && ring.lead?.readBeats !== READ_BEATS;
+    const isRenewed = asked.turn === "none" && ring.role.lead?.readBeats !== READ_BEATS;
     if (isRenewed) effects.command(parts.agreement.name, { type: "read", ring: ring.name });
     // A read does not overtake earlier calls for its key.
     const isFirst = !map.turns.has(asked.key) && map.batch?.keys.has(asked.key) !== true;
@@ -86,7 +86,7 @@ function mayAnswerAlone(step: MapStep): boolean {
 }
 
 function tenureOf({ ring }: MapStep, cameAt: number): string {
-  return `${ring.term} ${ring.lead?.electedAt} ${cameAt}`;
+  return `${ring.term} ${ring.role.lead?.electedAt} ${cameAt}`;
 }
 
 /** The next event-loop iteration has begun: sends the writes that were gathered. */
@@ -101,7 +101,7 @@ export function resume(step: MapStep): void {
 /** Does the leader's work that is possible now. */
 export function lead(step: MapStep, isResumed: boolean): void {
   const { map, ring, store, now } = step;
-  if (ring.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
+  if (ring.role.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
   if (now >= map.recordAt) recordWrites(step);
   if (map.turns.isEmpty) return;
   const reason = objection(step);
@@ -161,7 +161,7 @@ export function recordWrites({ parts, map, ring, store, now, effects }: MapStep)
   const keys = [...map.unrecorded];
   map.unrecorded.clear();
   map.recordAt = later(now, RECORD_MS);
-  if (store === undefined || ring.lead === undefined || ring.ledger === undefined) return;
+  if (store === undefined || ring.role.lead === undefined || ring.ledger === undefined) return;
   // The rows still spread as any write does.
   if (isLedgerFull(ring.ledger)) return;
   const records: LedgerRecord[] = [];
@@ -190,7 +190,7 @@ export function refusedUpdate(id: number, message: string, hasRun = false): Upda
 }
 
 function objection({ parts: { name, agreement }, ring, now }: MapStep): string | undefined {
-  const isLeader = ring.lead !== undefined && ring.told.isEligible && !ring.wanted.isClosing;
+  const isLeader = ring.role.lead !== undefined && ring.told.isEligible && !ring.wanted.isClosing;
   const mayAct = agreement.mayAct(ring.name, now) && agreement.cluster.oldMembers.length === 0;
   return isLeader && mayAct ? undefined : `${name} is not the leader of this map now`;
 }

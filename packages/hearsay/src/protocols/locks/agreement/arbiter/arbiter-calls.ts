@@ -64,3 +64,9 @@ function parsed(value: string): Partial<LeaderRecord> {
 function escaped(unit: string): string {
   return `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
+
+/** The leader has transferred leadership to this node, which may take over the record without a wait. */
+export function acceptTransfer(step: RingStep): void {
+  step.ring.arbitration.handedOver = step.ring.term;
+  consultArbiter(step);
+}

@@ -2,28 +2,34 @@
  * An arbiter in place of quorums, as in Vertical Paxos (Lamport, Malkhi and Zhou, 2009).
  *
  *     election   a compare-and-swap of the record, after it has not changed for a while
- *     leases     each round of beats is confirmed by a swap, so a leader without the arbiter grants none
+ *     leases     each round of heartbeats is confirmed by a swap, so a leader without the arbiter grants none
  *     commits    need all seats that the record lists. A silent one is first removed from the record
  *
- * So each listed seat has all commits, like an in-sync replica of Kafka, and can go on alone. The
- * arbiter sees one swap for each beat, and one for each batch of ticks, whatever the number of
+ * So each listed seat has all commits, like an in-sync replica of Kafka, and can continue alone. The
+ * arbiter sees one swap for each heartbeat, and one for each batch of ticks, whatever the number of
  * members and locks.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import { callArbiter } from "./arbiter-calls.ts";
+import { enterTerm } from "../consensus/acceptor.ts";
+import { startLeadership } from "../consensus/leadership.ts";
+import { becomeLeaderless } from "../consensus/roles.ts";
 import type { ArbiterAnswer } from "../events.ts";
 import { confirmRound, isSilent } from "../grants/leases.ts";
-import { startLeadership } from "../consensus/leadership.ts";
-import { defersTakeOver, mayRestoreRecord } from "./record-watch.ts";
-import { observeRecord, onArbiterFailure } from "./record-watch.ts";
-import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
-import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
-import type { LeaderState, RingStep, LeaderRecord } from "../ring-state.ts";
-import { becomeLeaderless } from "../consensus/roles.ts";
 import { recordSharing } from "../grants/tick-rows.ts";
+import { raiseTokenFloor } from "../grants/token-floor.ts";
+import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
+import type { LeaderRecord, LeaderState, RingStep } from "../ring-state.ts";
+import { callArbiter } from "./arbiter-calls.ts";
+import {
+  defersTakeOver,
+  mayRestoreRecord,
+  observeRecord,
+  onArbiterFailure,
+} from "./record-watch.ts";
+import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
 
-/** Fencing tokens that one swap reserves. Far more than a ring grants in one beat. */
+/** Fencing tokens that one swap reserves. Far more than a ring grants in one heartbeat. */
 const RESERVED_TOKENS: number = 1 << 20;
 
 export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {
@@ -37,7 +43,7 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
     arbitration.inDoubt ??= call.leader;
     return;
   }
-  const { lead } = ring;
+  const { lead } = ring.role;
   if (lead !== undefined && record === undefined && mayRestoreRecord(step)) {
     arbitration.version = undefined;
     return renew(step, lead);
@@ -120,7 +126,7 @@ function seatsInSync(step: RingStep, lead: LeaderState): number[] {
 function tryTakeOver(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
   const { leader, seenAt, handedOver } = ring.arbitration;
-  if (ring.coordinator !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
+  if (ring.role.leader !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
     return;
   const seats = leader?.seats ?? [];
   const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
@@ -175,8 +181,8 @@ function completeTakeOver(
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
   const leasesEndAt = hasSeenLastRound ? ring.leasesEndAt : later(seenAt, graceMs);
   becomeLeaderless(step);
-  ring.term = leader.term;
-  ring.floor = Math.max(ring.floor, leader.ceiling - RESERVED_TOKENS);
+  enterTerm(ring, leader.term);
+  raiseTokenFloor(ring, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return startLeadership(step, { leasesEndAt });
   // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
   const isLost = before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined);

@@ -59,7 +59,7 @@ export function defersTakeOver(step: RingStep): boolean {
   const isSecond = isDoubted || (isPlaceholder && ring.ledger === undefined);
   if (!isSecond && version !== undefined) return false;
   if (touchedAt === undefined) {
-    // A living leader changes the record within this time, or restores it.
+    // A live leader changes the record within this time, or restores it.
     if (now >= later(seenAt, timing.silenceMs)) touchRecord(step);
     return true;
   }

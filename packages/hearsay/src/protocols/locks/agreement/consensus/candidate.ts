@@ -1,31 +1,51 @@
 /**
  * Elections. A candidate first polls, which binds no voter, and asks for votes only if it would get
- * them. So a node that is cut off never disturbs a leader (Raft's pre-vote).
+ * them. So a node that is partitioned never disturbs a leader (Raft's pre-vote).
  *
  *     first attempt    the members of its view; without one, a few members that may know the leader
- *     later attempts   all members of the cluster; in a large one, only for a founding, a recovery, or after a restart
+ *     later attempts   all members of the cluster; in a large one, only for a bootstrap, a recovery, or after a restart
  *
  * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
  * @module
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { consultArbiter } from "../arbiter/arbiter-calls.ts";
-import { SKIPPED_TERMS } from "../recovery/later-ledger.ts";
+import { acceptTransfer, consultArbiter } from "../arbiter/arbiter-calls.ts";
+import { isAboutToTakeOver, onRivalStatus } from "../arbiter/record-watch.ts";
+import { awaitsLostLease, onLeaseHolderStatus } from "../grants/read-lease.ts";
+import { inheritAnswers, onHolderStatus, rememberAwaited } from "../grants/tick-memory.ts";
+import { mayRecover, mayRunOtherwise, missingWitnesses } from "../recovery/absence.ts";
+import { awaitElection, awaitMembers, noteFindings, noteSighting } from "../recovery/findings.ts";
+import { recoveryTerm } from "../recovery/later-ledger.ts";
+import { decideRecovery, rivalsOf } from "../recovery/recovery.ts";
+import type { ElectionResult } from "../recovery/recovery.ts";
+import { awaitsDrop } from "../recovery/roll-call.ts";
+import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
+import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import type { Election, RingStep } from "../ring-state.ts";
+import type { RingStatus, VoteRequest } from "../wire.ts";
+import { recordVote } from "./acceptor.ts";
+import {
+  countAttempt,
+  countFailedAttempt,
+  noteAbsentees,
+  noteCampaign,
+  noteTerm,
+  setElectionTimer,
+} from "./campaign-state.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
-import { awaitsLostLease, onLeaseHolderStatus } from "../grants/read-lease.ts";
-import { isAboutToTakeOver, onRivalStatus } from "../arbiter/record-watch.ts";
-import { persist, ledgerPositionOf, sendTo } from "../ring-state.ts";
-import type { Election, RingStep } from "../ring-state.ts";
-import { becomeLeaderless, abandonHistory, isLongLeaderless, rankOf, staggerOf } from "./roles.ts";
-import { awaitsDrop } from "../recovery/roll-call.ts";
+import {
+  abandonHistory,
+  becomeCandidate,
+  becomeLeaderless,
+  endCandidacy,
+  isLongLeaderless,
+  rankOf,
+  staggerOf,
+} from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { mayRecover, mayRunOtherwise, rivalsOf, tally } from "./tally.ts";
-import type { ElectionResult } from "./tally.ts";
-import { inheritAnswers, onHolderStatus } from "../grants/tick-memory.ts";
-import type { VoteRequest, RingStatus } from "../wire.ts";
-import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
+import { tally } from "./tally.ts";
 
 /** Members that a node asks for the leader. One may be down. */
 const FIRST_CONTACTS = 2;
@@ -36,27 +56,27 @@ const FIRST_CONTACTS = 2;
  */
 export function campaign(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
-  if (ring.coordinator !== undefined) return becomeLeaderless(step);
-  if (ring.election !== undefined) return fail(step);
+  if (ring.role.type === "candidate") return fail(step, ring.role.election);
+  if (ring.role.type !== "leaderless") return becomeLeaderless(step);
   if (ring.promise !== undefined) {
     ring.promise.isCampaignDue = true;
-    ring.campaignAt = ring.promise.endsAt;
+    setElectionTimer(ring, ring.promise.endsAt);
     return;
   }
-  ring.campaignedAt = now;
+  noteCampaign(ring, now);
   const { participants } = cluster;
-  const mayFound = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
+  const mayBootstrap = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
   // After a restart, the voters of its ledger may have other names.
   const knowsVoters = cluster.isLarge && ring.committed !== undefined;
-  const isWide = ring.ledger === undefined ? mayFound : ring.failures > 0 && !knowsVoters;
-  // Members that start together must know each other before they found a ring.
+  const isWide = ring.ledger === undefined ? mayBootstrap : ring.failures > 0 && !knowsVoters;
+  // Members that start together must know each other before they bootstrap a ring.
   const settledAt = later(
     Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
     2 * timing.beatMs,
   );
   const hasQuorums = isLeased(ring.rule) && ring.rule !== "arbiter";
   if (ring.ledger === undefined && isWide && hasQuorums && now < settledAt) {
-    ring.campaignAt = later(settledAt, staggerOf(step));
+    setElectionTimer(ring, later(settledAt, staggerOf(step)));
     return;
   }
   requestVotes(step, 0, isWide, isWide ? participants : nearest(step));
@@ -64,15 +84,14 @@ export function campaign(step: RingStep): void {
 }
 
 /**
- * Asks for votes without a pre-vote: the leader has handed over, or this node is it and needs
+ * Asks for votes without a pre-vote: the leader has transferred leadership, or this node leads and needs
  * a higher term.
  */
 export function campaignNow(step: RingStep): void {
   const { ring } = step;
   becomeLeaderless(step, step.timing.silenceMs);
   if (ring.rule !== "arbiter") return requestVotes(step, nextTerm(step), false, nearest(step));
-  ring.arbitration.handedOver = ring.term;
-  consultArbiter(step);
+  acceptTransfer(step);
 }
 
 export function onVoteRequest(step: RingStep, from: string, message: VoteRequest): void {
@@ -86,10 +105,9 @@ export function onVoteRequest(step: RingStep, from: string, message: VoteRequest
   if (isVote) {
     if (isForeign) abandonHistory(step, from);
     if (from !== self) becomeLeaderless(step, timing.silenceMs);
-    ring.term = term;
-    persist(ring);
-  } else if (ring.lead !== undefined) announceTo(step, [from]);
-  else if (isFit && from !== self && ring.coordinator === undefined)
+    recordVote(ring, term);
+  } else if (ring.role.lead !== undefined) announceTo(step, [from]);
+  else if (isFit && from !== self && ring.role.leader === undefined)
     yieldToCandidate(step, from, message);
   if (isVote && ring.promise !== undefined) ring.promise.vote = { candidate: from, term, attempt };
   else sendStatus(step, from, attempt, isVote);
@@ -97,8 +115,8 @@ export function onVoteRequest(step: RingStep, from: string, message: VoteRequest
 
 export function onStatus(step: RingStep, from: string, status: RingStatus): void {
   const { ring, cluster } = step;
-  const { election } = ring;
-  ring.highestTerm = Math.max(ring.highestTerm, status.term);
+  const { election } = ring.role;
+  noteTerm(ring, status.term);
   onHolderStatus(step, status);
   onRivalStatus(step, status);
   onLeaseHolderStatus(step, from, status);
@@ -107,9 +125,8 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   election.answers.set(from, status);
   const { coordinator } = status;
   if (ring.ledger === undefined && status.position.lineage !== 0 && coordinator === "") {
-    ring.awaited = [];
-    if (status.rule === String(ring.rule))
-      ring.sighted = { name: from, lineage: status.position.lineage };
+    awaitElection(ring);
+    if (status.rule === String(ring.rule)) noteSighting(ring, from, status.position.lineage);
   }
   // A leader answers with its announcement.
   const isNews = !election.asked.has(coordinator) && cluster.participates(coordinator);
@@ -118,9 +135,9 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
 
 /** Advances the election if its answers allow that. Returns the result if this node has won. */
 export function countAnswers(step: RingStep): ElectionResult | undefined {
-  const { election, rule } = step.ring;
+  const { election } = step.ring.role;
   if (election === undefined) return undefined;
-  const result = rule === "arbiter" ? undefined : tally(step, election);
+  const result = step.ring.rule === "arbiter" ? undefined : resultOf(step, election);
   if (result !== undefined) {
     if (election.term >= lowestTerm(step, result, election.startedAt))
       return awaitsLostLease(step, election, result) ? undefined : result;
@@ -135,40 +152,43 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
   } else if (election.pending.size > 0) return undefined;
   else if (!election.isWide && step.cluster.isLarge && mayRecover(step, election)) {
     requestVotes(step, 0, true, step.cluster.participants);
-  } else fail(step);
+  } else fail(step, election);
   return undefined;
 }
 
-/**
- * The voters that a recovery gives up may have reached later terms, and their disks may return. Terms
- * grow slower than the wall clock's milliseconds, so the recovered ledger is ahead of theirs.
- * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
- */
+function resultOf(step: RingStep, election: Election): ElectionResult | undefined {
+  const votes = tally(step, election);
+  if (votes === undefined) return undefined;
+  const { row, result, findings = {} } = decideRecovery(step, election, votes);
+  noteFindings(step.ring, findings);
+  if (row === "continued elsewhere") rememberAwaited(step.ring, findings.awaited ?? []);
+  return result;
+}
+
 function lowestTerm({ ring }: RingStep, { type }: ElectionResult, at: Instant): number {
-  if (type !== "recovered") return 1;
-  return Math.max(Math.floor(ring.wallOrigin + at), ledgerPositionOf(ring).term + SKIPPED_TERMS);
+  return type === "recovered" ? recoveryTerm(ring, at) : 1;
 }
 
 export function askAgain(step: RingStep, name: string): void {
-  const { election } = step.ring;
+  const { election } = step.ring.role;
   if (election !== undefined) ask(step, election, name);
 }
 
 /** A member has come or gone, or was dismissed: the next attempt may succeed. */
 export function reconsider(step: RingStep): void {
   const { ring, now } = step;
-  if (ring.coordinator !== undefined || ring.election !== undefined || ring.isDormant) return;
+  if (ring.role.type !== "leaderless" || ring.isDormant) return;
   // A node that has just voted or handed over waits for the outcome.
   if (ring.campaignAt - now <= step.timing.silenceMs) return;
-  ring.campaignAt = later(now, staggerOf(step));
+  setElectionTimer(ring, later(now, staggerOf(step)));
 }
 
 /** Evidence or a new list from discovery has arrived, for which the last attempt may have failed. */
 export function retrySoon(step: RingStep): void {
   const { ring, now } = step;
-  if (ring.coordinator !== undefined || ring.election !== undefined || ring.isDormant) return;
+  if (ring.role.type !== "leaderless" || ring.isDormant) return;
   if (ring.failures > 0)
-    ring.campaignAt = earlier(ring.campaignAt, later(now, 1 + staggerOf(step)));
+    setElectionTimer(ring, earlier(ring.campaignAt, later(now, 1 + staggerOf(step))));
 }
 
 function requestVotes(
@@ -188,9 +208,12 @@ function requestVotes(
     pending: new Set(),
     answers: new Map(),
   };
-  ring.election = election;
-  ring.attempts++;
-  ring.campaignAt = later(now, Math.min((ring.failures + 2) * timing.beatMs, timing.leaseMs / 2));
+  becomeCandidate(ring, election);
+  countAttempt(ring);
+  setElectionTimer(
+    ring,
+    later(now, Math.min((ring.failures + 2) * timing.beatMs, timing.leaseMs / 2)),
+  );
   for (const name of new Set([step.self, ...names])) ask(step, election, name);
 }
 
@@ -233,25 +256,25 @@ function nextTerm({ ring }: RingStep): number {
   return Math.max(ring.term, ring.highestTerm) + 1;
 }
 
-function fail(step: RingStep): void {
+function fail(step: RingStep, election: Election): void {
   const { ring, now, timing } = step;
   // Exponential backoff. The cap of 10 only keeps the shift small.
-  const pauseMs = timing.staggerMs * ((1 << Math.min(ring.failures++, 10)) - 1);
+  const pauseMs = timing.staggerMs * ((1 << Math.min(ring.failures, 10)) - 1);
   const longestMs = ring.rule === "arbiter" ? timing.beatMs : timing.leaseMs / 3;
-  const { election } = ring;
+  countFailedAttempt(ring);
   // The arbiter cannot tell whether the same ring runs under another policy.
-  const isNew = ring.rule === "arbiter" && ring.ledger === undefined && election?.isWide === true;
-  if (isNew && !mayRunOtherwise(step, election)) {
-    inheritAnswers(step, election.answers.values());
-    consultArbiter(step);
+  if (ring.rule === "arbiter" && ring.ledger === undefined && election.isWide) {
+    const missing = missingWitnesses(step, election);
+    awaitMembers(ring, missing);
+    if (missing.length === 0 && !mayRunOtherwise(step, election)) {
+      inheritAnswers(step, election.answers.values());
+      consultArbiter(step);
+    }
   }
-  if (election !== undefined) askAboutMissing(step, election);
-  ring.unanswered = election?.pending ?? new Set();
-  ring.starting = [...(election?.answers ?? [])]
-    .filter(([, one]) => one.isStarting)
-    .map(([name]) => name);
-  ring.election = undefined;
-  ring.campaignAt = later(now, Math.min(pauseMs, longestMs) + staggerOf(step));
+  askAboutMissing(step, election);
+  noteAbsentees(ring, election);
+  endCandidacy(ring);
+  setElectionTimer(ring, later(now, Math.min(pauseMs, longestMs) + staggerOf(step)));
   step.notify({ type: "ringChanged" });
 }
 
@@ -279,10 +302,10 @@ function yieldToCandidate(step: RingStep, from: string, { position }: VoteReques
   const { ring, now, timing } = step;
   const isBetter = isAhead(position, ledgerPositionOf(ring));
   if (isBetter && ring.ledger === undefined && ring.awaited === undefined) {
-    ring.awaited = [];
+    awaitElection(ring);
     step.notify({ type: "ringChanged" });
   }
-  if (ring.election !== undefined && !isBetter && from > step.self) return;
+  if (ring.role.election !== undefined && !isBetter && from > step.self) return;
   if (!isBetter && isAboutToTakeOver(step)) return;
   // A node without a ledger may only be looking for the leader, and is then no rival.
   if (position.lineage === 0 && ring.failures === 0) return;
@@ -292,7 +315,7 @@ function yieldToCandidate(step: RingStep, from: string, { position }: VoteReques
     : position.lineage === 0
       ? timing.staggerMs
       : timing.beatMs;
-  if (ring.election !== undefined) ring.failures++;
-  ring.election = undefined;
-  ring.campaignAt = later(now, waitMs + staggerOf(step));
+  if (ring.role.election !== undefined) countFailedAttempt(ring);
+  endCandidacy(ring);
+  setElectionTimer(ring, later(now, waitMs + staggerOf(step)));
 }

@@ -1,27 +1,44 @@
 /**
- * A node follows a leader: it accepts ledgers, answers beats, and gets leases.
- *
- * A lease confirms that the follower's ledger was the latest at a timestamp of its own clock. It
- * counts from that stamp, so no network delay makes it longer.
+ * A node follows a leader: it accepts ledgers, answers heartbeats, and gets leases.
  * @module
  */
-import { assertNever, later, NEVER } from "../../../../core/kernel/index.ts";
-import type { Instant } from "../../../../core/kernel/index.ts";
-import { campaignNow } from "./candidate.ts";
-import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import { assertNever, later } from "../../../../core/kernel/index.ts";
+import {
+  endPromise,
+  extendLeaseBound,
+  makePromise,
+  noteHeartbeat,
+  renewOwnLease,
+} from "../grants/follower-leases.ts";
+import { endRetirement, refuseClaim, reportedClaimOf, reviewClaims } from "../grants/own-claims.ts";
+import { adoptMemory, dropCommittedTicks } from "../grants/tick-memory.ts";
+import { reportLostPredecessor, stopAwaiting } from "../recovery/findings.ts";
 import { isKeptOnDisks } from "../recovery/kept-ledgers.ts";
 import { noteChange } from "../recovery/later-ledger.ts";
-import { applyChange, emptyLedger } from "./ledger.ts";
-import type { LedgerChange } from "./ledger.ts";
-import { refuseClaim, reviewClaims, reportedClaimOf } from "../grants/own-claims.ts";
-import { isLeased } from "./quorums.ts";
-import { makePromise } from "../grants/read-lease.ts";
-import { persist, ledgerPositionOf, sendTo } from "../ring-state.ts";
+import { ledgerPositionOf, persist, sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
-import { becomeLeaderless, abandonHistory, isLongLeaderless, leaveRing } from "./roles.ts";
+import type { Beat, LeaderMessage, LedgerCommit, Publish, RingAnnouncement } from "../wire.ts";
+import {
+  dropPrior,
+  enterTerm,
+  markCommitted,
+  markRecordsReported,
+  storeChange,
+} from "./acceptor.ts";
+import { forgetAttempts, setElectionTimer } from "./campaign-state.ts";
+import { campaignNow } from "./candidate.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import type { LedgerChange } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
+import {
+  abandonHistory,
+  becomeFollower,
+  followSelf,
+  isLongLeaderless,
+  leaveRing,
+  setLeft,
+} from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { adoptMemory, dropCommittedTicks } from "../grants/tick-memory.ts";
-import type { RingAnnouncement, Beat, LeaderMessage, LedgerCommit, Publish } from "../wire.ts";
 
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
@@ -32,28 +49,29 @@ export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncem
   const isForeign = own !== 0 && own !== lineage;
   const isOutranked = isForeign
     ? lineage > own && !isLongLeaderless(step)
-    : term === ring.term && ring.coordinator !== undefined && ring.coordinator < from;
-  if (isOutranked) return ring.lead === undefined ? undefined : announceTo(step, [from]);
+    : term === ring.term && ring.role.leader !== undefined && ring.role.leader < from;
+  if (isOutranked) return ring.role.lead === undefined ? undefined : announceTo(step, [from]);
   if (isForeign) abandonHistory(step, from);
   reportLostPredecessor(step, lineage);
   if (term >= ring.term) follow(step, from, announce);
-  else if (ring.lead === undefined) sendStatus(step, from);
+  else if (ring.role.lead === undefined) sendStatus(step, from);
   else announceTo(step, [from]);
 }
 
 export function onLeaderMessage(step: RingStep, from: string, message: LeaderMessage): void {
   const { ring, now, timing } = step;
   if (message.term !== ring.term) return sendStatus(step, from);
-  if (from !== ring.coordinator) {
+  if (from !== ring.role.leader) {
     // The leader was only slow. It must announce itself again, because this node may have
     // given up its ledger meanwhile.
-    const isBack = message.type === "beat" && ring.coordinator === undefined;
+    const isBack = message.type === "beat" && ring.role.leader === undefined;
     return isBack ? sendStatus(step, from) : undefined;
   }
-  if (isLeased(ring.rule) && from !== step.self) ring.campaignAt = later(now, timing.silenceMs);
+  if (isLeased(ring.rule) && from !== step.self)
+    setElectionTimer(ring, later(now, timing.silenceMs));
   switch (message.type) {
     case "beat":
-      return onBeat(step, from, message);
+      return onHeartbeat(step, from, message);
     case "publish":
       return accept(step, from, message);
     case "commit":
@@ -67,24 +85,6 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
     default:
       assertNever(message);
   }
-}
-
-/** Runs before each input, so that a new lease cannot hide that the last one had ended. */
-export function expireLease(step: RingStep): void {
-  const { ring } = step;
-  if (ring.leaseUntil === undefined || step.now < ring.leaseUntil) return;
-  ring.leaseUntil = undefined;
-  reviewClaims(step);
-  step.notify({ type: "ringChanged" });
-}
-
-/** A newcomer has seen a ring without a leader, whose last member crashed before it could be admitted. */
-function reportLostPredecessor({ ring, cluster, notify }: RingStep, lineage: number): void {
-  const { sighted, rule } = ring;
-  ring.sighted = undefined;
-  if (sighted === undefined || sighted.lineage === lineage || !isLeased(rule)) return;
-  if (cluster.isGone(sighted.name) && !cluster.hasEnded(sighted.name))
-    notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
 }
 
 /**
@@ -103,37 +103,32 @@ function onRingEnd(step: RingStep, leader: string): void {
 
 function endRing(step: RingStep): void {
   leaveRing(step);
-  step.ring.hasLeft = step.ring.told.isClosing;
+  setLeft(step.ring, step.ring.told.isClosing);
 }
 
-function follow(step: RingStep, coordinator: string, { term, memoryMs }: RingAnnouncement): void {
-  const { ring, now, timing } = step;
-  const isSelf = coordinator === step.self;
-  if (isSelf && ring.lead === undefined) return;
-  if (!isSelf) becomeLeaderless(step);
+function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnouncement): void {
+  const { ring } = step;
+  if (leader !== step.self) becomeFollower(step, leader);
+  else if (ring.role.type === "leader") followSelf(step);
+  else return;
   if (term !== ring.term) persist(ring);
   // A later term has a leader, so the read lease has ended.
-  if (term > (ring.promise?.term ?? term)) ring.promise = undefined;
-  ring.term = term;
-  ring.coordinator = coordinator;
+  if (term > (ring.promise?.term ?? term)) endPromise(ring);
+  enterTerm(ring, term);
   adoptMemory(step, memoryMs);
-  ring.awaited = undefined;
-  ring.obstacle = undefined;
-  ring.unanswered.clear();
-  ring.starting = [];
-  ring.contacts.clear();
-  ring.campaignAt = isLeased(ring.rule) && !isSelf ? later(now, timing.silenceMs) : NEVER;
-  step.relink(coordinator);
+  stopAwaiting(ring);
+  forgetAttempts(ring);
+  step.relink(leader);
   step.notify({ type: "ringChanged" });
-  enrol(step, coordinator);
+  enrol(step, leader);
 }
 
-function enrol(step: RingStep, coordinator: string): void {
+function enrol(step: RingStep, leader: string): void {
   const { seat, run, told: wish, floor, strangersFloor, ticks } = step.ring;
   const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
   const { id } = ledgerPositionOf(step.ring);
   const floors = { floor, strangersFloor };
-  sendTo(step, coordinator, {
+  sendTo(step, leader, {
     type: "enrol",
     seat,
     run,
@@ -168,29 +163,19 @@ function accept(step: RingStep, from: string, { change, completesQuorum }: Publi
  */
 export function takeChange(step: RingStep, change: LedgerChange): void {
   const { ring } = step;
-  const base = change.baseId === 0 ? undefined : ring.ledger;
   const before = ring.ledger?.members;
   noteChange(step, change);
-  ring.ledger = applyChange(base ?? emptyLedger(), change);
-  ring.isCommitted = false;
-  if (base === undefined) {
-    ring.changedRecords = undefined;
-    // It may have missed the commit of a member that this ledger removes again. That member's keys
-    // are not free yet.
-    ring.committed &&= ring.ledger.prior;
-  }
-  for (const { key } of change.records) ring.changedRecords?.push(key);
-  persist(ring);
+  const { members } = storeChange(ring, change);
   extendLeaseBound(step);
   reviewClaims(step);
-  if (ring.ledger.members !== before) step.notify({ type: "ringChanged" });
+  if (members !== before) step.notify({ type: "ringChanged" });
 }
 
 function onCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void {
   const { ring } = step;
   const { ledger } = ring;
   if (ledger?.position.term !== ring.term || ledger.position.version !== version) return;
-  if (isPriorOnly) dropPrior(step);
+  if (isPriorOnly) dropPrior(ring);
   else takeCommit(step);
 }
 
@@ -200,21 +185,20 @@ export function takeCommit(step: RingStep): void {
   const { members } = ring.ledger;
   // Also for a repeated commit: if the node was no member when it retired, no further commit may
   // come.
-  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) ring.isRetired = false;
+  if (ring.isRetired && members.every(({ run }) => run !== ring.run)) endRetirement(ring);
   if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its leader keeps it, to end the ring.
-  if (members.length === 0 && ring.lead === undefined) {
+  if (members.length === 0 && ring.role.lead === undefined) {
     // This may be the first ledger that the node has received.
-    ring.isCommitted = true;
+    markCommitted(ring, ring.committed);
     reportRecords(step);
     return endRing(step);
   }
-  dropPrior(step);
-  ring.isCommitted = true;
+  dropPrior(ring);
   dropCommittedTicks(step, ring.ledger);
   // Rings with records have no grants.
   const hasOnlyRecords = ring.committed === members && (ring.changedRecords?.length ?? 0) > 0;
-  ring.committed = members;
+  markCommitted(ring, members);
   reportRecords(step);
   reviewClaims(step);
   if (!hasOnlyRecords) step.notify({ type: "ringChanged" });
@@ -224,7 +208,7 @@ export function takeCommit(step: RingStep): void {
 export function reportRecords({ ring, notify }: RingStep): void {
   const { ledger, changedRecords } = ring;
   if (ledger === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
-  ring.changedRecords = [];
+  markRecordsReported(ring);
   const keys = [...(changedRecords ?? ledger.records.keys())];
   const records = keys
     .filter((key) => key !== CHECKPOINTS_KEY)
@@ -233,42 +217,20 @@ export function reportRecords({ ring, notify }: RingStep): void {
   notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
-function dropPrior({ ring }: RingStep): void {
-  if (ring.ledger?.prior === undefined || ring.ledger.members.length === 0) return;
-  if (ring.ledger.prior !== ring.ledger.members) persist(ring);
-  ring.ledger.prior = undefined;
-}
-
-function onBeat(step: RingStep, from: string, beat: Beat): void {
-  const { ring, now } = step;
-  const { round, stamp, version, leaseMs, graceMs, read } = beat;
+function onHeartbeat(step: RingStep, from: string, beat: Beat): void {
+  const { ring } = step;
+  const { read } = beat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
-  ring.lastBeat = { term: ring.term, round };
-  ring.graceMs = Math.max(ring.graceMs, graceMs);
-  extendLeaseBound(step);
+  noteHeartbeat(step, beat);
   // The leader resigns before it votes, so it needs no promise of its own.
   if (read !== undefined && from !== step.self) makePromise(step, read.holder, ring.term);
   answer(step, from, read?.stamp);
-  if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
-  if (ledgerPositionOf(ring).version < version) return;
-  const hadLease = ring.leaseUntil !== undefined;
-  ring.leaseUntil = Math.max(ring.leaseUntil ?? now, stamp + leaseMs) as Instant;
-  if (hadLease) return;
-  reviewClaims(step);
-  step.notify({ type: "ringChanged" });
+  renewOwnLease(step, beat);
 }
 
-/**
- * This node's answer may complete a quorum that grants leases. Its vote reports to the next
- * leader how long they can last.
- */
-function extendLeaseBound({ ring, now, timing }: RingStep): void {
-  ring.leasesEndAt = later(now, Math.max(ring.graceMs, timing.graceMs));
-}
-
-function answer(step: RingStep, coordinator: string, readStamp?: number): void {
+function answer(step: RingStep, leader: string, readStamp?: number): void {
   const { lastBeat, term } = step.ring;
   const { version } = ledgerPositionOf(step.ring);
   const round = lastBeat.term === term ? lastBeat.round : 0;
-  sendTo(step, coordinator, { type: "accepted", version, round, stamp: step.now, readStamp });
+  sendTo(step, leader, { type: "accepted", version, round, stamp: step.now, readStamp });
 }

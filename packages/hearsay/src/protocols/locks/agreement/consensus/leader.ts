@@ -1,37 +1,37 @@
 /**
- * The leader, or leader, of a ring. It publishes one change at a time, and commits it when a
+ * The leader of a ring. It publishes one change at a time, and commits it when a
  * quorum has accepted it. Requests that arrive meanwhile are batched into the next change.
  * @module
  */
-import { assertNever, earlier, later, NEVER } from "../../../../core/kernel/index.ts";
+import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedSeats } from "../arbiter/arbitration.ts";
+import {
+  countRound,
+  hasQuorum,
+  isAnswering,
+  isSilent,
+  scheduleExtraRound,
+  sendHeartbeats,
+  unlistedUntil,
+} from "../grants/leases.ts";
+import { nextGrants } from "../grants/next-grants.ts";
+import { forgetHolder } from "../grants/tick-memory.ts";
+import { refuseTries } from "../grants/try-claims.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { sendTo, sendToEach } from "../ring-state.ts";
+import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import type { Accepted, Enrol, FollowerMessage, ReportedClaim, RingStatus } from "../wire.ts";
 import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
-import {
-  beat,
-  countRound,
-  scheduleExtraRound,
-  isAnswering,
-  isSilent,
-  hasQuorum,
-  unlistedUntil,
-} from "../grants/leases.ts";
+import { publish, witnessesOf } from "./leadership.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
 import type { Grant, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
-import { MAX_GRANTS } from "../limits.ts";
-import { nextGrants } from "../grants/next-grants.ts";
 import { followerOf, nextView, viewChange } from "./next-view.ts";
-import { publish, witnessesOf } from "./leadership.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
-import { sendTo, sendToEach } from "../ring-state.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
 import { votersOf } from "./tally.ts";
-import { forgetHolder } from "../grants/tick-memory.ts";
-import { refuseTries } from "../grants/try-claims.ts";
-import type { Accepted, Enrol, FollowerMessage, RingStatus, ReportedClaim } from "../wire.ts";
 
 export function onFollowerMessage(
   step: RingStep,
@@ -93,16 +93,16 @@ export function dropFollower(step: RingStep, lead: LeaderState, name: string): v
 }
 
 /** Does the leader's work that the last input or the time has made possible. */
-export function coordinate(step: RingStep, lead: LeaderState): void {
+export function advanceLeader(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
   const ledger = ring.ledger as Ledger;
-  beat(step, lead);
-  if (ring.lead !== lead) return;
+  sendHeartbeats(step, lead);
+  if (ring.role.lead !== lead) return;
   if (lead.isDue && hasLostQuorum(step, ledger)) return becomeLeaderless(step);
   if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
   if (!ring.isCommitted) commit(step, lead, ledger);
   if (ring.isCommitted && lead.isDue) proceed(step, lead, ledger);
-  if (ring.rule === "arbiter" && ring.lead === lead) keepLeaderRecord(step, lead);
+  if (ring.rule === "arbiter" && ring.role.lead === lead) keepLeaderRecord(step, lead);
 }
 
 /** Whether so many voters have exited that only a recovery can continue the ring. */
@@ -185,6 +185,7 @@ function onAccepted(
 function commit(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   const { ring } = step;
   const { version } = ledger.position;
+  invariant(ledger.position.term === ring.term, "a leader commits only a ledger of its own term");
   const hasAccepted = (follower: Follower): boolean => follower.version >= version;
   // The leader's answer to itself proves that its disk has the ledger.
   if ((lead.followers.get(step.self)?.version ?? 0) < version) return;
@@ -263,7 +264,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   }
   renewWitnesses(step, lead);
   const isUnfit = !ring.told.isEligible || lacksStore(ledger, ring.told);
-  if (isUnfit && lead.writes.length === 0 && handOver(step, lead, ledger)) return;
+  if (isUnfit && lead.writes.length === 0 && transferLeadership(step, lead, ledger)) return;
   // If only a minority accepted a change, its ledgers would be ahead of those of all electable
   // members.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
@@ -318,7 +319,7 @@ function renewWitnesses(step: RingStep, lead: LeaderState): void {
  * Transfers leadership to the youngest member that has the ledger: a rolling deployment replaces it
  * last.
  */
-function handOver(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
   const { members, position, grants } = ledger;
   // First publish this node's releases. Otherwise its successor would count a returned tick as run.
   if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
@@ -372,7 +373,7 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
 /**
  * Whether the last member must wait for a successor. The ring's ticks and records would end with
  * the ring, so the leader asks all members of the cluster whether one has just opened it. It
- * waits one beat at most: a voter that exits without being removed would halt the ring.
+ * waits one heartbeat at most: a voter that exits without being removed would halt the ring.
  */
 function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }: Ledger): boolean {
   const { cluster, now, timing } = step;
@@ -390,7 +391,7 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
   return true;
 }
 
-/** The view without members is committed. The next node that opens the ring founds it again. */
+/** The view without members is committed. The next node that opens the ring bootstraps it again. */
 function announceRingEnd(step: RingStep, lead: LeaderState): void {
   const { ring, cluster } = step;
   if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;

@@ -2,24 +2,26 @@
  * How a candidate becomes the leader, and how the leader publishes a ledger.
  * @module
  */
-import { later, NEVER } from "../../../../core/kernel/index.ts";
+import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
+import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
+import { MAX_GRANTS } from "../limits.ts";
+import { forgetSighting } from "../recovery/findings.ts";
+import type { ElectionResult } from "../recovery/recovery.ts";
+import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
+import type { Election, Follower, LeaderState, RingStep } from "../ring-state.ts";
+import { NO_WITNESSES } from "../wire.ts";
+import type { Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
-import { MAX_GRANTS } from "../limits.ts";
 import { isLeased } from "./quorums.ts";
-import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
-import type { Election, LeaderState, Follower, RingStep } from "../ring-state.ts";
+import { becomeLeader } from "./roles.ts";
 import { wantsVoters } from "./standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "./tally.ts";
-import type { ElectionResult } from "./tally.ts";
-import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
-import { NO_WITNESSES } from "../wire.ts";
-import type { Witnesses } from "../wire.ts";
 
 /** What a publication changes. */
 export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
@@ -27,7 +29,7 @@ export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
 interface TermStart {
   /** When all leases of earlier terms have ended. */
   readonly leasesEndAt: Instant;
-  /** The view after a founding or a recovery, which no quorum of the previous view has decided. */
+  /** The view after a bootstrap or a recovery, which no quorum of the previous view has decided. */
   readonly members?: readonly ViewMember[];
   /** The view that must also accept `members`, if the ring resumes. */
   readonly prior?: readonly ViewMember[] | undefined;
@@ -46,6 +48,7 @@ const ARBITRATED_LINEAGE = 1;
 
 export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
   const { ring, now, timing } = step;
+  invariant(election.term === ring.term, "a candidate wins only the term of its own vote");
   const supporters = [...supportersOf(step, election)];
   const leasesMs = supporters.reduce((max, [, status]) => Math.max(max, status.leasesMs), 0);
   const inherited = { leasesEndAt: later(now, leasesMs) };
@@ -83,7 +86,7 @@ export function winElection(step: RingStep, election: Election, result: Election
   const { loss } = result;
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
-    ring.sighted = undefined;
+    forgetSighting(ring);
     limitMemory(step, now);
   }
   // Voters that lost their state cannot report the leases that they helped to grant. All such
@@ -112,23 +115,22 @@ function hasNoExternalWork({ ring: { ledger, leaseUntil } }: RingStep): boolean 
 export function startLeadership(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
   const { members } = start;
-  const near = new Set(ring.election?.asked);
-  ring.election = undefined;
-  ring.campaignAt = NEVER;
-  ring.lead = newLead(now, start, ring.floor, isLeased(ring.rule));
+  const near = new Set(ring.role.election?.asked);
+  const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
+  becomeLeader(ring, lead);
   const ledger = ring.ledger ?? emptyLedger();
   // An earlier leader may have crashed before the arbiter had its last ticks.
-  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) ring.lead.ticks.granted = 1;
+  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) lead.ticks.granted = 1;
   const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };
-    publish(step, ring.lead, { ...none, lastToken, elders }, prior);
+    publish(step, lead, { ...none, lastToken, elders }, prior);
   } else {
-    const founded = ring.rule === "arbiter" ? ARBITRATED_LINEAGE : drawTimed(step);
+    const newLineage = ring.rule === "arbiter" ? ARBITRATED_LINEAGE : drawTimed(step);
     const { lineage, version } = ledger.position;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
-    const position = { lineage: lineage === 0 ? founded : lineage, ...next };
+    const position = { lineage: lineage === 0 ? newLineage : lineage, ...next };
     for (const tick of ring.ticks) {
       if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
       else limitMemory(step, now);
@@ -140,7 +142,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     const prior = start.prior ?? members;
     takeChange(step, { ...snapshotOf(ledger), position, members, prior, elders });
   }
-  ring.lead.witnesses = witnessesOf(step);
+  lead.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);
   announceTo(step, [step.self]);
   announceToAll(step, near);
@@ -153,6 +155,8 @@ export function publish(
   prior?: readonly ViewMember[],
 ): void {
   const { ring } = step;
+  invariant(ring.role.lead === lead, "only the leader publishes");
+  invariant(ring.isCommitted || lead.committedVersion === 0, "one change is in flight at a time");
   const { lineage, version, id: baseId } = ledgerPositionOf(ring);
   const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
@@ -177,7 +181,7 @@ export function publish(
   sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
 }
 
-/** The voters that announcements name, so that a ring with quorums is not founded twice. */
+/** The voters that announcements name, so that a ring with quorums is not bootstrapped twice. */
 export function witnessesOf({ ring }: RingStep): Witnesses {
   const { rule, ledger } = ring;
   if (rule === "all" || rule === "arbiter" || ledger === undefined) return NO_WITNESSES;
@@ -193,7 +197,7 @@ function newLead(
   now: Instant,
   { leasesEndAt: inheritedEndAt, grantsAt = now }: TermStart,
   floor: number,
-  hasBeats: boolean,
+  hasHeartbeats: boolean,
 ): LeaderState {
   return {
     electedAt: now,
@@ -219,7 +223,7 @@ function newLead(
     leasedRound: 0,
     beats: 0,
     unconfirmedBeats: 0,
-    beatAt: hasBeats ? now : NEVER,
+    beatAt: hasHeartbeats ? now : NEVER,
     extraRoundAt: NEVER,
     readBeats: 0,
     promisesEndAt: now,

@@ -65,8 +65,8 @@ export interface Checkpoints {
 /** The place of a ledger in the history of its ring. */
 export interface LedgerPosition {
   /**
-   * When the ring was founded, with some random bits. If a split brain has founded a ring twice,
-   * the older one goes on.
+   * When the ring was bootstrapped, with some random bits. If a split brain has bootstrapped a ring twice,
+   * the older one continues.
    */
   readonly lineage: number;
   readonly term: number;

@@ -14,8 +14,13 @@ import type {
   SessionEffects,
   SessionInput,
 } from "../../../../core/kernel/index.ts";
-import { EVERY_ZONE, MulticastTree } from "../../../../core/multicast/index.ts";
-import { ringPlaceOf, Waves, WHOLE_RING } from "../../../../core/multicast/index.ts";
+import {
+  EVERY_ZONE,
+  MulticastTree,
+  ringPlaceOf,
+  Waves,
+  WHOLE_RING,
+} from "../../../../core/multicast/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { AgreementMessage, Notice, NoticeEcho, NoticeWave } from "../wire.ts";
 
@@ -28,7 +33,7 @@ export interface NoticesParts {
   readonly self: string;
   readonly peers: Peers;
   readonly cluster: ClusterState;
-  /** The notice of a ring, if this node coordinates it. */
+  /** The notice of a ring, if this node leads it. */
   noticeOf(ring: string, serial: number): Notice | undefined;
 }
 

@@ -1,16 +1,28 @@
 /**
- * How a node gives up a role in a ring, and how long it then waits before it becomes a candidate.
+ * The transitions between the roles of a node, and how long a node waits before it campaigns.
+ *
+ *     becomeCandidate    leaderless, candidate ──▶ candidate    a pre-vote or a vote starts
+ *     endCandidacy       candidate ──▶ leaderless               the attempt fails, or yields to another candidate
+ *     becomeLeader       candidate, leaderless ──▶ leader       the node wins the vote, or the arbiter's record
+ *     becomeFollower     any ──▶ follower                       another node announces its leadership
+ *     becomeLeaderless   any ──▶ leaderless                     silence, a vote for another node, or a resignation
+ *
+ * A leader also follows itself (`followSelf`), with the same messages as its other followers.
  * @module
  */
-import { later } from "../../../../core/kernel/index.ts";
+import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { Rendezvous } from "../../ownership/index.ts";
-import { keepsLedger } from "../recovery/kept-ledgers.ts";
-import { reviewClaims } from "../grants/own-claims.ts";
-import { isLeased } from "./quorums.ts";
-import { drawId, persist } from "../ring-state.ts";
-import type { RingStep } from "../ring-state.ts";
-import { sendStatus } from "./status-messages.ts";
+import { dropLeases } from "../grants/follower-leases.ts";
+import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
 import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
+import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
+import { keepsLedger } from "../recovery/kept-ledgers.ts";
+import { drawId, persist } from "../ring-state.ts";
+import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
+import { discardLedger, replaceSeat } from "./acceptor.ts";
+import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.ts";
+import { isLeased } from "./quorums.ts";
+import { sendStatus } from "./status-messages.ts";
 
 /**
  * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
@@ -18,14 +30,49 @@ import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
  */
 const MAX_RANKS = 64;
 
+export function becomeCandidate(state: RoleState, election: Election): void {
+  invariant(seeksLeader(state), "a leader or follower steps down before it campaigns");
+  state.role = { type: "candidate", election };
+}
+
+export function endCandidacy(state: RoleState): void {
+  if (state.role.type === "candidate") state.role = { type: "leaderless" };
+}
+
+export function becomeLeader(ring: RingState, lead: LeaderState): void {
+  const state: RoleState = ring;
+  invariant(seeksLeader(state), "a leader or follower cannot win an election");
+  state.role = { type: "leader", lead };
+  setElectionTimer(ring, NEVER);
+}
+
+/** The leader has received its own announcement, which has waited for the disk. */
+export function followSelf({ ring, self }: RingStep): void {
+  const state: RoleState = ring;
+  invariant(state.role.type === "leader", "only a leader follows itself");
+  state.role = { ...state.role, leader: self };
+  setElectionTimer(ring, NEVER);
+}
+
+export function becomeFollower(step: RingStep, leader: string): void {
+  const { ring, now, timing } = step;
+  const state: RoleState = ring;
+  becomeLeaderless(step);
+  state.role = { type: "follower", leader };
+  setElectionTimer(ring, isLeased(ring.rule) ? later(now, timing.silenceMs) : NEVER);
+}
+
+function seeksLeader({ role }: RoleState): boolean {
+  return role.type === "leaderless" || role.type === "candidate";
+}
+
 /** The node stops being leader, candidate or follower. Its lease stays valid. */
 export function becomeLeaderless(step: RingStep, waitMs = 0): void {
   const { ring, now } = step;
-  const { lead, coordinator } = ring;
-  ring.lead = undefined;
-  ring.election = undefined;
-  ring.coordinator = undefined;
-  ring.campaignAt = later(now, waitMs + staggerOf(step));
+  const state: RoleState = ring;
+  const { lead, leader } = state.role;
+  state.role = { type: "leaderless" };
+  setElectionTimer(ring, later(now, waitMs + staggerOf(step)));
   if (lead !== undefined) {
     const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
     for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
@@ -34,11 +81,10 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
     if (now < lead.promisesEndAt)
       for (const name of lead.followers.keys()) if (name !== step.self) sendStatus(step, name);
   }
-  if (coordinator === undefined) return;
-  ring.leaderlessSince = now;
-  ring.campaignedAt = now;
-  ring.failures = 0;
-  step.relink(coordinator);
+  if (leader === undefined) return;
+  state.leaderlessSince = now;
+  resetBackoff(ring, now);
+  step.relink(leader);
   step.notify({ type: "ringChanged" });
 }
 
@@ -48,19 +94,16 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
  */
 function endLedger(step: RingStep): void {
   const { ring } = step;
+  const state: RoleState = ring;
   becomeLeaderless(step);
   if (ring.ledger === undefined) return;
-  ring.floor = Math.max(ring.floor, ring.ledger.lastToken);
+  raiseTokenFloor(ring, ring.ledger.lastToken);
   keepOwnTicks(step);
-  ring.formerSeat = ring.seat;
-  ring.seat = drawId(step.rng);
-  ring.ledger = undefined;
-  ring.committed = undefined;
-  ring.isCommitted = false;
-  ring.isRetired = false;
-  ring.leaseUntil = undefined;
-  ring.promise = undefined;
-  ring.leaderlessSince = step.now;
+  replaceSeat(ring, drawId(step.rng));
+  discardLedger(ring);
+  endRetirement(ring);
+  dropLeases(ring);
+  state.leaderlessSince = step.now;
   persist(ring);
   step.notify({ type: "ringChanged" });
 }
@@ -69,28 +112,43 @@ function endLedger(step: RingStep): void {
 export function leaveRing(step: RingStep): void {
   step.cluster.lentRings.delete(step.ring.name);
   if (!keepsLedger(step.ring)) return endLedger(step);
-  step.ring.hasLeft = true;
+  setLeft(step.ring, true);
   becomeLeaderless(step);
 }
 
-/** Ends a split brain: gives up this ledger for that of a ring which was founded separately. */
+/** A ring that the node has left takes no more messages, and is removed after its last write. */
+export function setLeft(state: RoleState, hasLeft: boolean): void {
+  state.hasLeft = hasLeft;
+}
+
+/** A dormant ring starts to take part in elections. */
+export function wakeRing({ ring, now }: RingStep, waitMs: number): void {
+  const state: RoleState = ring;
+  if (!state.isDormant) return;
+  state.isDormant = false;
+  state.leaderlessSince = now;
+  noteCampaign(ring, now);
+  setElectionTimer(ring, later(now, waitMs));
+}
+
+/** Ends a split brain: gives up this ledger for that of a ring which was bootstrapped separately. */
 export function abandonHistory(step: RingStep, winner: string): void {
   const { name: ring, committed, ledger, rule } = step.ring;
   // After a restart, only the records show that the ring has acted. The other ring has them if it began with this node's snapshot.
   const hasRecords = (ledger?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
   const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
-  const followers = [...(step.ring.lead?.followers.keys() ?? [])];
+  const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
   endLedger(step);
   for (const name of followers) denyLeadership(step, name);
-  if (hasActed) step.ring.strangersFloor = step.ring.floor;
+  if (hasActed) markFloorForeign(step.ring);
   reviewClaims(step);
   if (hasActed) step.notify({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
 }
 
 /**
  * Sends a follower a status that shows that this node is no leader. With a policy, the missing
- * beats do that.
+ * heartbeats do that.
  */
 export function denyLeadership(step: RingStep, follower: string): void {
   if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);
@@ -98,7 +156,7 @@ export function denyLeadership(step: RingStep, follower: string): void {
 
 /** Whether it may give up its ledger for that of a younger ring: its own has had no leader for a whole lease. */
 export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
-  return ring.coordinator === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
+  return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
 }
 
 /**

@@ -28,10 +28,10 @@ export function isInvited(cluster: ClusterState, ring: string, self: string): bo
   return line.owners(ring, ENOUGH_VOTERS - hint.witnesses.length).includes(self);
 }
 
-/** Whether a new ring holds back its first grant, for one beat at most, until the standbys have joined. */
+/** Whether a new ring holds back its first grant, for one heartbeat at most, until the standbys have joined. */
 export function awaitsStandbys(step: RingStep, view: readonly ViewMember[]): boolean {
   const { ring, cluster, now, timing } = step;
-  if (!ring.takesStandbys || now >= (ring.lead?.electedAt ?? -Infinity) + timing.beatMs)
+  if (!ring.takesStandbys || now >= (ring.role.lead?.electedAt ?? -Infinity) + timing.beatMs)
     return false;
   const possible = Math.min(ENOUGH_VOTERS, cluster.participants.length + 1);
   return ring.ledger?.lastToken === 0 && view.length < possible;

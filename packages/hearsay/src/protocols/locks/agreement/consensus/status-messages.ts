@@ -36,7 +36,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     run,
     wish,
     leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
-    coordinator: ring.lead === undefined ? (ring.coordinator ?? "") : step.self,
+    coordinator: ring.role.lead === undefined ? (ring.role.leader ?? "") : step.self,
     ...knownWitnesses(cluster, ring.name),
     isStarting: false,
     // With an arbiter there are no votes.
@@ -91,13 +91,13 @@ export function closedStatus(
 export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
   const { ring } = step;
   const { lineage } = ledgerPositionOf(ring);
-  const witnesses = ring.lead?.witnesses ?? NO_WITNESSES;
+  const witnesses = ring.role.lead?.witnesses ?? NO_WITNESSES;
   const rule = String(ring.rule);
   const lastToken = ring.ledger?.lastToken ?? 0;
   const head = { type: "announce", rule, lineage, ...witnesses, isOver, lastToken } as const;
   const ticks = isOver ? ticksOf(ring.ledger) : [];
   const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
-  const { followers, ticks: { heirs } = {} } = ring.lead ?? {};
+  const { followers, ticks: { heirs } = {} } = ring.role.lead ?? {};
   for (const name of names) {
     const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;
     sendTo(step, name, isHeir ? { ...head, memoryMs, ticks } : { ...head, memoryMs: 0, ticks: [] });
@@ -110,7 +110,7 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
  */
 export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
   const { ring, cluster } = step;
-  const names = cluster.participants.filter((name) => ring.lead?.followers.has(name) !== true);
+  const names = cluster.participants.filter((name) => ring.role.lead?.followers.has(name) !== true);
   const direct = names.filter((name) => near.has(name));
   const areMany = names.length - direct.length > MAX_DIRECT;
   announceTo(step, areMany ? direct : names);
@@ -118,8 +118,9 @@ export function announceToAll(step: RingStep, near: ReadonlySet<string>): void {
 }
 
 export function noticeOf(ring: RingState, self: string, serial: number): Notice | undefined {
-  if (ring.lead === undefined) return undefined;
-  const { name, term, lead } = ring;
+  const { lead } = ring.role;
+  if (lead === undefined) return undefined;
+  const { name, term } = ring;
   const { lineage } = ledgerPositionOf(ring);
   const rule = String(ring.rule);
   return { ring: name, term, lineage, coordinator: self, serial, rule, ...lead.witnesses };

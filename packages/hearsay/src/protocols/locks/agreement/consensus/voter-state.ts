@@ -2,21 +2,25 @@
  * What a voter keeps on a disk: its seat, its term and its ledger. With them, a restarted process is the same voter.
  * @module
  */
-import { DecodeError, later } from "../../../../core/kernel/index.ts";
+import { DecodeError } from "../../../../core/kernel/index.ts";
+import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
+import { keepTicks, restoreTicks } from "../grants/tick-memory.ts";
+import { raiseTokenFloor, restoreTokenFloor } from "../grants/token-floor.ts";
+import { noteRecordTime } from "../recovery/later-ledger.ts";
+import { DRAWS_PER_MS, persist } from "../ring-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import { VOTER_STATE } from "../wire.ts";
+import type { VoterState } from "../wire.ts";
+import { discardLedger, restoreAcceptor } from "./acceptor.ts";
+import { setElectionTimer } from "./campaign-state.ts";
 import { applyChange, emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isQuorum } from "./quorums.ts";
 import type { QuorumRule } from "./quorums.ts";
-import { makePromise } from "../grants/read-lease.ts";
-import { DRAWS_PER_MS, persist } from "../ring-state.ts";
-import type { RingStep } from "../ring-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./tally.ts";
-import { keepTicks } from "../grants/tick-memory.ts";
-import { VOTER_STATE } from "../wire.ts";
-import type { VoterState } from "../wire.ts";
 
-/** Asks for a write, if something has changed and none is under way. */
+/** Asks for a write, if something has changed and none is in flight. */
 export function saveVoter({ ring, notify }: RingStep): void {
   const { disk, name, term, seat, formerSeat, floor, ticks, recordedAtMs } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
@@ -46,7 +50,11 @@ export function onSaved({ ring, now }: RingStep, count: number): void {
   disk.saved = Math.max(disk.saved, Math.min(count, disk.asked));
   if (!disk.isFailing) return;
   disk.isFailing = false;
-  ring.campaignAt = now;
+  setElectionTimer(ring, now);
+}
+
+export function setKeepsLedger({ disk }: RingState, keepsLedger: boolean): void {
+  disk.keepsLedger = keepsLedger;
 }
 
 /** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
@@ -63,9 +71,7 @@ export function onSaveFailed(step: RingStep): void {
 export function restoreLate(step: RingStep, bytes: Uint8Array): void {
   const { ring } = step;
   onSaveFailed(step);
-  ring.ledger = undefined;
-  ring.committed = undefined;
-  ring.isCommitted = false;
+  discardLedger(ring);
   restoreVoter(step, bytes);
   persist(ring);
   onSaved(step, ring.disk.asked);
@@ -73,24 +79,21 @@ export function restoreLate(step: RingStep, bytes: Uint8Array): void {
 
 /** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
 export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
-  const { ring, now, timing } = step;
+  const { ring } = step;
   const state = decodeVoterState(bytes);
   if (state?.ring !== ring.name) return;
-  ring.floor = state.floor;
-  ring.ticks = state.ticks;
+  restoreTokenFloor(ring, state.floor);
+  restoreTicks(step, state.ticks);
   if (state.rule !== String(ring.rule)) {
-    ring.floor = Math.max(state.floor, state.ledger?.lastToken ?? 0);
+    raiseTokenFloor(ring, state.ledger?.lastToken ?? 0);
     keepTicks(step, state.ledger?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
     return;
   }
-  ring.seat = state.seat;
-  ring.formerSeat = state.formerSeat;
-  ring.term = state.term;
-  ring.recordedAtMs = state.recordedAtMs;
+  restoreAcceptor(ring, state);
+  noteRecordTime(ring, state.recordedAtMs);
   if (state.ledger === undefined) return;
-  ring.ledger = applyChange(emptyLedger(), state.ledger);
-  // Answered beats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
-  ring.leasesEndAt = later(now, timing.graceMs);
+  // Answered heartbeats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
+  extendLeaseBound(step);
   if (state.promisedTo !== undefined)
     makePromise(step, state.promisedTo, state.ledger.position.term);
 }

@@ -64,7 +64,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
   // Members that restarted without their state cannot vote while others are missing. So elections
   // can fail although enough members are present.
-  const isStuck = ring.coordinator === undefined && ring.failures > 0;
+  const isStuck = ring.role.leader === undefined && ring.failures > 0;
   const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();

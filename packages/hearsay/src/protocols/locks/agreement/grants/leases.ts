@@ -1,5 +1,5 @@
 /**
- * The leader's heartbeats ("beats"), and the leases that they grant.
+ * The leader's heartbeats, and the leases that they grant.
  *
  *     follower ── stamp ──▶ leader ── round r ──▶ a quorum answers ──▶ the stamp goes back, as a lease
  *
@@ -21,7 +21,7 @@ import type { AgreementTiming } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";
 
 /** Sends a round if one is due. A leader whose rounds get no quorum resigns, so that its followers are free to vote. */
-export function beat(step: RingStep, lead: LeaderState): void {
+export function sendHeartbeats(step: RingStep, lead: LeaderState): void {
   const { now, timing } = step;
   if (now < earlier(lead.beatAt, lead.extraRoundAt)) return;
   if (now >= lead.beatAt) {
@@ -39,7 +39,7 @@ export function beat(step: RingStep, lead: LeaderState): void {
   const round = ++lead.round;
   for (const follower of lead.followers.values()) {
     follower.offer ??= { ...follower.latest, round };
-    sendBeat(step, lead, follower);
+    sendHeartbeat(step, lead, follower);
   }
 }
 
@@ -70,7 +70,7 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
     follower.offer = undefined;
     follower.granted = offer.stamp;
     lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
-    if (isUrgent && follower.missedBeats <= 1) sendBeat(step, lead, follower);
+    if (isUrgent && follower.missedBeats <= 1) sendHeartbeat(step, lead, follower);
   }
 }
 
@@ -145,7 +145,7 @@ function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Fol
   return (lead.leasesEndAt.get(run) ?? -Infinity) < now + timing.graceMs / 2;
 }
 
-/** What a beat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
+/** What a heartbeat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
 function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefined {
   const { ring, cluster, now, timing } = step;
   if (lead.readBeats === 0 || ring.rule === "arbiter") return undefined;
@@ -154,7 +154,7 @@ function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefin
   return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };
 }
 
-function sendBeat(step: RingStep, lead: LeaderState, follower: Follower): void {
+function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): void {
   const times = {
     leaseMs: Math.floor(step.timing.leaseMs),
     graceMs: Math.ceil(step.timing.graceMs),

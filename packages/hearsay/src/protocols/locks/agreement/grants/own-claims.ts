@@ -7,11 +7,11 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import type { ClaimEnd } from "../events.ts";
 import type { MemberProcess } from "../consensus/ledger.ts";
 import { isLeased } from "../consensus/quorums.ts";
-import { leaderNameOf, sendTo } from "../ring-state.ts";
-import type { OwnClaim, RingState, RingStep } from "../ring-state.ts";
+import type { ClaimEnd } from "../events.ts";
+import { sendTo } from "../ring-state.ts";
+import type { OwnClaim, OwnRequests, RingState, RingStep } from "../ring-state.ts";
 import type { KeyClaim, ReportedClaim } from "../wire.ts";
 
 export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
@@ -37,7 +37,7 @@ export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
 
 export function releaseClaim(step: RingStep, id: number): void {
   const { claims } = step.ring;
-  const leader = leaderNameOf(step.ring);
+  const { leader } = step.ring.role;
   if (claims.delete(id) && leader !== undefined) {
     sendTo(step, leader, { type: "release", id });
   }
@@ -80,9 +80,10 @@ export function sendWish(step: RingStep): void {
     claimsRows === (told.claimsRows === true);
   const process = processOf(step);
   if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
-  if (told.isEligible && !isEligible && ring.ledger !== undefined) ring.isRetired = true;
-  ring.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
-  const leader = leaderNameOf(ring);
+  const state: OwnRequests = ring;
+  if (told.isEligible && !isEligible && ring.ledger !== undefined) state.isRetired = true;
+  state.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
+  const { leader } = ring.role;
   if (leader === undefined) return;
   sendTo(step, leader, { type: "wish", wish: ring.told });
 }
@@ -128,7 +129,7 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
 /** A leader of 0.3 queues every claim, so the follower must judge by its own ledger. */
 function isLedBy03(ring: RingState): boolean {
   const { ledger, isCommitted, told } = ring;
-  const leader = ledger?.members.find(({ name }) => name === leaderNameOf(ring));
+  const leader = ledger?.members.find(({ name }) => name === ring.role.leader);
   if (leader === undefined || told.process === undefined) return false;
   return isCommitted && leader.process === undefined;
 }
@@ -164,12 +165,12 @@ function take(step: RingStep, claim: OwnClaim, token: number): void {
 }
 
 function sendClaim(step: RingStep, claim: OwnClaim): void {
-  const leader = leaderNameOf(step.ring);
+  const { leader } = step.ring.role;
   if (leader === undefined) return;
   sendTo(step, leader, { type: "claim", claim: reportedClaimOf(step, claim) });
 }
 
 /** The node is no longer in the view, so it may be admitted and act again. */
-export function endRetirement(ring: RingState): void {
-  ring.isRetired = false;
+export function endRetirement(state: OwnRequests): void {
+  state.isRetired = false;
 }

@@ -1,7 +1,7 @@
 /**
  * The read lease: while it lasts, no later term has a leader, so the leader can answer reads from memory.
  *
- *     leader ── beat with a stamp ──▶ voter: promises to hold back its vote ── the stamp ──▶ a quorum of stamps is a lease
+ *     leader ── heartbeat with a stamp ──▶ voter: promises to hold back its vote ── the stamp ──▶ a quorum of stamps is a lease
  *
  * The voters enforce the wait, so it also binds a candidate of 0.3. A voter of 0.3 returns no stamp, and does not count. A
  * promise ends early when its leader has resigned, or has certainly exited.
@@ -10,22 +10,23 @@
  */
 import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { hasQuorum } from "./leases.ts";
+import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { MAP_RING_PREFIX, viewsOf } from "../consensus/ledger.ts";
 import { isLeased } from "../consensus/quorums.ts";
-import { persist } from "../ring-state.ts";
-import type { Election, RingState, RingStep, RingFacts } from "../ring-state.ts";
 import { staggerOf } from "../consensus/roles.ts";
 import { sendStatus } from "../consensus/status-messages.ts";
 import { supportersOf } from "../consensus/tally.ts";
-import type { ElectionResult } from "../consensus/tally.ts";
+import type { ElectionResult } from "../recovery/recovery.ts";
+import type { Election, RingFacts, RingState, RingStep } from "../ring-state.ts";
 import { READ_BEATS } from "../timing.ts";
-import type { LeaseHolder, RingStatus } from "../wire.ts";
+import type { RingStatus } from "../wire.ts";
+import { endPromise } from "./follower-leases.ts";
+import { hasQuorum } from "./leases.ts";
 
-/** Whether this node is the leader and has a read lease. The quorum is counted anew, because the view may have changed. */
+/** Whether this node is the leader and has a read lease. The quorum is counted again, because the view may have changed. */
 export function hasReadLease(view: RingFacts): boolean {
   const { ring, now, timing } = view;
-  const { lead } = ring;
+  const { lead } = ring.role;
   if (lead === undefined || !isLeased(ring.rule) || ring.ledger?.members.length === 0) return false;
   const isFresh = (stamp: number): boolean => now < stamp + timing.readLeaseMs;
   // No candidate takes over within `silenceMs` of a write to the arbiter.
@@ -33,18 +34,12 @@ export function hasReadLease(view: RingFacts): boolean {
   return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
 }
 
-/** As the leader: a read has come, so the next beats ask for promises. */
-export function wantReadLease({ ring: { lead, rule }, now }: RingStep): void {
+/** As the leader: a read has come, so the next heartbeats ask for promises. */
+export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
+  const { lead } = role;
   if (lead === undefined || !isLeased(rule)) return;
   if (lead.readBeats === 0 && rule !== "arbiter") lead.extraRoundAt = now;
   lead.readBeats = READ_BEATS;
-}
-
-/** As a voter: holds back its votes from now on. The disk gets only the holder, so a renewal costs no write. */
-export function makePromise({ ring, now }: RingStep, holder: LeaseHolder, term: number): void {
-  if (ring.promise?.term !== term || ring.promise.holder.run !== holder.run) persist(ring);
-  const endsAt = later(now, holder.graceMs);
-  ring.promise = { holder, term, endsAt, vote: undefined, isCampaignDue: false };
 }
 
 /** A leader resigns for good, and has a ledger of its term only after its election. */
@@ -60,11 +55,11 @@ export function reviewPromise(step: RingStep): void {
   const { promise } = ring;
   if (promise === undefined) return;
   if (now < promise.endsAt && cluster.exitedAt(promise.holder.process) === undefined) return;
-  ring.promise = undefined;
+  endPromise(ring);
   const { vote, isCampaignDue } = promise;
   if (vote?.term === ring.term) sendStatus(step, vote.candidate, vote.attempt, true);
-  else if (isCampaignDue && ring.coordinator === undefined && ring.election === undefined)
-    ring.campaignAt = later(now, staggerOf(step));
+  else if (isCampaignDue && ring.role.type === "leaderless")
+    setElectionTimer(ring, later(now, staggerOf(step)));
 }
 
 export function promiseDeadline({ promise }: RingState): Instant {
@@ -92,6 +87,7 @@ export function awaitsLostLease(
   if (!mayRead) return false;
   // `ring.graceMs` is that of the leader with the slowest timing.
   const waitMs = timing.readGraceMs * Math.max(1, ring.graceMs / timing.graceMs);
-  ring.campaignAt = election.winsAt ??= later(now, waitMs);
+  election.winsAt ??= later(now, waitMs);
+  setElectionTimer(ring, election.winsAt);
   return now < election.winsAt;
 }

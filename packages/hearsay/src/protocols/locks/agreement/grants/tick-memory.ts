@@ -16,7 +16,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Grant, Ledger } from "../consensus/ledger.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
-import type { RingStep } from "../ring-state.ts";
+import type { InheritedTicks, RingStep } from "../ring-state.ts";
 import type { RingAnnouncement, RingStatus } from "../wire.ts";
 import { raiseTokenFloor } from "./token-floor.ts";
 
@@ -43,7 +43,8 @@ export function ticksOf(ledger: Ledger | undefined): Grant[] {
 export function keepTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
   if (ticks.length === 0) return;
   const all = new Map([...ring.ticks, ...ticks].map(({ key, ttlMs }) => [key, ttlMs]));
-  ring.ticks = Array.from(all, ([key, ttlMs]) => takenTick(key, ttlMs)).slice(-MAX_GRANTS);
+  const state: InheritedTicks = ring;
+  state.ticks = Array.from(all, ([key, ttlMs]) => takenTick(key, ttlMs)).slice(-MAX_GRANTS);
   persist(ring);
 }
 
@@ -145,7 +146,8 @@ export function adoptMemory(step: RingStep, memoryMs: number): void {
   const isUnaware = memoryMs === 0 && heldUnder !== "" && heldUnder !== own;
   if (isUnaware || memoryMs > 0) limitMemory(step, later(now, -memoryMs));
   // While this node was away, the ring may have lost its memory.
-  if (own !== "all" && ring.leaseUntil === undefined && ring.lead === undefined) keepOwnTicks(step);
+  if (own !== "all" && ring.leaseUntil === undefined && ring.role.lead === undefined)
+    keepOwnTicks(step);
   forgetHolder(step);
   ring.memory.heldUnder = own;
 }
@@ -173,10 +175,17 @@ function heldUntil({ ring, cluster, now }: RingStep): number {
 
 /** Takes the inherited ticks from the voter's file. */
 export function restoreTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
-  ring.ticks = ticks;
+  const state: InheritedTicks = ring;
+  state.ticks = ticks;
 }
 
 /** Inherited ticks need no second copy once a committed ledger has them. */
 export function dropCommittedTicks({ ring }: RingStep, { grants }: Ledger): void {
-  ring.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
+  const state: InheritedTicks = ring;
+  state.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
+}
+
+/** Remembers members that may have continued the ring. */
+export function rememberAwaited({ memory }: InheritedTicks, names: readonly string[]): void {
+  for (const name of names) memory.awaited.add(name);
 }

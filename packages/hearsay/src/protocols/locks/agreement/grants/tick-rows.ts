@@ -61,12 +61,12 @@ export function recordSharing({ ring, cluster, now }: RingStep): Pick<LeaderReco
 }
 
 function lastSharedAt(
-  { lead, memory }: Readonly<RingState>,
+  { role, memory }: Readonly<RingState>,
   cluster: ClusterState,
   record: LeaderRecord | undefined,
   wallMs: number,
 ): number {
-  const followers = [...(lead?.followers.values() ?? [])];
+  const followers = [...(role.lead?.followers.values() ?? [])];
   if (followers.some(({ wish }) => wish.isEligible && wish.claimsRows !== true)) return wallMs;
   // Such a member may open the ring only when its tick is due.
   if (cluster.hasMemberWithoutDatabase) return wallMs;

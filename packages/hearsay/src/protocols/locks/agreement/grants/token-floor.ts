@@ -2,8 +2,17 @@
  * Lower bounds for fencing tokens, which keep tokens growing when one ledger replaces another.
  * @module
  */
-import type { RingState } from "../ring-state.ts";
+import type { TokenFloors } from "../ring-state.ts";
 
-export function raiseTokenFloor(ring: RingState, token: number): void {
-  ring.floor = Math.max(ring.floor, token);
+export function raiseTokenFloor(state: TokenFloors, token: number): void {
+  state.floor = Math.max(state.floor, token);
+}
+
+/** The floor comes from a ring that has acted on the other side of a split brain. */
+export function markFloorForeign(state: TokenFloors): void {
+  state.strangersFloor = state.floor;
+}
+
+export function restoreTokenFloor(state: TokenFloors, floor: number): void {
+  state.floor = floor;
 }

@@ -24,7 +24,7 @@ export function isKeptOnDisks({ disk, ledger }: RingState): boolean {
 }
 
 /** Whether the ledger comes from the disk, and this process has taken no part in the ring yet. */
-export function isOnlyRestored({ ledger, run, committed, coordinator }: RingState): boolean {
-  if (ledger === undefined || committed !== undefined || coordinator !== undefined) return false;
+export function isOnlyRestored({ ledger, run, committed, role }: RingState): boolean {
+  if (ledger === undefined || committed !== undefined || role.leader !== undefined) return false;
   return viewsOf(ledger).every((view) => view.every((one) => one.run !== run));
 }

@@ -7,20 +7,22 @@
  * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
  * @module
  */
+import type { Instant } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { isOfLaterTerm } from "../consensus/ledger.ts";
 import type { LedgerChange, LedgerPosition } from "../consensus/ledger.ts";
 import { DRAWS_PER_MS, ledgerPositionOf } from "../ring-state.ts";
-import type { RingState, RingStep } from "../ring-state.ts";
+import type { LaterLedgerState, RingState, RingStep } from "../ring-state.ts";
 
 /** A recovery skips at least this many terms, because an earlier one may have had a clock that is ahead. */
-export const SKIPPED_TERMS = 1024;
+const SKIPPED_TERMS = 1024;
 
 /** A member has shown the position of its ledger, or `NO_POSITION` if it is lost. */
 export function noteLedgerOf(ring: RingState, name: string, position: LedgerPosition): void {
+  const state: LaterLedgerState = ring;
   if (ring.disk.isUsed && isOfLaterTerm(position, ledgerPositionOf(ring)))
-    ring.laterLedger = { name, position };
-  else if (ring.laterLedger?.name === name) ring.laterLedger = undefined;
+    state.laterLedger = { name, position };
+  else if (state.laterLedger?.name === name) state.laterLedger = undefined;
 }
 
 /** A member whose ledger is of a later term than this node's. */
@@ -38,7 +40,7 @@ export function laterLedgerHolder(ring: RingState): string | undefined {
 export function noteChange({ ring, now, timing, notify }: RingStep, change: LedgerChange): void {
   if (change.baseId !== 0) {
     if (change.records.some(({ key, value }) => value !== undefined && key !== CHECKPOINTS_KEY))
-      ring.recordedAtMs = Math.max(0, Math.floor(ring.wallOrigin + now));
+      noteRecordTime(ring, Math.max(0, Math.floor(ring.wallOrigin + now)));
     return;
   }
   const { lineage, term } = change.position;
@@ -46,5 +48,17 @@ export function noteChange({ ring, now, timing, notify }: RingStep, change: Ledg
   const isRecovered = term >= Math.max(own.term + SKIPPED_TERMS, lineage / DRAWS_PER_MS);
   // The margin covers clocks that differ, and the last records before the recovery.
   if (lineage === own.lineage && isRecovered && ring.recordedAtMs > term + timing.graceMs)
-    notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.coordinator ?? ""] });
+    notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.role.leader ?? ""] });
+}
+
+export function noteRecordTime(state: LaterLedgerState, wallMs: number): void {
+  state.recordedAtMs = wallMs;
+}
+
+/**
+ * The lowest term of a recovery. The lost voters may have reached later terms, and their disks may return.
+ * Terms grow slower than the wall clock's milliseconds, so the recovered ledger is ahead of theirs.
+ */
+export function recoveryTerm(ring: RingState, at: Instant): number {
+  return Math.max(Math.floor(ring.wallOrigin + at), ledgerPositionOf(ring).term + SKIPPED_TERMS);
 }

@@ -1,14 +1,16 @@
 import { expect, test } from "vitest";
 import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
+import { ClusterState } from "../cluster-state.ts";
 import { emptyLedger } from "../consensus/ledger.ts";
+import { sendStatus } from "../consensus/status-messages.ts";
+import { tally } from "../consensus/tally.ts";
 import { newRingState } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
-import { ClusterState } from "../cluster-state.ts";
-import { sendStatus } from "../consensus/status-messages.ts";
-import { mayRecover, tally } from "../consensus/tally.ts";
 import { timingOf } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
+import { mayRecover } from "./absence.ts";
+import { decideRecovery } from "./recovery.ts";
 
 /** The candidate a among the members b and c. */
 function candidate(): RingStep {
@@ -48,9 +50,11 @@ test("a living member that has not answered does not count at a founding", () =>
     pending: new Set<string>(),
     answers,
   };
-  expect(tally(step, election)).toBeUndefined();
+  expect(decideRecovery(step, election, tally(step, election)!).result).toBeUndefined();
   answers.set("b", own);
-  expect(tally(step, election)).toEqual({ type: "founded" });
+  expect(decideRecovery(step, election, tally(step, election)!).result).toEqual({
+    type: "bootstrapped",
+  });
 });
 
 test("a recovery is worth a question to all if voters have restarted, and not if they follow another", () => {
@@ -59,7 +63,7 @@ test("a recovery is worth a question to all if voters have restarted, and not if
     const seat = i === 0 ? step.ring.seat : i;
     return { name, seat, run: i, weight: 1, settledWeight: 1, isVoter: true };
   });
-  step.ring.ledger = { ...emptyLedger(), members };
+  Object.assign(step.ring, { ledger: { ...emptyLedger(), members } });
   const own = statusOf(step);
   const mayWith = (other?: Partial<RingStatus>): boolean => {
     const answers = new Map([["a", own]]);

@@ -11,7 +11,7 @@
 import { later, SECOND_MS } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
 import type { ViewMember } from "../consensus/ledger.ts";
-import type { Election, ListObstacle, RingStep } from "../ring-state.ts";
+import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
 
 /**
  * With the policy `"listed-majority"`, a voter counts as gone when discovery has not listed it for
@@ -19,32 +19,39 @@ import type { Election, ListObstacle, RingStep } from "../ring-state.ts";
  */
 export const UNLISTED_MS: number = 20 * SECOND_MS;
 
-/** Whether the rule allows this candidate to bootstrap the ring. If not, the ring records why. */
-export function mayBootstrap(step: RingStep, election: Election): boolean {
+/** What the rule holds against a bootstrap by this candidate, if anything. */
+export function bootstrapObstacle(
+  step: CandidateFacts,
+  election: Election,
+): ListObstacle | undefined {
   const { ring, cluster, now } = step;
   const { isExpected, latest, since } = cluster.instances;
-  if (!isExpected) return true;
-  if (latest === undefined) return refuse(step, { type: "noList" });
+  if (!isExpected) return undefined;
+  if (latest === undefined) return { type: "noList" };
   // A list without this node is out of date. Its entries still connect all nodes that read it.
   const isEmpty = !latest.hasSelf && latest.addresses.length === 0;
   if (isEmpty && !(ring.dropsUnlisted && now >= later(since, UNLISTED_MS)))
-    return refuse(step, { type: "staleList" });
-  return haveAllAnswered(step, election);
+    return { type: "staleList" };
+  return unansweredInstances(step, election);
 }
 
 /**
  * The same for a recovery.
  * @param since when the lost voters could last have admitted a member
  */
-export function mayRecoverByList(step: RingStep, election: Election, since: Instant): boolean {
+export function recoveryObstacle(
+  step: CandidateFacts,
+  election: Election,
+  since: Instant,
+): ListObstacle | undefined {
   const { latest } = step.cluster.instances;
-  if (latest === undefined) return refuse(step, { type: "noList" });
-  if (!latest.hasSelf || latest.asOf <= since) return refuse(step, { type: "staleList" });
-  return haveAllAnswered(step, election) && election.startedAt > since;
+  if (latest === undefined) return { type: "noList" };
+  if (!latest.hasSelf || latest.asOf <= since) return { type: "staleList" };
+  return unansweredInstances(step, election);
 }
 
 /** When this node learned that a member has exited, unless the member may return with its votes. */
-export function exitOf({ cluster }: RingStep, member: ViewMember): Instant | undefined {
+export function exitOf({ cluster }: CandidateFacts, member: ViewMember): Instant | undefined {
   const { process, isVoter } = member;
   return process === undefined || (isVoter && process.hasDisk)
     ? undefined
@@ -52,7 +59,7 @@ export function exitOf({ cluster }: RingStep, member: ViewMember): Instant | und
 }
 
 /** Whether the ring's policy gives up a missing member, because discovery no longer lists it. */
-export function isUnlisted(step: RingStep, election: Election, name: string): boolean {
+export function isUnlisted(step: CandidateFacts, election: Election, name: string): boolean {
   const { ring, cluster, timing } = step;
   const { instances } = cluster;
   const { latest } = instances;
@@ -70,7 +77,7 @@ export function isUnlisted(step: RingStep, election: Election, name: string): bo
  * node has no evidence of its exit. An exact list has dropped the member. Even if the member were
  * running, it would read the same list, and wait for this node.
  */
-export function isOutOfRollCall(step: RingStep, election: Election, name: string): boolean {
+export function isOutOfRollCall(step: CandidateFacts, election: Election, name: string): boolean {
   const { cluster, now } = step;
   const { isExact, hasSelf } = cluster.instances.latest ?? {};
   if (!isExact || !hasSelf || election.answers.has(name)) return false;
@@ -78,18 +85,21 @@ export function isOutOfRollCall(step: RingStep, election: Election, name: string
 }
 
 /** Whether the next list may end the ring's wait for members on another side. */
-export function awaitsDrop({ ring, cluster }: RingStep): boolean {
+export function awaitsDrop({ ring, cluster }: CandidateFacts): boolean {
   const isWaiting = ring.ledger === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
 }
 
 /** Whether another member has answered from the address of a missing member. */
-function isReplaced({ cluster }: RingStep, { answers }: Election, name: string): boolean {
+function isReplaced({ cluster }: CandidateFacts, { answers }: Election, name: string): boolean {
   const address = cluster.addressOf(name);
   return [...answers.keys()].some((other) => cluster.addressOf(other) === address);
 }
 
-function haveAllAnswered(step: RingStep, { answers }: Election): boolean {
+function unansweredInstances(
+  step: CandidateFacts,
+  { answers }: Election,
+): ListObstacle | undefined {
   const { ring, cluster } = step;
   const { addresses = [], refusing = [], overdue = [] } = cluster.instances.latest ?? {};
   const waiting = new Set(ring.dropsUnlisted ? addresses : [...addresses, ...overdue]);
@@ -99,12 +109,5 @@ function haveAllAnswered(step: RingStep, { answers }: Election): boolean {
   const vacated = cluster.vacatedAddresses;
   for (const address of refusing)
     if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
-  if (waiting.size > 0) return refuse(step, { type: "unanswered", addresses: [...waiting] });
-  ring.obstacle = undefined;
-  return true;
-}
-
-function refuse({ ring }: RingStep, obstacle: ListObstacle): false {
-  ring.obstacle = obstacle;
-  return false;
+  return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
 }

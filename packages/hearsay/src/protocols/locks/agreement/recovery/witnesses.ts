@@ -4,7 +4,7 @@
  * @module
  */
 import type { ClusterState } from "../cluster-state.ts";
-import type { Election, RingStep } from "../ring-state.ts";
+import type { Election, RingFacts } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
 
 type KnownWitnesses = Pick<RingStatus, "witnesses" | "processes">;
@@ -27,7 +27,7 @@ export function namedWitnesses({ answers }: Election): string[] {
  * announcements, and none if no exit would end the vote.
  */
 export function witnessProcesses(
-  { ring, cluster }: RingStep,
+  { ring, cluster }: RingFacts,
   { answers }: Election,
   name: string,
 ): string[] {

@@ -1,0 +1,85 @@
+/**
+ * The state on which the safety of consensus rests: the voter's identity, its term and its ledger.
+ *
+ * Callers reject invalid messages first, so a failed assertion here is a bug in this node.
+ * @module
+ */
+import { invariant } from "../../../../core/kernel/index.ts";
+import { persist } from "../ring-state.ts";
+import type { AcceptorState, RingState } from "../ring-state.ts";
+import type { VoterState } from "../wire.ts";
+import { applyChange, emptyLedger } from "./ledger.ts";
+import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
+
+/** A voter votes only by entering a term, so the stored term is also the record of its vote. */
+export function recordVote(ring: RingState, term: number): void {
+  invariant(term > ring.term, "a voter votes at most once in a term");
+  enterTerm(ring, term);
+  persist(ring);
+}
+
+/** The caller must `persist` the term before it sends a message. */
+export function enterTerm(state: AcceptorState, term: number): void {
+  invariant(term >= state.term, "the term never decreases");
+  state.term = term;
+}
+
+/** Applies a change of the current leader, and returns the new, uncommitted ledger. */
+export function storeChange(ring: RingState, change: LedgerChange): Ledger {
+  const state: AcceptorState = ring;
+  const base = change.baseId === 0 ? undefined : state.ledger;
+  invariant(change.position.term === state.term, "a voter accepts only changes of its term");
+  invariant(change.baseId === (base?.position.id ?? 0), "a change applies only to its base");
+  state.ledger = applyChange(base ?? emptyLedger(), change);
+  state.isCommitted = false;
+  if (base === undefined) {
+    markAllRecordsChanged(state);
+    // The node may have missed the commit of a member that this ledger removes again. That member's
+    // keys are not free yet.
+    state.committed &&= state.ledger.prior;
+  }
+  for (const { key } of change.records) state.changedRecords?.push(key);
+  persist(ring);
+  return state.ledger;
+}
+
+/** @param view the view that is in force from now on */
+export function markCommitted(state: AcceptorState, view: readonly ViewMember[] | undefined): void {
+  state.isCommitted = true;
+  state.committed = view;
+}
+
+/** Ends joint consensus: the previous view no longer needs to give a quorum. */
+export function dropPrior(ring: RingState): void {
+  if (ring.ledger?.prior === undefined || ring.ledger.members.length === 0) return;
+  if (ring.ledger.prior !== ring.ledger.members) persist(ring);
+  ring.ledger.prior = undefined;
+}
+
+export function markAllRecordsChanged(state: AcceptorState): void {
+  state.changedRecords = undefined;
+}
+
+export function markRecordsReported(state: AcceptorState): void {
+  state.changedRecords = [];
+}
+
+export function discardLedger(state: AcceptorState): void {
+  state.ledger = undefined;
+  state.committed = undefined;
+  state.isCommitted = false;
+}
+
+/** A voter that has discarded its ledger must not count as the same voter. */
+export function replaceSeat(state: AcceptorState, seat: number): void {
+  state.formerSeat = state.seat;
+  state.seat = seat;
+}
+
+/** Becomes the voter of an earlier process. */
+export function restoreAcceptor(state: AcceptorState, stored: VoterState): void {
+  state.seat = stored.seat;
+  state.formerSeat = stored.formerSeat;
+  state.term = stored.term;
+  state.ledger = stored.ledger && applyChange(emptyLedger(), stored.ledger);
+}

@@ -1,0 +1,70 @@
+/**
+ * A follower's side of leases: its own lease, the leases that it has helped to grant, and its
+ * promise for the leader's read lease.
+ *
+ * A lease confirms that the follower's ledger was the latest at a timestamp of its own clock. The
+ * lease counts from that timestamp, so no network delay makes it longer.
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { ledgerPositionOf, persist } from "../ring-state.ts";
+import type { FollowerLeases, RingStep } from "../ring-state.ts";
+import type { Beat, LeaseHolder } from "../wire.ts";
+import { reviewClaims } from "./own-claims.ts";
+
+export function noteHeartbeat(step: RingStep, { round, graceMs }: Beat): void {
+  const state: FollowerLeases = step.ring;
+  state.lastBeat = { term: step.ring.term, round };
+  state.graceMs = Math.max(state.graceMs, graceMs);
+  extendLeaseBound(step);
+}
+
+/** Takes the lease that a heartbeat grants, if any. */
+export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: Beat): void {
+  const { ring, now } = step;
+  const state: FollowerLeases = ring;
+  if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
+  if (ledgerPositionOf(ring).version < version) return;
+  const hadLease = state.leaseUntil !== undefined;
+  state.leaseUntil = Math.max(state.leaseUntil ?? now, stamp + leaseMs) as Instant;
+  if (hadLease) return;
+  reviewClaims(step);
+  step.notify({ type: "ringChanged" });
+}
+
+/** Runs before each input, so that a new lease cannot hide that the last one had ended. */
+export function expireLease(step: RingStep): void {
+  const state: FollowerLeases = step.ring;
+  if (state.leaseUntil === undefined || step.now < state.leaseUntil) return;
+  state.leaseUntil = undefined;
+  reviewClaims(step);
+  step.notify({ type: "ringChanged" });
+}
+
+/**
+ * This node's answer may complete a quorum that grants leases. Its vote reports to the next
+ * leader how long those leases can last.
+ */
+export function extendLeaseBound({ ring, now, timing }: RingStep): void {
+  const state: FollowerLeases = ring;
+  state.leasesEndAt = later(now, Math.max(state.graceMs, timing.graceMs));
+}
+
+/** As a voter: holds back its votes from now on. The disk gets only the holder, so a renewal costs no write. */
+export function makePromise({ ring, now }: RingStep, holder: LeaseHolder, term: number): void {
+  if (ring.promise?.term !== term || ring.promise.holder.run !== holder.run) persist(ring);
+  const endsAt = later(now, holder.graceMs);
+  const state: FollowerLeases = ring;
+  state.promise = { holder, term, endsAt, vote: undefined, isCampaignDue: false };
+}
+
+export function endPromise(state: FollowerLeases): void {
+  state.promise = undefined;
+}
+
+/** The lease and the promise end with the ledger. */
+export function dropLeases(state: FollowerLeases): void {
+  state.leaseUntil = undefined;
+  state.promise = undefined;
+}

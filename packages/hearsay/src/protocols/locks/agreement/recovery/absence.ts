@@ -1,0 +1,186 @@
+/**
+ * What became of the members that an election lacks, and whether they may still act. Nothing here changes state.
+ * @see docs/protocols/recovery.md
+ * @module
+ */
+import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { viewsOf } from "../consensus/ledger.ts";
+import type { Ledger, ViewMember } from "../consensus/ledger.ts";
+import { isLeased, isQuorum } from "../consensus/quorums.ts";
+import { hasObjection, supportersOf, votersOf } from "../consensus/tally.ts";
+import type { CandidateFacts, Election } from "../ring-state.ts";
+import type { RingStatus } from "../wire.ts";
+import { exitOf, isOutOfRollCall, isUnlisted } from "./roll-call.ts";
+import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
+
+/** Voters that are gone with their state, and may have been the only ones with some commit. */
+export interface MemoryLoss {
+  readonly cause: "restarted" | "dismissed" | "unlisted";
+  readonly names: readonly string[];
+}
+
+/**
+ * Members that failed longer than this before a ring was opened do not count at its bootstrap. A
+ * longer time guards against longer partitions, but blocks a bootstrap after a scale-down.
+ */
+const FAILED_COUNT_MS = OUTAGE_MS;
+
+/** What became of the voters that a quorum lacks. */
+interface Absence {
+  readonly loss: MemoryLoss | undefined;
+  /** Whether `forceLeave` alone has restored the quorum. */
+  readonly isByOperator: boolean;
+  /** From then on, they have certainly or presumably committed nothing. */
+  readonly since: Instant;
+}
+
+/** `undefined` while the absent voters could still be a quorum somewhere, or return with their votes. */
+export function explainAbsence(
+  step: CandidateFacts,
+  election: Election,
+  ledger: Ledger,
+): Absence | undefined {
+  const { ring, cluster } = step;
+  const { rule } = ring;
+  const { answers } = election;
+  const seats = new Set(Array.from(supportersOf(step, election).values(), ({ seat }) => seat));
+  const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
+  const isPresent = ({ seat }: ViewMember): boolean => seats.has(seat);
+  const isDismissed = (one: ViewMember): boolean =>
+    !isPresent(one) && cluster.isDismissed(one.name);
+  const isRestarted = (one: ViewMember): boolean => {
+    const isBack = answers.get(one.name)?.isStarting === false || formerSeats.has(one.seat);
+    return isBack && !isPresent(one);
+  };
+  const mayBringUpdates = (one: ViewMember): boolean => {
+    const hasDisk = ring.disk.keepsLedger && one.isVoter && one.process?.hasDisk === true;
+    return hasDisk && !isPresent(one) && !isRestarted(one);
+  };
+  const decides = (view: readonly ViewMember[], passes: (one: ViewMember) => boolean): boolean =>
+    isQuorum(rule, votersOf(view, passes));
+  const views = viewsOf(ledger);
+  const remaining = views.map((view) => view.filter((one) => !isDismissed(one)));
+  const isByOperator = remaining.every((view) => decides(view, isPresent));
+  const areBack = remaining.every((view) => {
+    if (decides(view, isPresent)) return true;
+    // While the others could still be a quorum somewhere, a restarted voter has no vote.
+    if (decides(view, (one) => !isRestarted(one))) return false;
+    if (view.some(mayBringUpdates)) return false;
+    return decides(view, (one) => isPresent(one) || isRestarted(one));
+  });
+  const missing = areBack
+    ? []
+    : remaining.flat().filter((one) => !isPresent(one) && !isRestarted(one));
+  const unproven = missing.filter((one) => exitOf(step, one) === undefined);
+  if (!areBack) {
+    // A member of 0.3 has no process, and could still elect a leader by its own rules.
+    const isCovered = cluster.instances.isExpected && rule !== "none";
+    if (!isCovered || remaining.flat().some(({ process }) => process === undefined))
+      return undefined;
+    const isGivenUp = ({ name, isVoter, process }: ViewMember): boolean =>
+      !(isVoter && process?.hasDisk === true) && isUnlisted(step, election, name);
+    if (!unproven.every(isGivenUp)) return undefined;
+  }
+  const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
+  const isLost = (one: ViewMember): boolean =>
+    isRestarted(one) || isDismissed(one) || missing.includes(one);
+  const intact = intactSeats(election, ledger);
+  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.seat);
+  const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
+  const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
+  const cause =
+    unproven.length > 0 ? "unlisted" : lost.some(isDismissed) ? "dismissed" : "restarted";
+  const names = lost.map(({ name }) => name);
+  return {
+    loss: names.length > 0 ? { cause, names } : undefined,
+    isByOperator,
+    since: since as Instant,
+  };
+}
+
+/** Seats that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
+function intactSeats({ answers }: Election, { members }: Ledger): Set<number> {
+  const seatOf = ({ rule, seat, formerSeat }: RingStatus): number | never[] =>
+    rule === "" ? seat : members.length === 0 ? formerSeat : [];
+  return new Set([...answers.values()].flatMap(seatOf));
+}
+
+/** Whether the ring may continue at a voter that an announcement has named. */
+function isAwaited(step: CandidateFacts, election: Election, name: string): boolean {
+  const { ring, cluster } = step;
+  if (election.answers.has(name) || cluster.hasEnded(name)) return false;
+  const isCovered = cluster.instances.isExpected && ring.rule !== "none";
+  const processes = witnessProcesses(step, election, name);
+  if (!isCovered || processes.length === 0) return true;
+  const mayRun = processes.some((process) => cluster.exitedAt(process) === undefined);
+  return mayRun && !isUnlisted(step, election, name);
+}
+
+/** The members whose disks this node has waited for, until an operator removed them. */
+export function dismissedDisks({ ring, cluster }: CandidateFacts): MemoryLoss | undefined {
+  const names = [...ring.memory.awaited].filter((name) => cluster.isDismissed(name));
+  return ring.disk.keepsLedger && names.length > 0 ? { cause: "dismissed", names } : undefined;
+}
+
+/** Missing members that could bootstrap the ring on the other side of a partition. */
+export function otherSide(step: CandidateFacts, election: Election): string[] {
+  const { ring, cluster, self } = step;
+  if (typeof ring.rule === "number") return [];
+  const isMissing = (name: string): boolean =>
+    !election.answers.has(name) && !cluster.hasEnded(name);
+  const failed = cluster
+    .failedSince(ring.leaderlessSince - FAILED_COUNT_MS)
+    .filter((name) => !isUnlisted(step, election, name));
+  // A session ends before its peer's death is announced. Only a member that cannot answer counts without an answer.
+  const cannotAnswer = (name: string): boolean =>
+    !cluster.isGone(name) && !cluster.participates(name);
+  const isPresent = (name: string): boolean =>
+    name === self || !isMissing(name) || cannotAnswer(name);
+  const living = [...cluster.living.keys()].filter((name) => !cluster.isExitedMember(name));
+  const others = [...living, ...failed].filter((name) => !isOutOfRollCall(step, election, name));
+  const all = [self, ...others];
+  if (all.every(isPresent)) return [];
+  const known = [...new Set(all)].toSorted();
+  const present = known.map(isPresent);
+  return isQuorum(ring.rule, present) ? [] : known.filter((_, i) => present[i] !== true);
+}
+
+/** The voters that announcements have named, and at which the ring may continue. */
+export function missingWitnesses(step: CandidateFacts, election: Election): string[] {
+  return namedWitnesses(election).filter((name) => isAwaited(step, election, name));
+}
+
+/** A ledger may be stale, and its voters may have left gracefully. Then their answers name their successors. */
+export function missingSuccessors(
+  step: CandidateFacts,
+  election: Election,
+  ledger: Ledger,
+): string[] {
+  const known = new Set(viewsOf(ledger).flatMap((view) => view.map(({ name }) => name)));
+  const named = [...election.answers.values()].flatMap((status) =>
+    status.rule === "" ? status.witnesses : [],
+  );
+  return [...new Set(named)].filter((name) => !known.has(name) && isAwaited(step, election, name));
+}
+
+/** Whether the answers of a few members show that a recovery may succeed, which needs those of all. */
+export function mayRecover(step: CandidateFacts, election: Election): boolean {
+  const { ledger, rule } = step.ring;
+  if (ledger === undefined || rule === "arbiter" || !isLeased(rule)) return false;
+  if (hasObjection(step, election, supportersOf(step, election))) return false;
+  return explainAbsence(step, election, ledger) !== undefined;
+}
+
+/** Whether the ring may continue under another policy: at a member that has answered, or at a silent leader. */
+export function mayRunOtherwise(step: CandidateFacts, election: Election): boolean {
+  const { answers, pending } = election;
+  const { ring, cluster } = step;
+  const own = String(ring.rule);
+  const hint = cluster.hintOf(ring.name);
+  const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
+  // As in `hasObjection`. Otherwise both policies could bootstrap the ring at the same moment.
+  const isOther = ({ rule, position }: RingStatus): boolean =>
+    rule !== "" && rule !== own && (position.lineage !== 0 || rule < own);
+  return isHinted || [...answers.values()].some(isOther);
+}

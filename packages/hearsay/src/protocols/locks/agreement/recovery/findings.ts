@@ -1,0 +1,45 @@
+/**
+ * What a node without a leader has learned about the ring, and what it waits for.
+ * @module
+ */
+import { isLeased } from "../consensus/quorums.ts";
+import type { RecoveryFindings, RingStep } from "../ring-state.ts";
+
+/** What an election has found. An absent field was not examined, and keeps its value. */
+export type ElectionFindings = Partial<Pick<RecoveryFindings, "awaited" | "obstacle">>;
+
+export function noteFindings(state: RecoveryFindings, findings: ElectionFindings): void {
+  Object.assign(state, findings);
+}
+
+export function awaitMembers(state: RecoveryFindings, names: readonly string[]): void {
+  state.awaited = names.length > 0 ? names : undefined;
+}
+
+/** Another member has a ledger, so this node waits for that member's ring to elect a leader. */
+export function awaitElection(state: RecoveryFindings): void {
+  state.awaited = [];
+}
+
+/** The node has found a leader. */
+export function stopAwaiting(state: RecoveryFindings): void {
+  state.awaited = undefined;
+  state.obstacle = undefined;
+}
+
+export function noteSighting(state: RecoveryFindings, name: string, lineage: number): void {
+  state.sighted = { name, lineage };
+}
+
+export function forgetSighting(state: RecoveryFindings): void {
+  state.sighted = undefined;
+}
+
+/** A newcomer has seen a ring without a leader, whose last member crashed before it could be admitted. */
+export function reportLostPredecessor({ ring, cluster, notify }: RingStep, lineage: number): void {
+  const { sighted, rule } = ring;
+  forgetSighting(ring);
+  if (sighted === undefined || sighted.lineage === lineage || !isLeased(rule)) return;
+  if (cluster.isGone(sighted.name) && !cluster.hasEnded(sighted.name))
+    notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
+}

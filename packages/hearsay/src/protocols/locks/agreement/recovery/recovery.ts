@@ -1,0 +1,187 @@
+/**
+ * Decides what a candidate may do with its votes: continue the ring, resume it, recover it,
+ * bootstrap it, or wait. Only the first two keep everything that was committed.
+ *
+ * The decision is a pure function. Each `row` is a row of the table in the specification.
+ * @see docs/protocols/recovery.md
+ * @module
+ */
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { isAhead, viewsOf } from "../consensus/ledger.ts";
+import type { Ledger } from "../consensus/ledger.ts";
+import { isLeased, minMembers } from "../consensus/quorums.ts";
+import type { VoteCount } from "../consensus/tally.ts";
+import { ledgerPositionOf } from "../ring-state.ts";
+import type { CandidateFacts, Election, ListObstacle } from "../ring-state.ts";
+import type { RingStatus } from "../wire.ts";
+import {
+  dismissedDisks,
+  explainAbsence,
+  missingSuccessors,
+  missingWitnesses,
+  otherSide,
+} from "./absence.ts";
+import type { MemoryLoss } from "./absence.ts";
+import type { ElectionFindings } from "./findings.ts";
+import { isOnlyRestored } from "./kept-ledgers.ts";
+import { laterLedgerHolder } from "./later-ledger.ts";
+import { bootstrapObstacle, recoveryObstacle } from "./roll-call.ts";
+import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
+
+export type ElectionResult =
+  | { readonly type: "elected" }
+  | { readonly type: "resumed" }
+  | { readonly type: "bootstrapped" | "recovered"; readonly loss: MemoryLoss | undefined };
+
+type Row =
+  | "later ledger"
+  | "quorum"
+  | "rival ring"
+  | "restart"
+  | "not unanimous"
+  | "no policy"
+  | "not all asked"
+  | "continued elsewhere"
+  | "resumption"
+  | "disks removed"
+  | "successor missing"
+  | "voter missing"
+  | "operator"
+  | "voters lost"
+  | "new without policy"
+  | "witness missing"
+  | "minority"
+  | "too few"
+  | "new ring"
+  | "ring lost";
+
+interface RecoveryDecision {
+  readonly row: Row;
+  /** Absent if the candidate must wait. */
+  readonly result?: ElectionResult;
+  readonly findings?: ElectionFindings;
+}
+
+const ELECTED = { type: "elected" } as const;
+
+export function decideRecovery(
+  facts: CandidateFacts,
+  election: Election,
+  votes: VoteCount,
+): RecoveryDecision {
+  const { ring } = facts;
+  const { ledger, rule } = ring;
+  if (ledger !== undefined && votes.hasQuorum) {
+    if (laterLedgerHolder(ring) !== undefined) return { row: "later ledger" };
+    // After the end of a ring, other members may have bootstrapped a new ring.
+    const hasEnded = ledger.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
+    if (!hasEnded) return continuation(facts, election, ledger, votes);
+  }
+  if (!votes.isUnanimous) return { row: "not unanimous" };
+  if (ledger !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
+  if (!election.isWide) return { row: "not all asked" };
+  if (ledger === undefined) return bootstrap(facts, election, votes);
+  return votes.hasQuorum ? resumption(facts, election) : recovery(facts, election, ledger);
+}
+
+/** The answers that show a ledger of a ring that was bootstrapped separately. */
+export function rivalsOf({ ring }: CandidateFacts, { answers }: Election): RingStatus[] {
+  const { lineage } = ledgerPositionOf(ring);
+  return [...answers.values()].filter(
+    ({ position }) => position.lineage !== 0 && position.lineage !== lineage,
+  );
+}
+
+/**
+ * If all supporters have restarted from their disks, a new instance may have bootstrapped the ring
+ * while none of them ran. So every listed instance must answer, and such a ring must have yielded.
+ */
+function continuation(
+  facts: CandidateFacts,
+  election: Election,
+  ledger: Ledger,
+  { supporters }: VoteCount,
+): RecoveryDecision {
+  const runs = new Set(viewsOf(ledger).flatMap((view) => view.map(({ run }) => run)));
+  const hasSurvivor = [...supporters.values()].some(({ run }) => runs.has(run));
+  if (hasSurvivor || !facts.cluster.instances.isExpected || election.isUnrivaled)
+    return { row: "quorum", result: ELECTED };
+  // A younger ring yields when it is asked for its vote.
+  const willYield = ({ position }: RingStatus): boolean =>
+    election.term === 0 && isAhead(ledger.position, position);
+  if (!rivalsOf(facts, election).every(willYield)) return { row: "rival ring" };
+  const obstacle = bootstrapObstacle(facts, election);
+  return { row: "restart", findings: { obstacle }, ...(!obstacle && { result: ELECTED }) };
+}
+
+/** A recovery may have given up this quorum's disks. Then a member may know who has continued the ring. */
+function resumption(facts: CandidateFacts, election: Election): RecoveryDecision {
+  const awaited = missingWitnesses(facts, election);
+  if (awaited.length > 0) return { row: "continued elsewhere", findings: { awaited } };
+  const obstacle = bootstrapObstacle(facts, election);
+  const loss = dismissedDisks(facts);
+  return loss === undefined
+    ? proceed("resumption", { type: "resumed" }, obstacle)
+    : proceed("disks removed", { type: "recovered", loss }, obstacle);
+}
+
+function recovery(facts: CandidateFacts, election: Election, ledger: Ledger): RecoveryDecision {
+  const successors = missingSuccessors(facts, election, ledger);
+  if (successors.length > 0) return wait("successor missing", successors);
+  const absence = explainAbsence(facts, election, ledger);
+  if (absence === undefined) return wait("voter missing");
+  const result = { type: "recovered", loss: absence.loss } as const;
+  if (absence.isByOperator) return proceed("operator", result);
+  return afterFreshRollCall(facts, election, absence.since, "voters lost", result);
+}
+
+function bootstrap(facts: CandidateFacts, election: Election, votes: VoteCount): RecoveryDecision {
+  const { ring, cluster } = facts;
+  const type = "bootstrapped";
+  const eligible = [...votes.supporters.values()].filter(({ wish }) => wish.isEligible).length;
+  if (!isLeased(ring.rule))
+    return eligible > 0
+      ? { row: "new without policy", result: { type, loss: undefined } }
+      : { row: "too few" };
+  const witnesses = missingWitnesses(facts, election);
+  if (witnesses.length > 0) return wait("witness missing", witnesses);
+  const others = otherSide(facts, election);
+  if (others.length > 0) return wait("minority", others);
+  if (eligible < Math.max(1, minMembers(ring.rule))) return wait("too few");
+  const names = namedWitnesses(election).filter(
+    (name) => !election.answers.has(name) && !cluster.hasEnded(name),
+  );
+  if (names.length === 0) {
+    const loss = dismissedDisks(facts);
+    return proceed("new ring", { type, loss }, bootstrapObstacle(facts, election));
+  }
+  // The ring has died with all its voters, which may have admitted other members before.
+  const processes = names.flatMap((name) => witnessProcesses(facts, election, name));
+  const exits = processes.map((process) => cluster.exitedAt(process));
+  const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
+  const cause = exits.includes(undefined) ? "unlisted" : "restarted";
+  return afterFreshRollCall(facts, election, since, "ring lost", { type, loss: { cause, names } });
+}
+
+/** @param since when the lost voters could last have admitted a member. Both the list and the answers must be newer. */
+function afterFreshRollCall(
+  facts: CandidateFacts,
+  election: Election,
+  since: Instant,
+  row: Row,
+  result: ElectionResult,
+): RecoveryDecision {
+  if (!facts.cluster.instances.isExpected) return proceed(row, result);
+  const obstacle = recoveryObstacle(facts, election, since);
+  if (obstacle === undefined && election.startedAt <= since) return wait(row);
+  return proceed(row, result, obstacle);
+}
+
+/** Gives the result, unless the roll call has found an obstacle. */
+function proceed(row: Row, result: ElectionResult, obstacle?: ListObstacle): RecoveryDecision {
+  return { row, findings: { awaited: undefined, obstacle }, ...(!obstacle && { result }) };
+}
+
+function wait(row: Row, awaited?: readonly string[]): RecoveryDecision {
+  return { row, findings: { awaited, obstacle: undefined } };
+}
