@@ -4,7 +4,7 @@
  *     a member that others outlived    its ledger names those others, so it cannot act without a quorum of them
  *     the last members                 their ledger has no members, and a quorum of its prior view resumes the ring
  *
- * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
+ * @see docs/protocols/recovery.md
  * @module
  */
 import { viewsOf } from "../consensus/ledger.ts";

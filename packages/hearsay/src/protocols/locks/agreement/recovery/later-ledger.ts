@@ -4,7 +4,7 @@
  * If they meet no such member, they act, and report that when the recovered ledger reaches them.
  *
  * Without a recovery, such a member has only the first publication of its term, so the same quorum can elect that member.
- * @see docs/decisions/0091-a-recovery-takes-its-term-from-the-clock.md
+ * @see docs/protocols/recovery.md
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";

@@ -1,88 +1,227 @@
-import { expect, test } from "vitest";
+/** Checks `decideRecovery` against the table in its specification. */
+import { readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
 import { Sfc32 } from "../../../../core/kernel/index.ts";
-import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
+import type {
+  Address,
+  InstanceListing,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+} from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger } from "../consensus/ledger.ts";
-import { sendStatus } from "../consensus/status-messages.ts";
+import { emptyLedger, MAP_RING_PREFIX } from "../consensus/ledger.ts";
+import type { Ledger } from "../consensus/ledger.ts";
+import { closedStatus } from "../consensus/status-messages.ts";
 import { tally } from "../consensus/tally.ts";
-import { newRingState } from "../ring-state.ts";
-import type { RingStep } from "../ring-state.ts";
+import { rememberAwaited } from "../grants/tick-memory.ts";
+import { ledgerPositionOf, newRingState } from "../ring-state.ts";
+import type { CandidateFacts, Election, RingState } from "../ring-state.ts";
 import { timingOf } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
 import { mayRecover } from "./absence.ts";
 import { decideRecovery } from "./recovery.ts";
 
-/** The candidate a among the members b and c. */
-function candidate(): RingStep {
-  const [now, rng] = [0 as Instant, new Sfc32(1)];
-  const cluster = new ClusterState({
-    understands: () => true,
-    addressOf: String,
-  } as unknown as Peers);
-  for (const [i, name] of ["b", "c"].entries()) {
-    cluster.handle({ type: "peerUp", peer: i as PeerId } as NodeSignal, name, now);
+/** How an election differs from this one: `a` has asked the whole cluster, and the voters `b` and `c` have failed. */
+interface Situation {
+  readonly ring?: Partial<RingState>;
+  readonly election?: Partial<Election>;
+  readonly answers?: Readonly<Record<string, Partial<RingStatus>>>;
+  readonly list?: Partial<InstanceListing>;
+  /** Members that count as alive although they have not answered. */
+  readonly silent?: readonly string[];
+  readonly exited?: readonly string[];
+  readonly removed?: readonly string[];
+  /** The cause of the loss that the result must report. */
+  readonly loss?: string;
+}
+
+const NAMES = ["a", "b", "c"];
+const [START, EXIT, NOW] = [0, 1000, 30_000] as [Instant, Instant, Instant];
+const POSITION = { lineage: 5, term: 1, version: 1, id: 1 };
+
+function ledgerOf(hasDisk: boolean): Ledger {
+  const members = NAMES.map((name, i) => {
+    const process = { id: name, hasDisk, hasExternalWork: false };
+    return { name, seat: i + 1, run: i + 11, weight: 1, settledWeight: 1, isVoter: true, process };
+  });
+  return { ...emptyLedger(), position: POSITION, members };
+}
+
+const NEW = { ledger: undefined };
+const RESTARTED = { ledger: ledgerOf(true), run: 21 };
+const ENDED = {
+  ledger: { ...ledgerOf(true), members: [], prior: ledgerOf(true).members },
+  run: 21,
+};
+const WITNESS = { witnesses: ["c"], processes: ["c"] };
+const AMNESIACS = { b: { seat: 8 }, c: { seat: 9 } };
+
+const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
+  "later ledger": [
+    {
+      ring: { laterLedger: { name: "c", position: { ...POSITION, term: 2 } } },
+      answers: { b: {} },
+    },
+  ],
+  quorum: [
+    { answers: { b: {} } },
+    { ring: RESTARTED, answers: { b: { run: 22 } }, election: { isUnrivaled: true } },
+  ],
+  "rival ring": [
+    { ring: RESTARTED, answers: { b: { run: 22 }, c: { position: { ...POSITION, lineage: 4 } } } },
+  ],
+  restart: [{ ring: RESTARTED, answers: { b: { run: 22 } } }],
+  "not unanimous": [{ ring: ENDED, answers: { b: {} }, election: { pending: new Set(["c"]) } }],
+  "no policy": [{ ring: { rule: "all" } }],
+  "not all asked": [{ exited: ["b", "c"], election: { isWide: false } }],
+  "continued elsewhere": [{ ring: ENDED, answers: { b: WITNESS } }],
+  "disks removed": [{ ring: ENDED, answers: { b: WITNESS }, removed: ["c"], loss: "dismissed" }],
+  resumption: [{ ring: ENDED, answers: { b: {} } }],
+  "successor missing": [{ answers: { b: { rule: "", witnesses: ["d"] } }, exited: ["c"] }],
+  operator: [{ removed: ["b", "c"], loss: "dismissed" }],
+  "voters lost": [
+    { exited: ["b", "c"], loss: "restarted" },
+    { answers: AMNESIACS, loss: "restarted" },
+    { ring: { dropsUnlisted: true }, loss: "unlisted" },
+  ],
+  "voter missing": [
+    {},
+    { exited: ["b"] },
+    { answers: { b: AMNESIACS.b } },
+    { ring: { rule: "none" }, exited: ["b", "c"] },
+    { ring: { ledger: ledgerOf(true), dropsUnlisted: true }, exited: ["b", "c"] },
+  ],
+  "new without policy": [{ ring: { ...NEW, rule: "all" } }],
+  "witness missing": [{ ring: NEW, answers: { b: WITNESS } }],
+  minority: [{ ring: NEW }, { ring: NEW, silent: ["b", "c"] }],
+  "too few": [{ ring: { ...NEW, rule: 3 }, answers: { b: {} } }],
+  "new ring": [
+    { ring: NEW, answers: { b: {} } },
+    { ring: NEW, list: { isExact: true } },
+  ],
+  "ring lost": [{ ring: NEW, answers: { b: WITNESS }, exited: ["c"], loss: "restarted" }],
+};
+
+function clusterOf({
+  answers = {},
+  list,
+  silent = [],
+  exited = [],
+  removed = [],
+}: Situation): ClusterState {
+  const peers = { understands: () => true, addressOf: String } as unknown as Peers;
+  const cluster = new ClusterState(peers);
+  const empty = { addresses: [], refusing: [], overdue: [] };
+  cluster.instances.update({ askedAt: NOW, asOf: NOW, hasSelf: true, ...empty, ...list });
+  for (const name of ["b", "c"]) {
+    const peer = NAMES.indexOf(name) as PeerId;
+    cluster.handle({ type: "peerUp", peer } as NodeSignal, name, START);
+    if (!(name in answers) && !silent.includes(name))
+      cluster.handle({ type: "peerDown", peer } as NodeSignal, name, EXIT);
   }
+  for (const name of exited) cluster.onExit(name, name, EXIT);
+  for (const name of removed) cluster.dismiss(name, EXIT);
+  return cluster;
+}
+
+function electionOf(situation: Situation): [CandidateFacts, Election] {
   const wish = { isEligible: true, weight: 1, isDormant: false };
-  const memory = { wallMs: 0, hasDisk: false, saved: undefined };
-  const command = { type: "open", ring: "work", rule: "majority", ...wish, ...memory } as const;
-  const ring = newRingState(command, now, rng);
-  const ports = { notify() {}, relink() {}, inquire() {}, spreadNotice() {} };
-  return { self: "a", ring, cluster, timing: timingOf(1000), now, rng, ...ports };
-}
-
-function statusOf(step: RingStep): RingStatus {
-  sendStatus(step, "a");
-  return step.ring.outbox[0]!.message as RingStatus;
-}
-
-test("a living member that has not answered does not count at a founding", () => {
-  const step = candidate();
-  const own = statusOf(step);
-  // The session with b has ended, and c has come after the question.
-  const answers = new Map([["a", own]]);
-  const asked = new Set(["a", "b"]);
-  const election = {
-    term: 0,
-    isWide: true,
-    isUnrivaled: false,
-    startedAt: step.now,
-    asked,
-    pending: new Set<string>(),
-    answers,
+  const disk = { wallMs: 0, hasDisk: true, saved: undefined };
+  const open = {
+    type: "open",
+    ring: `${MAP_RING_PREFIX}map`,
+    rule: "majority",
+    ...wish,
+    ...disk,
+  } as const;
+  const ring = {
+    ...newRingState(open, START, new Sfc32(1)),
+    seat: 1,
+    run: 11,
+    ledger: ledgerOf(false),
+    ...situation.ring,
   };
-  expect(decideRecovery(step, election, tally(step, election)!).result).toBeUndefined();
-  answers.set("b", own);
-  expect(decideRecovery(step, election, tally(step, election)!).result).toEqual({
-    type: "bootstrapped",
+  rememberAwaited(ring, situation.removed ?? []);
+  const facts = {
+    self: "a",
+    ring,
+    cluster: clusterOf(situation),
+    timing: timingOf(1000),
+    now: NOW,
+  };
+  const status = {
+    ...closedStatus(ring.name, 1, facts.cluster, facts.timing, NOW),
+    rule: String(ring.rule),
+    position: ledgerPositionOf(ring),
+    wish: ring.told,
+  };
+  const answers = new Map<string, RingStatus>();
+  for (const [name, answer] of Object.entries<Partial<RingStatus>>({
+    a: { run: ring.run },
+    ...situation.answers,
+  })) {
+    const i = NAMES.indexOf(name);
+    answers.set(name, { ...status, seat: i + 1, run: i + 11, ...answer });
+  }
+  const members = { asked: new Set(NAMES), pending: new Set<string>(), answers };
+  return [
+    facts,
+    {
+      term: 0,
+      isWide: true,
+      isUnrivaled: false,
+      startedAt: NOW,
+      ...members,
+      ...situation.election,
+    },
+  ];
+}
+
+function decide(situation: Situation): { row: string; result: string; loss: string | undefined } {
+  const [facts, election] = electionOf(situation);
+  const before = structuredClone([facts, election]);
+  const { row, result } = decideRecovery(facts, election, tally(facts, election)!);
+  expect(structuredClone([facts, election]), "the decision changes no state").toEqual(before);
+  return {
+    row,
+    result: result?.type ?? "wait",
+    loss: result && "loss" in result ? result.loss?.cause : undefined,
+  };
+}
+
+const SPECIFICATION = new URL("../../../../../../../docs/protocols/recovery.md", import.meta.url);
+const TABLE = readFileSync(SPECIFICATION, "utf8")
+  .split("\n")
+  .filter((line) => line.startsWith("|"))
+  .slice(2)
+  .map((line) => {
+    const cells = line.split("|").map((cell) => cell.trim());
+    return { row: cells[1]!, rollCall: cells[4]!, result: cells[5]! };
+  });
+
+test("every row of the table has examples", () => {
+  expect(TABLE.map(({ row }) => row)).toEqual(Object.keys(EXAMPLES));
+});
+
+describe.each(TABLE)("the row $row", ({ row, rollCall, result }) => {
+  test.each(EXAMPLES[row] ?? [])("has its result and its roll call in example %#", (example) => {
+    expect(decide(example)).toEqual({ row, result, loss: example.loss });
+    const unanswered = { ...example, list: { ...example.list, addresses: ["unknown" as Address] } };
+    expect(decide(unanswered).result).toBe(rollCall === "" ? result : "wait");
+    const early = { ...example, election: { ...example.election, startedAt: START } };
+    expect(decide(early).result).toBe(rollCall === "fresh" ? "wait" : result);
+    const stale = { ...example, list: { ...example.list, asOf: START } };
+    expect(decide(stale).result).toBe(
+      rollCall === "fresh" || example.list?.isExact ? "wait" : result,
+    );
   });
 });
 
-test("a recovery is worth a question to all if voters have restarted, and not if they follow another", () => {
-  const step = candidate();
-  const members = ["a", "b", "c"].map((name, i) => {
-    const seat = i === 0 ? step.ring.seat : i;
-    return { name, seat, run: i, weight: 1, settledWeight: 1, isVoter: true };
-  });
-  Object.assign(step.ring, { ledger: { ...emptyLedger(), members } });
-  const own = statusOf(step);
-  const mayWith = (other?: Partial<RingStatus>): boolean => {
-    const answers = new Map([["a", own]]);
-    if (other !== undefined) answers.set("b", { ...own, seat: 1, ...other });
-    if (other !== undefined) answers.set("c", { ...own, seat: 2, ...other });
-    const [asked, pending] = [new Set(["a", "b", "c"]), new Set<string>()];
-    return mayRecover(step, {
-      term: 0,
-      isWide: false,
-      isUnrivaled: false,
-      startedAt: step.now,
-      asked,
-      pending,
-      answers,
-    });
-  };
-  expect([mayWith({ seat: 9 }), mayWith({ coordinator: "d" }), mayWith()]).toEqual([
-    true,
-    false,
-    false,
-  ]);
+test("a candidate asks the whole cluster if voters have restarted, but not if they follow another leader", () => {
+  const elsewhere = { coordinator: "d" };
+  expect(mayRecover(...electionOf({ answers: AMNESIACS }))).toBe(true);
+  expect(mayRecover(...electionOf({ answers: { b: elsewhere, c: elsewhere } }))).toBe(false);
+  expect(mayRecover(...electionOf({}))).toBe(false);
 });

@@ -5,7 +5,7 @@
  * Evidence alone is not enough. The dead voters may have committed a view with new members that
  * this node never saw, and those members may still act. But discovery lists them, so they must
  * answer, and their later ledger then wins the election.
- * @see docs/decisions/0064-one-rule-for-bootstrap-and-recovery.md
+ * @see docs/protocols/recovery.md
  * @module
  */
 import { later, SECOND_MS } from "../../../../core/kernel/index.ts";

@@ -6,7 +6,7 @@
  *     it left gracefully        its snapshot has its updates, so lending that is enough. The voters that outlived it must answer too
  *     this process has left     the node answers every candidate
  *
- * @see docs/decisions/0061-a-leaving-replica-keeps-its-ledger.md
+ * @see docs/protocols/recovery.md
  * @module
  */
 import { keepsLedger } from "./kept-ledgers.ts";
