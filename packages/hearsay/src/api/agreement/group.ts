@@ -8,6 +8,7 @@
 import type { AgreementEvent, ClaimEnd, Halt } from "../../protocols/locks/agreement/index.ts";
 import type { RingCommand, RingState } from "../../protocols/locks/agreement/index.ts";
 import {
+  isPlaceholder,
   MAX_CLAIMS,
   minMembers,
   needsOtherVoters,
@@ -206,7 +207,7 @@ export class Group {
    */
   headStartMs(name: string): number {
     const { ledger, run } = this.state ?? {};
-    const voters = ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+    const voters = ledger?.members.filter((one) => one.isVoter && !isPlaceholder(one)) ?? [];
     const line = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 })));
     const first = line.owner(name);
     return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;

@@ -4,7 +4,7 @@ import type { AgreementMessage } from "../../protocols/locks/agreement/wire.ts";
 import { cut, doubt, heal, kill, release, reset, restart, retag, split } from "./test/faults.ts";
 import * as machine from "./test/machine.ts";
 import type { NodeInput } from "./test/model-node.ts";
-import { heldBy } from "./test/properties.ts";
+import { heldBy, memberCountOf } from "./test/properties.ts";
 import { isSettled, settledState } from "./test/settled-state.ts";
 import type { Setting, ModelState } from "./test/model-state.ts";
 
@@ -42,12 +42,22 @@ function sent(
 }
 
 describe("with quorums", () => {
+  test("a silent voter blocks no checkpoint, and is admitted again only with its rows", () => {
+    const model = begin({ rule: "majority", nodes: 3, hasMap: true });
+    cut(model, [C]);
+    model.map!.handle(A, { type: "mapCall", kind: "fill" });
+    until(model, () => model.properties.reached.has("checkpoint"));
+    expect(ringOf(model, A).committed!.filter(({ isVoter }) => isVoter)).toHaveLength(3);
+    heal(model);
+    until(model, () => isSettled(model));
+  });
+
   test("a follower that has missed its eviction gets no lease for its old ledger", () => {
     const model = begin({ rule: "majority", nodes: 3 });
     model.network.block(C, A);
     run(model, 3500);
     model.network.block(A, C);
-    until(model, () => ringOf(model, B).committed?.length === 2);
+    until(model, () => memberCountOf(ringOf(model, B).committed!) === 2);
     heal(model);
     until(model, () => sent(model, C, ({ type }) => type === "enrol") !== -1);
     model.network.block(C, A);
@@ -56,14 +66,14 @@ describe("with quorums", () => {
   });
 
   test("a new coordinator gives no vote back to members that are still silent", () => {
-    const model = begin({ rule: "majority", nodes: 5, hasDisks: true });
+    const model = begin({ rule: "oldest", nodes: 5, hasDisks: true });
     const voters = (): number => ringOf(model, B).committed!.filter((one) => one.isVoter).length;
     cut(model, [A, B, C]);
     until(model, () => voters() === 3);
     for (const other of [A, B]) model.network.block(C, other);
     until(model, () => voters() === 2);
     restart(model, A);
-    run(model, 10_000);
+    expect(model.runUntil(() => voters() > 2, 10_000)).toBe(false);
     expect(model.nodes[B]!.mayAct(model.around.time)).toBe(true);
   });
 

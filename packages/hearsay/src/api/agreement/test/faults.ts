@@ -63,6 +63,23 @@ export const FAULTS = {
       restart(model, i);
     }),
   kill: (model) => each(model, "kill", (i) => kill(model, i)),
+  /** A host is lost, and the partition or pause of the other nodes ends. */
+  lose: (model) =>
+    each(model, "lose", (i) => {
+      kill(model, i);
+      heal(model);
+    }),
+  /** A new process reads its vote file, but opens the ring only with a later `join`. */
+  reboot: (model) => running(model).map((i) => fault(`reboot ${NAMES[i]}`, () => reboot(model, i))),
+  /** A process that has not opened the map serves its snapshot to another node. */
+  lend: (model) =>
+    running(model)
+      .filter((i) => model.around.hosts[i]!.isUnopened)
+      .map((i) =>
+        fault(`lend ${NAMES[i]}`, () =>
+          model.handle(i, { type: "command", command: { type: "lent", ring: model.ringName } }),
+        ),
+      ),
   /** Some processes exit, and the platform reports it. */
   crash: (model) =>
     victimSets(model).map((set) => fault(`crash ${named(set)}`, () => crash(model, set))),
@@ -205,6 +222,19 @@ export function restart(model: ModelState, i: number): void {
     model.handle(i, { type: "signal", signal });
   }
   model.open(i);
+}
+
+function reboot(model: ModelState, i: number): void {
+  const { file: bytes } = model.around.hosts[i]!;
+  kill(model, i, "replaced");
+  if (bytes === undefined) return;
+  model.updateHost(i, { isUnopened: true });
+  model.handle(i, { type: "command", command: { type: "readingVotes", isReading: true } });
+  const commands = [
+    { type: "stored", ring: model.ringName, bytes },
+    { type: "readingVotes", isReading: false },
+  ] as const;
+  for (const command of commands) model.network.send(DISK, i, { type: "command", command });
 }
 
 export function retag(model: ModelState, i: number): void {

@@ -7,6 +7,7 @@
  */
 import { encodeBase64 } from "../../../core/codec/index.ts";
 import type { Saved } from "../../../core/kernel/index.ts";
+import { isPlaceholder } from "../../../protocols/locks/agreement/index.ts";
 import type { RingCommand } from "../../../protocols/locks/agreement/index.ts";
 import { checkpointsOf } from "../../../protocols/locks/agreement/consensus/checkpoints.ts";
 import type { Delta } from "../../../protocols/maps/crdt/index.ts";
@@ -243,7 +244,7 @@ export class ModelMap implements ReplicaOutputs {
     const { ledger, seat } = ring!;
     if (!isPromised || ledger?.position.id !== around.history.tip) return;
     if (checkpointsOf(ledger).base !== "") properties.reached.add("checkpoint");
-    if (ledger.members.every((member) => member.seat !== seat)) return;
+    if (ledger.members.every((member) => member.seat !== seat || isPlaceholder(member))) return;
     const { store } = this.replicas[i]!;
     for (const key of this.#answers.keys) {
       if (ledger.records.has(`=${key}`)) continue;

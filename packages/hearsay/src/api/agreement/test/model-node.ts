@@ -16,7 +16,6 @@ export type Machine = typeof Production;
 type Protocol = Production.AgreementProtocol;
 type Input = TenantInput<AgreementMessage, AgreementCommand>;
 
-export const RING = "ring";
 export const NAMES = ["a", "b", "c", "d", "e"];
 export const PROBE_INTERVAL_MS = 1000;
 
@@ -25,6 +24,7 @@ export type NodeInput = Input | { type: "sessionDown"; peer: PeerId; reason: Ses
 
 /** What it gives back. */
 export interface NodeOutputs {
+  readonly ringName: string;
   post(from: number, to: number, message: AgreementMessage): void;
   notify(from: number, event: AgreementEvent): void;
 }
@@ -59,6 +59,7 @@ export class Ids {
 
 export class ModelNode {
   readonly name: string;
+  readonly ringName: string;
   readonly protocol: Protocol;
   /** How often the ring was opened under this name. */
   openings = 0;
@@ -71,6 +72,7 @@ export class ModelNode {
   constructor(index: number, rate: number, machine: Machine, ids: Ids, outputs: NodeOutputs) {
     const name = NAMES[index] as string;
     this.name = name;
+    this.ringName = outputs.ringName;
     this.#rate = rate;
     const parts = { name, peers: PEERS, probeIntervalMs: PROBE_INTERVAL_MS };
     this.protocol = new machine.AgreementProtocol(parts);
@@ -92,7 +94,7 @@ export class ModelNode {
   }
 
   get ring(): Readonly<RingState> | undefined {
-    return this.protocol.ring(RING);
+    return this.protocol.ring(this.ringName);
   }
 
   /** The first whole ms of the model at which its timer is due. */
@@ -111,7 +113,7 @@ export class ModelNode {
   }
 
   mayAct(time: number): boolean {
-    return this.protocol.mayAct(RING, this.clockAt(time));
+    return this.protocol.mayAct(this.ringName, this.clockAt(time));
   }
 
   hasReadLease(time: number): boolean {

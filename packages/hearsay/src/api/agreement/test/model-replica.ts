@@ -12,7 +12,7 @@ import { GROUP_PREFIX } from "../../../protocols/maps/updates/index.ts";
 import type { UpdatesCommand, UpdatesEvent } from "../../../protocols/maps/updates/index.ts";
 import { DAY_MS } from "../../../core/kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../../core/kernel/index.ts";
-import { NAMES, RING } from "./model-node.ts";
+import { NAMES } from "./model-node.ts";
 import type { Machine, ModelNode } from "./model-node.ts";
 
 export const STORE = "map";
@@ -96,7 +96,7 @@ export class ModelReplica {
 
   /** An event of agreement. The machine gets it at the next `run`. */
   observe(event: AgreementEvent): void {
-    if ("ring" in event && event.ring === RING)
+    if ("ring" in event && event.ring === this.#node.ringName)
       this.#raise({ ...event, ring: GROUP_PREFIX + STORE });
   }
 

@@ -11,13 +11,13 @@ import type {
   RingCommand,
 } from "../../../protocols/locks/agreement/index.ts";
 import type { ViewMember } from "../../../protocols/locks/agreement/index.ts";
-import { viewsOf } from "../../../protocols/locks/agreement/consensus/ledger.ts";
+import { MAP_RING_PREFIX, viewsOf } from "../../../protocols/locks/agreement/consensus/ledger.ts";
 import { isLeased, isQuorum } from "../../../protocols/locks/agreement/consensus/quorums.ts";
 import { votersOf } from "../../../protocols/locks/agreement/consensus/tally.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../core/kernel/index.ts";
 import { isMapInput, ModelMap } from "./model-map.ts";
 import type { SavedMap } from "./model-map.ts";
-import { Ids, ModelNode, NAMES, RING } from "./model-node.ts";
+import { Ids, ModelNode, NAMES } from "./model-node.ts";
 import type { Machine, NodeInput, NodeOutputs } from "./model-node.ts";
 import { ARBITER, DISK, Network } from "./network.ts";
 import type { ArbiterCall } from "./network.ts";
@@ -32,6 +32,8 @@ export interface Setting {
   /** The last of them, which do not have the ring open at first. */
   readonly spares?: number;
   readonly hasDisks?: boolean;
+  /** Whether the vote files count while the ring is not open, and outlast a graceful leave, as for maps. */
+  readonly keepsLedgers?: boolean;
   /** Whether a provider lists all instances, and the platform reports exits. */
   readonly hasDiscovery?: boolean;
   /** Whether no commit may be lost, even if a quorum is. */
@@ -57,6 +59,8 @@ interface Host {
   readonly state: "running" | "paused" | "dead";
   readonly file: Uint8Array | undefined;
   readonly claims: number;
+  /** Whether the process has started on a vote file, and has not opened the ring yet. */
+  readonly isUnopened: boolean;
   /** The call of the arbiter that it waits for. */
   readonly call: { readonly id: number; readonly failsAt: number } | undefined;
 }
@@ -113,7 +117,13 @@ export class ModelState implements NodeOutputs {
     this.nodes = names.map((_, i) => this.#newNode(i));
     this.around = {
       time: 0,
-      hosts: names.map(() => ({ state: "running", file: undefined, claims: 0, call: undefined })),
+      hosts: names.map(() => ({
+        state: "running",
+        file: undefined,
+        claims: 0,
+        isUnopened: false,
+        call: undefined,
+      })),
       history: emptyHistory(),
       record: undefined,
       lateSwap: undefined,
@@ -127,6 +137,10 @@ export class ModelState implements NodeOutputs {
       for (const other of names.keys()) if (this.#areApart(i, other)) this.network.block(i, other);
     for (const i of names.keys()) this.start(i);
     this.around.time = 60_000;
+  }
+
+  get ringName(): string {
+    return this.setting.keepsLedgers === true ? `${MAP_RING_PREFIX}ring` : "ring";
   }
 
   /** The ring of a map has no locks. */
@@ -183,6 +197,7 @@ export class ModelState implements NodeOutputs {
 
   open(i: number, locks: readonly string[] = this.locks): void {
     const { rule, hasDisks = false } = this.setting;
+    this.updateHost(i, { isUnopened: false });
     const openings = ++this.nodes[i]!.openings;
     // Wall clocks are hours apart, so tokens cannot grow by them. A restart takes no time, but must not repeat a lineage.
     const wallMs = (NAMES.length - i) * HOUR_MS + openings * 1000 + this.around.time;
@@ -210,7 +225,7 @@ export class ModelState implements NodeOutputs {
   }
 
   command(i: number, body: Body<RingCommand>): void {
-    this.handle(i, commandOf(body));
+    this.handle(i, this.#commandOf(body));
   }
 
   handle(i: number, input: NodeInput): void {
@@ -246,7 +261,7 @@ export class ModelState implements NodeOutputs {
     const { from, to, body } = this.network.take(index);
     if (body.type === "arbiterCall") {
       const answer = { id: body.id, record: this.serve(body), hasFailed: false };
-      this.network.send(ARBITER, from, commandOf({ type: "arbitrated", ...answer }));
+      this.network.send(ARBITER, from, this.#commandOf({ type: "arbitrated", ...answer }));
       return undefined;
     }
     if (from === ARBITER && body.type === "command" && "id" in body.command) {
@@ -340,9 +355,9 @@ export class ModelState implements NodeOutputs {
       network.send(i, ARBITER, event);
     } else if (event.type === "claimEnded") {
       const key = node.ring?.claims.get(event.id)?.key ?? "";
-      network.send(i, i, commandOf({ type: "release", id: event.id }));
+      network.send(i, i, this.#commandOf({ type: "release", id: event.id }));
       if (LOCKS.includes(key) && event.why !== "ineligible")
-        network.send(i, i, commandOf(this.claim(i, key)));
+        network.send(i, i, this.#commandOf(this.claim(i, key)));
     } else if (event.type === "listWanted") network.send(i, i, this.#listFor(i));
     else if (event.type === "ringMemoryLost") this.#loseMemory(node, event.cause);
   }
@@ -414,15 +429,15 @@ export class ModelState implements NodeOutputs {
     return isQuorum(this.setting.rule, present);
   }
 
+  #commandOf(body: Body<RingCommand>): NodeInput {
+    return { type: "command", command: { ...body, ring: this.ringName } as RingCommand };
+  }
+
   #newNode(i: number): ModelNode {
     const { slow } = this.setting;
     const rate = slow === undefined || slow === NAMES[i] ? 1 : 1.2;
     return new ModelNode(i, rate, this.#machine, this.#ids, this);
   }
-}
-
-function commandOf(body: Body<RingCommand>): NodeInput {
-  return { type: "command", command: { ...body, ring: RING } as RingCommand };
 }
 
 function copyOf(around: Surroundings): Surroundings {

@@ -2,6 +2,7 @@
  * What must hold after each step of the model, and the good states that show that a search was not empty.
  * @module
  */
+import { isPlaceholder } from "../../../protocols/locks/agreement/index.ts";
 import type {
   AgreementEvent,
   RingState,
@@ -34,6 +35,7 @@ export type Milestone =
   | "grant moves"
   | "view grows"
   | "view shrinks"
+  | "evicted member votes"
   | "tick runs"
   | "number given"
   | "deposed leader is asked"
@@ -91,8 +93,9 @@ export class Properties {
     if (!this.#ids.descends(committed, history.tip))
       throw new Violation("no commit is lost", `term ${term}, version ${version}`);
     const view = (isCommitted ? ledger.members : ledger.prior) ?? [];
-    const growth = view.length - history.view.length;
+    const growth = memberCountOf(view) - memberCountOf(history.view);
     this.reached.add("commit");
+    if (view.some(isPlaceholder)) this.reached.add("evicted member votes");
     if (growth !== 0) this.reached.add(growth > 0 ? "view grows" : "view shrinks");
     history.tip = committed;
     history.lineage = lineage;
@@ -168,6 +171,11 @@ export class Properties {
     }
     return text;
   }
+}
+
+/** The members of a view that can have keys and grants. */
+export function memberCountOf(view: readonly ViewMember[]): number {
+  return view.filter((member) => !isPlaceholder(member)).length;
 }
 
 export function heldBy({ ring }: ModelNode): string[] {

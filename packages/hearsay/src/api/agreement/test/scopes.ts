@@ -30,6 +30,7 @@ const MERGED: Milestone[] = ["memory lost", "rings merge"];
 
 const MAJORITY = { rule: "majority", nodes: 3 } as const;
 const MAP = { ...MAJORITY, hasMap: true } as const;
+const STORED = { ...MAP, hasDisks: true, keepsLedgers: true } as const;
 const APART = { rule: "majority", isCold: true } as const;
 
 /** Each policy with each size, under each single fault. One node's clock is slow, and the coordinator is not the oldest. */
@@ -86,7 +87,26 @@ const WITH_READ_LEASE: NamedScope[] = [
   ),
 ];
 
+const SURVIVOR = { ...MAJORITY, survivesOneLoss: true } as const;
+const EVICTION: Milestone[] = ["new coordinator", "evicted member votes"];
+
+/** After any silence, the loss of one node loses no commit, and the other nodes continue. */
+const WITH_SILENT_VOTERS: NamedScope[] = [
+  named({ ...SURVIVOR, faults: [["split", "pause"], ["lose"]] }, EVICTION),
+  named({ ...SURVIVOR, faults: [["split ab"], ["split a"], ["lose a"]] }, EVICTION),
+  named({ ...SURVIVOR, hasDisks: true, faults: [["split ab"], ["lose"]] }, EVICTION),
+  named({ ...SURVIVOR, hasMap: true, faults: [["split ab"], ["fill"], ["lose a"]] }, [
+    ...EVICTION,
+    "checkpoint",
+  ]),
+];
+
 export const GATE_SCOPES: readonly NamedScope[] = [
+  ...WITH_SILENT_VOTERS,
+  named({ ...STORED, nodes: 2, faults: [["reboot"], ["lend", "join"]] }, UPDATES),
+  named({ ...STORED, nodes: 2, faults: [["leave b"], ["reboot b"], ["lend", "join"]] }, [
+    "view grows",
+  ]),
   ...WITH_DISCOVERY,
   ...WITH_READ_LEASE,
   ...SINGLE.map((scope) => named(scope, REPLACEMENT)),
@@ -244,6 +264,10 @@ export const GATE_SCOPES: readonly NamedScope[] = [
 ];
 
 export const NIGHTLY_SCOPES: readonly NamedScope[] = [
+  named({ ...SURVIVOR, faults: [["split", "pause"], ["split"], ["lose"]] }, EVICTION),
+  named({ ...SURVIVOR, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["lose"]] }, EVICTION),
+  named({ ...SURVIVOR, hasDisks: true, faults: [["split ab"], ["restart"], ["lose"]] }, EVICTION),
+  named({ ...STORED, faults: [["reboot a"], ["reboot"], ["lend", "join"]] }, UPDATES),
   named({ ...LISTED, faults: [ANY_LISTED, ANY_LISTED] }, RECOVERY),
   named({ ...LISTED, nodes: 4, spares: 1, faults: [["split"], ["join"], ["crash"]] }, RECOVERY),
   named(

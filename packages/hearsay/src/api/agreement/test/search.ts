@@ -26,6 +26,8 @@ export interface Scope extends Setting {
   readonly isAnyOrder?: boolean;
   /** Whether the search begins before the ring is founded. */
   readonly isCold?: boolean;
+  /** Whether the ring must settle without a dead node, although no exit is reported. */
+  readonly survivesOneLoss?: boolean;
 }
 
 export interface Finding {
@@ -172,8 +174,11 @@ class Search {
     const hasDead = model.nodes.some(
       (_, i) => model.isDead(i) && !model.around.dismissed.includes(i),
     );
-    const { hasDiscovery, hasDisks } = this.#scope;
-    const recovers = hasDiscovery === true && hasDisks !== true && rule !== "none";
+    const { hasDiscovery, hasDisks, survivesOneLoss = false } = this.#scope;
+    const recovers =
+      survivesOneLoss || (hasDiscovery === true && hasDisks !== true && rule !== "none");
+    // A voter with a disk is waited for until its program opens the ring, however long that takes.
+    if (model.around.hosts.some(({ isUnopened }) => isUnopened)) return dueAt > since + SETTLING_MS;
     if (!model.network.isWhole || (hasDead && !recovers) || !isAble) return true;
     if (dueAt <= since + SETTLING_MS) return false;
     throw new Violation("a whole network settles", `not in ${SETTLING_MS} ms`);

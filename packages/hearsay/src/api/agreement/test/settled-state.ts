@@ -2,9 +2,9 @@
  * The settled ring with which searches and tests begin, and to which a whole network must return.
  * @module
  */
-import { NAMES, RING } from "./model-node.ts";
+import { NAMES } from "./model-node.ts";
 import type { Machine } from "./model-node.ts";
-import { heldBy } from "./properties.ts";
+import { heldBy, memberCountOf } from "./properties.ts";
 import { ModelState } from "./model-state.ts";
 import type { Setting } from "./model-state.ts";
 
@@ -21,7 +21,7 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
   const coordinator = NAMES.indexOf(setting.coordinator ?? "a");
   if (founder !== coordinator) {
     const { term } = model.nodes[founder]!.ring!;
-    model.post(founder, coordinator, { type: "takeOver", ring: RING, term });
+    model.post(founder, coordinator, { type: "takeOver", ring: model.ringName, term });
     settle();
   }
   const holders = [coordinator, all.findLast((i) => i !== coordinator) ?? coordinator];
@@ -56,7 +56,7 @@ export function isSettled({ nodes, network, around, map }: ModelState): boolean 
   const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
   return (
     held.size === open.flatMap(heldBy).length &&
-    ledger.members.length === eligible.length &&
+    memberCountOf(ledger.members) === eligible.length &&
     open.every((node) => {
       const { ledger: own, role, isCommitted, wanted, run, claims } = node.ring!;
       const member = ledger.members.find((one) => one.run === run);

@@ -21,7 +21,7 @@ export type {
   RingCommand,
 } from "./events.ts";
 export type { Checkpoints, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
-export { MAP_RING_PREFIX } from "./consensus/ledger.ts";
+export { isPlaceholder, MAP_RING_PREFIX } from "./consensus/ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export { minMembers } from "./consensus/quorums.ts";
 export type { QuorumRule } from "./consensus/quorums.ts";

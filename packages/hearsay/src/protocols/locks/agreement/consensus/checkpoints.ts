@@ -11,6 +11,7 @@
  */
 import { decodeUtf8, encodeUtf8 } from "../../../../core/codec/index.ts";
 import { later } from "../../../../core/kernel/index.ts";
+import { isPlaceholder } from "./ledger.ts";
 import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
 import { exceeds } from "../limits.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
@@ -65,7 +66,10 @@ export function nextRecords(
       const follower = lead.followers.get(name);
       return follower?.run === run && follower.wish.kept === next;
     };
-    if (view.length > 0 && view.every(isKept)) {
+    const replicas = view.filter((member) => !isPlaceholder(member));
+    // A placeholder blocks no checkpoint, but the records must remain with a majority.
+    const placeholders = view.length - replicas.length;
+    if (replicas.length > placeholders && replicas.every(isKept)) {
       records.push(recordOf({ base: next, next: "" }));
       for (const key of checkpoint.covered) records.push({ key, value: undefined });
       checkpoint.covered = undefined;

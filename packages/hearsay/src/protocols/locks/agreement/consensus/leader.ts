@@ -16,6 +16,7 @@ import {
 } from "../grants/leases.ts";
 import { nextGrants } from "../grants/next-grants.ts";
 import { forgetHolder } from "../grants/tick-memory.ts";
+import { oldMembersTokenBound } from "../grants/token-clock.ts";
 import { refuseTries } from "../grants/try-claims.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
@@ -274,6 +275,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   if (view.length > 0) lead.finalPoll = undefined;
   else if (awaitsSuccessor(step, lead, ledger)) return;
   const { members, removed } = viewChange(ledger.members, view);
+  lead.floor = Math.max(lead.floor, oldMembersTokenBound(step, ledger));
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
   refuseTries(step, lead, ledger, changes);
   const elders = cluster.oldMembers;
@@ -329,6 +331,7 @@ function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): 
   const successor = members.findLast((member) => {
     const follower = followerOf(lead, member);
     if (follower === undefined || listed?.includes(member.seat) === false) return false;
+    if (!isAnswering(follower)) return false;
     if (step.ring.told.isEligible && lacksStore(ledger, follower.wish)) return false;
     return (
       member.name !== step.self && follower.wish.isEligible && follower.version >= position.version

@@ -5,6 +5,7 @@
 import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
+import { lostTokenBound } from "../grants/token-clock.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
@@ -15,7 +16,7 @@ import type { Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
-import { emptyLedger, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
+import { emptyLedger, isPlaceholder, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
 import type { LedgerChange, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { becomeLeader } from "./roles.ts";
@@ -33,6 +34,8 @@ interface TermStart {
   readonly members?: readonly ViewMember[];
   /** The view that must also accept `members`, if the ring resumes. */
   readonly prior?: readonly ViewMember[] | undefined;
+  /** After a recovery: no lost voter has granted a greater token. */
+  readonly lastToken?: number | undefined;
   /** See `LeaderState.grantsAt`. */
   readonly grantsAt?: Instant;
 }
@@ -93,8 +96,14 @@ export function winElection(step: RingStep, election: Election, result: Election
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
   inheritAnswers(step, election.answers.values());
+  const lastToken = ring.ledger && lostTokenBound(step, ring.ledger);
   const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
-  startLeadership(step, { leasesEndAt, grantsAt, members: [...remaining, ...newcomers] });
+  startLeadership(step, {
+    leasesEndAt,
+    grantsAt,
+    lastToken,
+    members: [...remaining, ...newcomers],
+  });
 }
 
 /**
@@ -139,8 +148,8 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     // admitted.
     if (start.prior === undefined && lacksStore(ledger, ring.told))
       setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
-    const prior = start.prior ?? members;
-    takeChange(step, { ...snapshotOf(ledger), position, members, prior, elders });
+    const { prior = members, lastToken = ledger.lastToken } = start;
+    takeChange(step, { ...snapshotOf(ledger), position, members, prior, lastToken, elders });
   }
   lead.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);
@@ -185,7 +194,10 @@ export function publish(
 export function witnessesOf({ ring }: RingStep): Witnesses {
   const { rule, ledger } = ring;
   if (rule === "all" || rule === "arbiter" || ledger === undefined) return NO_WITNESSES;
-  const voters = ledger.members.filter(({ isVoter }) => isVoter).slice(0, MAX_WITNESSES);
+  // Without the placeholders, so that standby voters take their places.
+  const voters = ledger.members
+    .filter((one) => one.isVoter && !isPlaceholder(one))
+    .slice(0, MAX_WITNESSES);
   return {
     witnesses: voters.map(({ name }) => name),
     processes: voters.map(({ process }) => (process?.hasDisk === false ? process.id : "")),

@@ -29,7 +29,7 @@ export interface ViewMember {
   readonly weight: number;
   /** The weight that all members are known to have accepted; 0 for a newcomer. */
   readonly settledWeight: number;
-  /** A silent member loses its vote at once, and its keys only when its lease has ended. */
+  /** False for a silent member that has lost its vote, and keeps its keys until its lease ends. */
   readonly isVoter: boolean;
   /** Missing if the member runs 0.3, or if a leader of 0.3 has admitted it. */
   readonly process?: MemberProcess | undefined;
@@ -164,6 +164,18 @@ export function snapshotOf(ledger: Ledger): LedgerChange {
   const prior = ledger.prior ?? members;
   const none = { baseId: 0, removed: [], released: [] };
   return { ...none, position, prior, members, grants, records, lastToken, elders };
+}
+
+/**
+ * The entry that keeps the vote of an evicted member in the view. It has no weight, and no process
+ * has its run, so nodes of all versions count its vote and give it no keys or grants.
+ */
+export function placeholderOf(voter: ViewMember): ViewMember {
+  return isPlaceholder(voter) ? voter : { ...voter, run: voter.seat, weight: 0, settledWeight: 0 };
+}
+
+export function isPlaceholder({ run, seat }: ViewMember): boolean {
+  return run === seat;
 }
 
 /** The views that must each give a quorum. */

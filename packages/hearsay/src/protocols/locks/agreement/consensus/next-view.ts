@@ -3,8 +3,9 @@
  *
  * - A member that joins votes at once. It gets its keys when all members have accepted a view with
  *   it, because they have then given up those keys.
- * - A silent member loses its vote at once, so that killed members do not use up the quorum. It
- *   loses its keys when its lease ends, or at once if its process has certainly exited.
+ * - A silent member loses its keys when its lease ends, or at once if its process has certainly exited.
+ * - Under `majority`, `silent-voters.ts` decides whether it keeps its vote. Under the other policies
+ *   it loses its vote at once, so that killed members do not use up the quorum.
  * - A member that leaves is removed at once: it stopped acting before it asked.
  *
  * @module
@@ -18,11 +19,12 @@ import {
   leaseEndOf,
   unlistedUntil,
 } from "../grants/leases.ts";
-import { MAP_RING_PREFIX } from "./ledger.ts";
+import { isPlaceholder, MAP_RING_PREFIX } from "./ledger.ts";
 import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { FEW_FOLLOWERS } from "../timing.ts";
+import { keepSilentVoters } from "./silent-voters.ts";
 
 /** Returns `ledger.members` itself in steady state, so that locks and updates compare no views. */
 export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): readonly ViewMember[] {
@@ -33,13 +35,14 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
   // restore the quorum.
   const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
   const remaining = ledger.members.filter((member) => {
+    if (isPlaceholder(member)) return false;
     const follower = followerOf(lead, member);
     if (follower !== undefined && !follower.wish.isEligible) return false;
     return !(mayShrink && mayEvict(step, lead, member));
   });
   const accepted = remaining.map((member) => followerOf(lead, member)?.version ?? 0);
   const settledVersion = Math.min(...accepted);
-  const view = remaining.map((member) => {
+  const proposed = remaining.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
     // A new leader gives members time to enrol. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
@@ -52,7 +55,8 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
     const isSame = seat === member.seat && wish.process?.id === member.process?.id;
     return isSame ? next : { ...next, seat, process: wish.process };
   });
-  admit(step, lead, ledger, view);
+  admit(step, lead, ledger, proposed);
+  const view = keepSilentVoters(step, lead, members, proposed);
   if (view.some(({ isVoter }) => isVoter)) return view;
   // Absent members may never return, and must not become the only voters. Those that leave stay until their leases have ended.
   const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
@@ -150,7 +154,8 @@ function admit(
       continue;
     if (cluster.hasExited(wish)) continue;
     // A process with the seat of a member runs on its disk, and so has its store, too.
-    if (!hasKeptBase(ledger, wish) && ledger.members.every((one) => one.seat !== seat)) continue;
+    const hasStore = (one: ViewMember): boolean => one.seat === seat && !isPlaceholder(one);
+    if (!hasKeptBase(ledger, wish) && !ledger.members.some(hasStore)) continue;
     const former = view.findIndex((member) => member.seat === seat && member.isVoter);
     const holder = view[former];
     // Two processes with copies of one disk must not vote twice.

@@ -9,6 +9,9 @@
 /** A policy as plain data. A number is a fixed quorum. */
 export type QuorumRule = "all" | "majority" | "oldest" | "none" | "arbiter" | number;
 
+/** The smallest quorum system that survives any one crash. */
+export const ENOUGH_VOTERS = 3;
+
 /**
  * Whether nodes act only while a lease lasts. Under `all`, they act until they learn of a change.
  */

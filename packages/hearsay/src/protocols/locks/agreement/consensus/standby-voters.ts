@@ -10,9 +10,7 @@ import { Rendezvous } from "../../ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { ViewMember } from "./ledger.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
-
-/** The smallest quorum system that survives any one crash. */
-const ENOUGH_VOTERS = 3;
+import { ENOUGH_VOTERS } from "./quorums.ts";
 
 /** What the leader announces. */
 export function wantsVoters(ring: Readonly<RingState>, voters: readonly ViewMember[]): boolean {

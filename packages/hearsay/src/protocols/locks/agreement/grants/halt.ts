@@ -29,6 +29,8 @@ const REMOVE =
   "Bring those members back. If they have exited permanently, remove each with forceLeave";
 const OPEN =
   "A member that has restarted votes only after it has opened the map or ring again, and while its disk works";
+const ON_DISK =
+  "A member whose votes are on a disk is waited for after its exit: restart it with the same snapshot directory";
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
@@ -78,7 +80,11 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
     const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
     const areRunning = missing.every((name) => cluster.living.has(name) && !cluster.isGone(name));
-    return { why: whyOf(rule), words, cure: areRunning ? `${OPEN}. ${REMOVE}` : REMOVE, missing };
+    const awaitsDisk = voters.some(
+      (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
+    );
+    const hints = areRunning ? [OPEN] : awaitsDisk ? [ON_DISK] : [];
+    return { why: whyOf(rule), words, cure: [...hints, REMOVE].join(". "), missing };
   }
   if (awaited !== undefined && awaited.length > 0) {
     const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;

@@ -10,14 +10,15 @@
 import { earlier, later } from "../../../../core/kernel/index.ts";
 import { Rendezvous } from "../../ownership/index.ts";
 import { meetsFixedQuorum, isAnswering } from "./leases.ts";
+import { isPlaceholder } from "../consensus/ledger.ts";
 import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { followerOf } from "../consensus/next-view.ts";
 import { isLeased } from "../consensus/quorums.ts";
-import { drawTimed } from "../ring-state.ts";
 import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";
 import { limitMemory, TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+import { lowestToken } from "./token-clock.ts";
 
 interface Claimant {
   readonly follower: Follower;
@@ -116,7 +117,7 @@ function mayClaim(
   if (!view.some(isExternal) || members.some((one) => isExternal(one) && one.settledWeight > 0))
     return view;
   const isCurrent = (one: ViewMember): boolean =>
-    followerOf(lead, one)?.version === position.version;
+    isPlaceholder(one) || followerOf(lead, one)?.version === position.version;
   const isKnown = members.some(isExternal) && members.every(isCurrent);
   return isKnown ? view : view.filter((one) => !isExternal(one));
 }
@@ -208,7 +209,7 @@ function grantTo({ follower: { run }, claim: { id, key, ttlMs } }: Claimant, tok
 /** The next fencing token; `undefined` while the arbiter has reserved no more. */
 function nextToken(step: RingStep, last: number): number | undefined {
   const { rule, arbitration } = step.ring;
-  if (rule !== "arbiter") return Math.max(last + 1, drawTimed(step));
+  if (rule !== "arbiter") return Math.max(last + 1, lowestToken(step));
   return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
 }
 

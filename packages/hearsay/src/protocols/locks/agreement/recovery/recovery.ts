@@ -7,7 +7,7 @@
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { isAhead, viewsOf } from "../consensus/ledger.ts";
+import { isAhead, isPlaceholder, viewsOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
 import { isLeased, minMembers } from "../consensus/quorums.ts";
 import type { VoteCount } from "../consensus/tally.ts";
@@ -102,8 +102,13 @@ function continuation(
   ledger: Ledger,
   { supporters }: VoteCount,
 ): RecoveryDecision {
-  const runs = new Set(viewsOf(ledger).flatMap((view) => view.map(({ run }) => run)));
-  const hasSurvivor = [...supporters.values()].some(({ run }) => runs.has(run));
+  const members = viewsOf(ledger).flat();
+  const runs = new Set(members.map(({ run }) => run));
+  const evicted = members.filter(isPlaceholder).map(({ process }) => process?.id);
+  const hasSurvivor = [...supporters.values()].some(
+    ({ run, wish: { process } }) =>
+      runs.has(run) || (process !== undefined && evicted.includes(process.id)),
+  );
   if (hasSurvivor || !facts.cluster.instances.isExpected || election.isUnrivaled)
     return { row: "quorum", result: ELECTED };
   // A younger ring yields when it is asked for its vote.

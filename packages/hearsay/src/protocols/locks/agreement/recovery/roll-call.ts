@@ -111,3 +111,12 @@ function unansweredInstances(
     if (ring.dropsUnlisted || vacated.has(address)) waiting.delete(address);
   return waiting.size > 0 ? { type: "unanswered", addresses: [...waiting] } : undefined;
 }
+
+/** Whether a leader under `"listed-majority"` gives up a silent voter, because discovery no longer lists it. */
+export function isLongUnlisted({ ring, cluster }: CandidateFacts, name: string): boolean {
+  const { latest } = cluster.instances;
+  const address = cluster.addressOf(name);
+  if (!ring.dropsUnlisted || latest?.hasSelf !== true || address === undefined) return false;
+  const since = cluster.instances.unlistedSince(address);
+  return since !== undefined && latest.askedAt >= later(since, UNLISTED_MS);
+}

@@ -1,0 +1,80 @@
+/**
+ * Under the policy `majority`, silence never reduces the voters below three, as in Elasticsearch.
+ * The older of two voters is a quorum by itself, so its crash could lose commits or halt the ring.
+ *
+ *     a silent voter ──its lease ends──▶ removed, if three other voters remain
+ *                                    └─▶ otherwise a placeholder, until it returns, departs or is replaced
+ *
+ * The rule only restricts the views that a leader proposes. Quorums are counted as in version 0.4.
+ * @see docs/decisions/0100-silence-leaves-three-voters.md
+ * @module
+ */
+import { isAnswering } from "../grants/leases.ts";
+import { isLongUnlisted } from "../recovery/roll-call.ts";
+import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import { placeholderOf } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
+import { ENOUGH_VOTERS, isQuorum } from "./quorums.ts";
+
+/**
+ * Returns the next view with the votes that silent members keep.
+ * @param proposed the next view, in which no silent member votes
+ */
+export function keepSilentVoters(
+  step: RingStep,
+  lead: LeaderState,
+  current: readonly ViewMember[],
+  proposed: readonly ViewMember[],
+): readonly ViewMember[] {
+  const voters = current.filter(({ isVoter }) => isVoter);
+  if (step.ring.rule !== "majority" || voters.length < ENOUGH_VOTERS) return proposed;
+  const active = new Set(proposed.filter(({ isVoter }) => isVoter).map(({ seat }) => seat));
+  const silent = voters.filter((one) => !active.has(one.seat) && !hasDeparted(step, lead, one));
+  // If departures leave only two voters, the rules for two instances apply.
+  if (silent.length === 0 || active.size + silent.length < ENOUGH_VOTERS) return proposed;
+
+  const runs = new Set(proposed.map(({ run }) => run));
+  const isBrieflySilent = ({ name, run }: ViewMember): boolean =>
+    runs.has(run) && !step.cluster.isGone(name);
+  const isBack = (voter: ViewMember): boolean => {
+    const follower = followerAtSeat(lead, voter);
+    return follower !== undefined && isAnswering(follower);
+  };
+  const brief = silent.filter(isBrieflySilent);
+  // The voters that are most likely to vote again come first.
+  const ranked = [...new Set([...silent.filter(isBack), ...brief, ...silent])];
+  const fewest = Math.max(0, ENOUGH_VOTERS - active.size);
+  // Each new voter takes the place of a silent voter.
+  const most = Math.min(brief.length, voters.length - active.size);
+  for (let count = most; count > fewest; count--) {
+    const view = withVotes(proposed, ranked.slice(0, count));
+    const present = view.filter(({ isVoter }) => isVoter).map(({ seat }) => active.has(seat));
+    // After a departure, the active voters may be too few for that many silent voters.
+    if (isQuorum("majority", present)) return view;
+  }
+  return withVotes(proposed, ranked.slice(0, fewest));
+}
+
+/** Keeps the objects of unchanged members, because only changed members are published. */
+function withVotes(view: readonly ViewMember[], voters: readonly ViewMember[]): ViewMember[] {
+  const byRun = new Map(voters.map((voter) => [voter.run, voter]));
+  const members = view.map((member) => byRun.get(member.run) ?? member);
+  for (const { run } of view) byRun.delete(run);
+  return [...members, ...Array.from(byRun.values(), placeholderOf)];
+}
+
+/** Whether more than silence shows that a voter is gone: it has left, exited or restarted, or was removed. */
+function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): boolean {
+  const { cluster } = step;
+  const { name } = voter;
+  const wish = followerAtSeat(lead, voter)?.wish;
+  if (wish !== undefined) return !wish.isEligible || cluster.hasExited(wish);
+  const answersWithoutSeat = lead.followers.has(name) || lead.closed.has(name);
+  if (answersWithoutSeat || cluster.hasExited(voter)) return true;
+  return cluster.hasEnded(name) || isLongUnlisted(step, name);
+}
+
+/** A process that restarts from a disk can have the same seat under another name. */
+function followerAtSeat({ followers }: LeaderState, { seat }: ViewMember): Follower | undefined {
+  return [...followers.values()].findLast((follower) => follower.seat === seat);
+}

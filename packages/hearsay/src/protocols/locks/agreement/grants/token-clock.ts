@@ -1,0 +1,54 @@
+/**
+ * How the fencing tokens of a ring with quorums follow the wall clock.
+ *
+ *     bootstrap      tokens start at the clock, which is the lineage
+ *     steady state   each token adds 1, but tokens lag the clock by at most the allowed skew
+ *     recovery       tokens jump to the clock
+ *
+ * A recovery cannot know the last tokens of the lost voters. Because of the lag, no lost leader's
+ * clock has moved those tokens past the survivor's clock.
+ * @see docs/decisions/0101-tokens-lag-the-clock.md
+ * @module
+ */
+import { MINUTE_MS, SECOND_MS } from "../../../../core/kernel/index.ts";
+import type { Ledger } from "../consensus/ledger.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import { DRAWS_PER_MS, drawTimed, ledgerPositionOf } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+
+/** The difference between wall clocks that docs/run-it-once.md allows. */
+const MAX_SKEW_MS = 5 * MINUTE_MS;
+
+/** The lower bound of a new token in a ring without an arbiter. */
+export function lowestToken(step: RingStep): number {
+  const { ring } = step;
+  const clock = drawTimed(step);
+  if (!isLeased(ring.rule)) return clock;
+  return Math.max(ledgerPositionOf(ring).lineage, clock - MAX_SKEW_MS * DRAWS_PER_MS);
+}
+
+/** An upper bound of the tokens that lost voters can have granted after this ledger. */
+export function lostTokenBound(step: RingStep, { lastToken, position }: Ledger): number {
+  const { ring, now } = step;
+  const clock = clockToken(step);
+  // A term that is ahead of the clock comes from an earlier recovery, whose ledger this node may lack.
+  const recovered = ring.term * DRAWS_PER_MS;
+  const known = Math.max(
+    lastToken,
+    position.lineage,
+    ring.floor,
+    recovered > clock ? recovered : 0,
+  );
+  // Tokens that started at a faster clock may still be ahead. No leader grants a million a second.
+  const unseenMs = Math.ceil(now - ring.leaderlessSince) + SECOND_MS;
+  return Math.max(clock, known + unseenMs * DRAWS_PER_MS);
+}
+
+/** Members of 0.1 and 0.2 take their tokens from the clock, so tokens must not lag while one is alive. */
+export function oldMembersTokenBound(step: RingStep, { elders }: Ledger): number {
+  return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
+}
+
+function clockToken({ ring, now }: RingStep): number {
+  return Math.floor(ring.wallOrigin + now) * DRAWS_PER_MS;
+}
