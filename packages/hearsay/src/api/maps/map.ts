@@ -264,7 +264,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    * or `durable`. The call sees every `update` that has resolved on any node, and in a durable map
    * also every `set`.
    * @returns the value, or `undefined` if the key is missing, has expired or was already taken. A
-   *   key that was written before an `ERR_MEMORY_LOST` counts as taken
+   *   value from before a possible loss of updates, such as an `ERR_MEMORY_LOST`, counts as taken
    * @throws HearsayError as `update` does; `ERR_OPTION` if the map has neither `policy` nor
    *   `durable`. After an error with `mayHaveRun`, the key may have been deleted although no caller
    *   got the value

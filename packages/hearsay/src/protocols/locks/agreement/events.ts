@@ -3,7 +3,7 @@
  * @module
  */
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
-import type { Checkpoints, LedgerRecord } from "./consensus/ledger.ts";
+import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./consensus/ledger.ts";
 import type { QuorumRule } from "./consensus/quorums.ts";
 import type { KeyClaim } from "./wire.ts";
 
@@ -73,6 +73,8 @@ export type RingCommand =
       readonly ring: string;
       readonly id: number;
       readonly records: readonly LedgerRecord[];
+      /** Replaces the epoch of the ledger in the same commit. */
+      readonly epoch?: LedgerEpoch | undefined;
     }
   /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
   | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }

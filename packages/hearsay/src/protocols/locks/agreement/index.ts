@@ -20,7 +20,7 @@ export type {
   CommittedRecords,
   RingCommand,
 } from "./events.ts";
-export type { Checkpoints, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
+export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
 export { isPlaceholder, MAP_RING_PREFIX } from "./consensus/ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
 export { minMembers } from "./consensus/quorums.ts";

@@ -65,7 +65,11 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "record":
       if (ring.role.lead === undefined)
         return step.notify({ type: "recorded", id: command.id, isCommitted: false });
-      ring.role.lead.writes.push({ id: command.id, records: command.records });
+      ring.role.lead.writes.push({
+        id: command.id,
+        records: command.records,
+        epoch: command.epoch,
+      });
       ring.role.lead.isDue = true;
       return;
     case "read":

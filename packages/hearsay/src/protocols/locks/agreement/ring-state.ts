@@ -12,6 +12,7 @@ import type {
   Grant,
   Ledger,
   LedgerChange,
+  LedgerEpoch,
   LedgerPosition,
   LedgerRecord,
   ViewMember,
@@ -300,7 +301,11 @@ export interface LeaderState {
     recorded: number;
   };
   /** Commands `record` that wait, and the ids of those in the publication in flight. */
-  writes: { readonly id: number; readonly records: readonly LedgerRecord[] }[];
+  writes: {
+    readonly id: number;
+    readonly records: readonly LedgerRecord[];
+    readonly epoch: LedgerEpoch | undefined;
+  }[];
   writing: number[];
   readonly checkpoint: {
     series: string;

@@ -17,7 +17,13 @@ import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError, registeredChannel } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
-import type { Grant, LedgerChange, LedgerPosition, LedgerRecord } from "./consensus/ledger.ts";
+import type {
+  Grant,
+  LedgerChange,
+  LedgerEpoch,
+  LedgerPosition,
+  LedgerRecord,
+} from "./consensus/ledger.ts";
 import type { MemberProcess, ViewMember } from "./consensus/ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
@@ -352,18 +358,23 @@ const grant = record<Grant>({
   isTaken: bool(),
 });
 const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
-const change = record<LedgerChange>({
-  position,
-  baseId: count,
-  prior: optional(list(member, MAX_MEMBERS)),
-  members: list(member, MAX_MEMBERS),
-  removed: list(count, MAX_MEMBERS),
-  grants: list(grant, MAX_GRANTS),
-  released: list(key, MAX_GRANTS),
-  records: list(entry, MAX_RECORDS),
-  lastToken: count,
-  elders: names,
-});
+const epoch = record<LedgerEpoch>({ id: count, adopts: text(16), checkpoint: optional(text(64)) });
+const change = record<LedgerChange>(
+  {
+    position,
+    baseId: count,
+    prior: optional(list(member, MAX_MEMBERS)),
+    members: list(member, MAX_MEMBERS),
+    removed: list(count, MAX_MEMBERS),
+    grants: list(grant, MAX_GRANTS),
+    released: list(key, MAX_GRANTS),
+    records: list(entry, MAX_RECORDS),
+    lastToken: count,
+    elders: names,
+    epoch: optional(epoch),
+  },
+  1,
+);
 
 const notice = record<Notice>({
   ...head,

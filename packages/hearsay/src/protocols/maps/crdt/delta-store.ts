@@ -71,6 +71,8 @@ function integerSize(value: number): number {
 
 export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   readonly replica: string;
+  /** @internal The name in the dots of this replica's next writes. No other replica may use it. */
+  writer: string;
   readonly limits: CrdtLimits;
   protected seen: DotSet = new DotSet();
   protected readonly observer: RowObserver | undefined;
@@ -90,6 +92,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     this.observer = observer;
     this.limits = resolveCrdtLimits(limits);
     this.replica = replica;
+    this.writer = replica;
     this.checkKey("replica", replica);
     if (replica === "") throw optionError("replica", "a name", replica);
   }
@@ -242,7 +245,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   #boundSeen(): void {
-    this.seen.dropOldest(this.limits.maxReplicas, this.replica);
+    this.seen.dropOldest(this.limits.maxReplicas, this.writer);
   }
 
   #sift(rows: readonly Row<V>[], fresh: Row<V>[], refused: Row<V>[]): void {
@@ -345,7 +348,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     leavesRow = true,
     times?: RowTimes,
   ): Delta<V> {
-    const { replica, floor } = this;
+    const { writer: replica, floor } = this;
     const row = this.rowToWrite(key, order, value, leavesRow, times);
     const rows = leavesRow ? [row] : [];
     const told = superseded;
@@ -363,7 +366,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     leavesRow: boolean,
     rest: RowRest | undefined,
   ): Row<V> {
-    const { replica } = this;
+    const replica = this.writer;
     const written: Row<V> = { key, replica, number: this.seen.highest(replica) + 1, order, value };
     const addsKey = leavesRow && !this.isDeletion(written) && !this.hasValue(key);
     if (addsKey && this.valueCount >= this.limits.maxEntries) {

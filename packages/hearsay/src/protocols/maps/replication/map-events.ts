@@ -38,6 +38,8 @@ export type AgreedMutation =
   | { readonly type: "agreed"; readonly records: readonly Uint8Array[] }
   /** The store has all rows that were committed before this checkpoint. */
   | { readonly type: "checkpoint"; readonly checkpoint: string }
+  /** From now on, this node's writes have this name, which no other node uses. */
+  | { readonly type: "writeAs"; readonly writer: string }
   /** The next comparison also brings the checkpoints of the other node. */
   | { readonly type: "askSeen" };
 

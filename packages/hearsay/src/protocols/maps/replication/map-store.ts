@@ -116,6 +116,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   #onKeyChange: ((key: string) => void) | undefined;
   /** Whether the application knows that the map is full. */
   isReportedFull = false;
+  /** @internal Whether it has loaded a snapshot with rows. */
+  isRestored = false;
   private offMs = 0;
   /** Saved, because the depth of the index decides how messages are divided. */
   private reservedRows = 0;
@@ -305,6 +307,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       case "load":
         this.loading.load(asked.saved, asked.patienceMs, turn);
         this.#reserve(this.loading.rows);
+        this.isRestored ||= this.loading.rows > 0;
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
       case "noSnapshot":
@@ -323,6 +326,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         this.changes++;
         return undefined;
       }
+      case "writeAs":
+        this.map.writer = asked.writer;
+        return undefined;
       case "askSeen":
         this.forgetting.askAgain();
         return undefined;
@@ -515,11 +521,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** The rows are saved as a delta, from which `restore` rebuilds the index, the expiries and the used memory. */
   save(): Saved {
     // The context keeps the order in which the replicas wrote.
-    return [{ ...this.map.save(), context: this.map.seenWithin(Infinity) }, saveState(this)];
+    const rows = { ...this.map.save(), context: this.map.seenWithin(Infinity) };
+    return [rows, saveState(this), this.map.writer];
   }
 
   restore(saved: Saved): void {
-    const [rows, state] = saved as [Delta<unknown>, Saved];
+    const [rows, state, writer] = saved as [Delta<unknown>, Saved, string];
+    this.map.writer = writer;
     this.map.restore(rows);
     restoreState(this, state);
     this.#reserve(this.reservedRows);

@@ -32,6 +32,7 @@ export function takeRecords({ map }: MapStep, committed: CommittedRecords): void
   map.lacking = checkpoints.base;
   // The map may have been opened again, with a new store.
   map.noted = undefined;
+  map.markedEpoch = undefined;
   map.savedChanges = 0;
 }
 

@@ -12,12 +12,13 @@
 import { describeThrown, later } from "../../../core/kernel/index.ts";
 import type { Thrown } from "../../../core/kernel/index.ts";
 import { isLedgerFull, READ_BEATS } from "../../locks/agreement/index.ts";
-import type { LedgerRecord } from "../../locks/agreement/index.ts";
+import type { LedgerEpoch, LedgerRecord } from "../../locks/agreement/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { MANY_WRITES, writeAgreedRows } from "../replication/index.ts";
 import type { MapStore } from "../replication/index.ts";
 import { decideUpdate } from "./compare-and-swap.ts";
 import type { UpdateOutcome } from "./compare-and-swap.ts";
+import { epochToCommit, markedName } from "./epochs.ts";
 import type { HostTime, UpdateRefusal, UpdatesEvent, UpdateSettled } from "./events.ts";
 import { liveValues } from "./live-values.ts";
 import { mutate, UNAWAITED, WRITING } from "./map-state.ts";
@@ -118,7 +119,7 @@ export function lead(step: MapStep, isResumed: boolean): void {
   const cameAt = hasPolicy ? 0 : time.cameAt;
   if (cameAt === undefined) return refuseAll(step, `${step.parts.name} was paused`);
   const tenure = tenureOf(step, cameAt);
-  if (map.proven !== tenure) publish(step, tenure, [], [], new Set());
+  if (map.proven !== tenure) publish(step, tenure, [], [], new Set(), epochToCommit(step, store));
   else if (map.lacking !== undefined || map.waiting.size > 0) {
     refuseAll(step, "the leader has not received all earlier updates from the other replicas yet");
   } else if (hasPolicy) commit(step, store, time, tenure);
@@ -258,7 +259,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
     bytes += key.length + (drafts.get(key)?.values[0]?.length ?? 0);
   }
   // The run is a name that no other writer has. Only the last row of a key gets a number: each gap would cost all replicas memory.
-  const replica = map.run.toString(36);
+  const replica = markedName(map.run.toString(36), ring.ledger?.epoch, store);
   const records = Array.from(drafts, ([key, { row }]) => {
     return recordOf(store, key, [{ ...row, replica, number: ++map.rows }]);
   });
@@ -275,11 +276,12 @@ function publish(
   records: LedgerRecord[],
   calls: Decision[],
   keys: ReadonlySet<string>,
+  epoch?: LedgerEpoch,
 ): void {
   const { parts, map, ring, effects } = step;
   const id = ++map.batches;
   map.batch = { id, tenure, calls, keys };
-  effects.command(parts.agreement.name, { type: "record", ring: ring.name, id, records });
+  effects.command(parts.agreement.name, { type: "record", ring: ring.name, id, records, epoch });
 }
 
 function decide(

@@ -2,13 +2,13 @@
  * The values on which the leader decides. Two kinds of stored values do not count:
  *
  * - An expired value, which the store deletes only at its next periodic check, up to a second late.
- * - For `take`, a value from before the ring lost its latest updates, because one of those updates may have taken it.
+ * - For `take`, a value of another epoch, because a lost update may have taken it (`epochs.ts`).
  * @module
  */
-import { stampMs } from "../crdt/index.ts";
 import type { Row, Sibling } from "../crdt/index.ts";
 import type { MapStore } from "../replication/index.ts";
 import type { AskedUpdate } from "./compare-and-swap.ts";
+import { mayTake } from "./epochs.ts";
 import type { MapStep } from "./map-state.ts";
 
 /** The values of the asked key that count, the latest first. */
@@ -23,9 +23,8 @@ export function liveValues(
   const isTake = "before" in asked && asked.isTake === true;
   if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
   const nowMs = store.clusterMsAt(wallMs, now);
-  const knownSinceMs = isTake ? nowMs - Math.ceil(now - ring.memory.since) : -Infinity;
   const live = rows.filter(
-    ({ order, expires = Infinity }) => expires > nowMs && stampMs(order) >= knownSinceMs,
+    (row) => (row.expires ?? Infinity) > nowMs && (!isTake || mayTake(ring.ledger?.epoch, row)),
   );
   if (live.length === rows.length) return values;
   return values.filter((value) => live.some((row) => hasValue(row, value)));

@@ -67,6 +67,8 @@ export interface MapState {
   retryAt: Instant;
   /** Whether the host waits for `updatesCurrent`. */
   isAwaited: boolean;
+  /** The id of the epoch with which the store marks its own writes. */
+  markedEpoch: number | undefined;
 
   // After a change of policy.
   hasSeenOtherRule: boolean;
@@ -133,6 +135,7 @@ export function newMapState(name: string, { run, rule }: Readonly<RingState>): M
     pauseMs: 0,
     retryAt: NEVER,
     isAwaited: false,
+    markedEpoch: undefined,
     hasSeenOtherRule: false,
     inheritance: undefined,
   };

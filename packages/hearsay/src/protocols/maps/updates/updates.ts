@@ -12,6 +12,7 @@ import type { AgreementEvent } from "../../locks/agreement/index.ts";
 import type { AntiEntropyEvent } from "../anti-entropy/index.ts";
 import type { MapStore } from "../replication/index.ts";
 import { endStoring, isBehind, storeRecords, takeRecords } from "./committed-records.ts";
+import { markOwnWrites } from "./epochs.ts";
 import { GROUP_PREFIX, UPDATES } from "./events.ts";
 import type { UpdatesCommand, UpdatesEvent } from "./events.ts";
 import { inherit, inheritIfNew } from "./inheritance.ts";
@@ -186,6 +187,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
 
   #end(step: MapStep, isResumed = false): void {
     const { map, store, effects } = step;
+    markOwnWrites(step);
     inherit(step);
     lead(step, isResumed);
     if (map.isAwaited && store !== undefined && !isBehind(step)) {

@@ -197,5 +197,9 @@ function completeTakeOver(
     if (ttlMs === 0) ring.ledger?.grants.delete(key);
   const { seat, run, told } = ring;
   const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
-  startLeadership(step, { leasesEndAt: now, members: [own] });
+  startLeadership(step, {
+    leasesEndAt: now,
+    members: [own],
+    mayLackCommits: isLost || ring.ledger !== undefined,
+  });
 }

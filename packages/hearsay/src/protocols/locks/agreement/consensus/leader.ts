@@ -302,6 +302,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     records,
     lastToken,
     elders,
+    epoch: writes.findLast(({ epoch }) => epoch !== undefined)?.epoch,
   });
 }
 

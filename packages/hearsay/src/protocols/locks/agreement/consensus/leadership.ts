@@ -13,11 +13,11 @@ import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.t
 import type { Election, Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { Witnesses } from "../wire.ts";
-import { CHECKPOINTS_KEY, lacksStore } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "./checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
 import { emptyLedger, isPlaceholder, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
-import type { LedgerChange, ViewMember } from "./ledger.ts";
+import type { LedgerChange, LedgerEpoch, ViewMember } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { becomeLeader } from "./roles.ts";
 import { wantsVoters } from "./standby-voters.ts";
@@ -38,6 +38,8 @@ interface TermStart {
   readonly lastToken?: number | undefined;
   /** See `LeaderState.grantsAt`. */
   readonly grantsAt?: Instant;
+  /** Whether the ledger may lack commits of earlier leaders. */
+  readonly mayLackCommits?: boolean;
 }
 
 /**
@@ -103,6 +105,7 @@ export function winElection(step: RingStep, election: Election, result: Election
     grantsAt,
     lastToken,
     members: [...remaining, ...newcomers],
+    mayLackCommits: loss !== undefined,
   });
 }
 
@@ -146,15 +149,32 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     }
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
-    if (start.prior === undefined && lacksStore(ledger, ring.told))
-      setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
+    const lacksRecords = start.prior === undefined && lacksStore(ledger, ring.told);
+    const epoch = epochOfTerm(step, start, position.id, lacksRecords);
+    if (lacksRecords) setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
     const { prior = members, lastToken = ledger.lastToken } = start;
-    takeChange(step, { ...snapshotOf(ledger), position, members, prior, lastToken, elders });
+    takeChange(step, { ...snapshotOf(ledger), position, members, prior, lastToken, elders, epoch });
   }
   lead.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);
   announceTo(step, [step.self]);
   announceToAll(step, near);
+}
+
+/** A bootstrap and a possible loss of commits each start a new epoch, with this id. */
+function epochOfTerm(
+  { ring }: RingStep,
+  start: TermStart,
+  id: number,
+  lacksRecords: boolean,
+): LedgerEpoch | undefined {
+  if (!isLeased(ring.rule)) return undefined;
+  if (start.mayLackCommits === true) return { id, adopts: "none" };
+  const { ledger, formerSeat } = ring;
+  // A node with a former seat was part of an earlier ring.
+  if (ledger === undefined) return { id, adopts: formerSeat === 0 ? "undecided" : "none" };
+  if (!lacksRecords) return ledger.epoch;
+  return { ...(ledger.epoch ?? { id, adopts: "all" }), checkpoint: checkpointsOf(ledger).base };
 }
 
 export function publish(

@@ -78,6 +78,19 @@ export interface LedgerPosition {
   readonly id: number;
 }
 
+/**
+ * A part of a ring's history in which no commit was lost.
+ * @see docs/protocols/one-time-values.md
+ */
+export interface LedgerEpoch {
+  /** Random. */
+  readonly id: number;
+  /** Which rows of a map count as this epoch's although they do not name it. */
+  readonly adopts: "none" | "undecided" | "unmarked" | "all";
+  /** A checkpoint that a recovery has removed from the ledger. A leader whose store lacks it starts a new epoch. */
+  readonly checkpoint?: string | undefined;
+}
+
 export interface Ledger {
   position: LedgerPosition;
   /** The oldest first. The array is replaced, never changed. */
@@ -95,6 +108,8 @@ export interface Ledger {
   lastToken: number;
   /** Living members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
   elders: readonly string[];
+  /** Missing under the policy `all`, and in a ledger from version 0.4. */
+  epoch: LedgerEpoch | undefined;
 }
 
 /** The difference from the ledger with the id `baseId`; a whole ledger if that is 0. */
@@ -112,6 +127,8 @@ export interface LedgerChange {
   readonly records: readonly LedgerRecord[];
   readonly lastToken: number;
   readonly elders: readonly string[];
+  /** Given unless it is the epoch of the base. */
+  readonly epoch?: LedgerEpoch | undefined;
 }
 
 /** The name of a map's ring is this prefix and the name of its store. */
@@ -129,6 +146,7 @@ export function emptyLedger(): Ledger {
     recordBytes: 0,
     lastToken: 0,
     elders: [],
+    epoch: undefined,
   };
 }
 
@@ -147,6 +165,7 @@ export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
   ledger.position = change.position;
   ledger.lastToken = change.lastToken;
   ledger.elders = change.elders;
+  ledger.epoch = change.epoch ?? ledger.epoch;
   return ledger;
 }
 
@@ -158,12 +177,12 @@ export function setRecord(ledger: Ledger, { key, value }: LedgerRecord): void {
 
 /** A snapshot, for a node that lacks the previous ledger. */
 export function snapshotOf(ledger: Ledger): LedgerChange {
-  const { position, members, lastToken, elders } = ledger;
+  const { position, members, lastToken, elders, epoch } = ledger;
   const grants = [...ledger.grants.values()];
   const records = Array.from(ledger.records, ([key, value]) => ({ key, value }));
   const prior = ledger.prior ?? members;
   const none = { baseId: 0, removed: [], released: [] };
-  return { ...none, position, prior, members, grants, records, lastToken, elders };
+  return { ...none, position, prior, members, grants, records, lastToken, elders, epoch };
 }
 
 /**

@@ -29,6 +29,8 @@ import type { MapRowChange, MapWrite } from "../map-events.ts";
 export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly limits: CrdtLimits;
   readonly refusals: Refusals;
+  /** @internal The name in the dots of this replica's next writes. */
+  writer: string;
   /** Deleted keys that are not forgotten yet. */
   readonly tombstones: number;
   /** @internal The greatest `order` that was forgotten. */
