@@ -104,10 +104,10 @@ function continuation(
 ): RecoveryDecision {
   const members = viewsOf(ledger).flat();
   const runs = new Set(members.map(({ run }) => run));
-  const evicted = members.filter(isPlaceholder).map(({ process }) => process?.id);
+  const evicted = new Set(members.filter(isPlaceholder).map(({ process }) => process?.id));
   const hasSurvivor = [...supporters.values()].some(
     ({ run, wish: { process } }) =>
-      runs.has(run) || (process !== undefined && evicted.includes(process.id)),
+      runs.has(run) || (process !== undefined && evicted.has(process.id)),
   );
   if (hasSurvivor || !facts.cluster.instances.isExpected || election.isUnrivaled)
     return { row: "quorum", result: ELECTED };
