@@ -4,6 +4,7 @@ import { once } from "node:events";
 import fs, { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { Worker } from "node:worker_threads";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { NodeOptions } from "../api/index.ts";
 import type { Address } from "../core/kernel/index.ts";
@@ -47,6 +48,29 @@ describe.runIf(process.platform === "linux")("the kernel", () => {
     process.kill(pid, "SIGKILL");
     await expect.poll(stat).toContain(") Z ");
     expect([whilePaused, hasExited(pid)]).toEqual([false, true]);
+  });
+
+  test("confirms the exit of a thread, unless the thread runs or /proc hides its process", () => {
+    const isGone = (thread: number) => own.hasExited?.(`${scope}.${process.pid}.${started}.${thread}`);
+    expect([isGone(UNUSED_PID), isGone(process.pid)]).toEqual([true, false]);
+    vi.spyOn(process, "kill").mockReturnValue(true);
+    expect(own.hasExited?.(`${scope}.${UNUSED_PID}.1.${UNUSED_PID + 1}`)).toBe(false);
+  });
+
+  test("frees the lock of a terminated worker thread that was the ring's oldest voter", async () => {
+    const options = { cluster: `threads-${process.pid}`, discovery: "auto", closeOnSignals: false } as const;
+    const program = join(import.meta.dirname, "test/holds-lock-in-thread.mjs");
+    const worker = new Worker(program, { workerData: options, execArgv: [] });
+    onTestFinished(async () => void (await worker.terminate()));
+    await once(worker, "message");
+    const node = createNode(options);
+    onTestFinished(() => node.stop());
+    node.on("trouble", () => {});
+    await node.start();
+    await node.lock("other", () => {}, { policy: "majority" });
+    await expect(node.acquireLock("report", { timeoutMs: 0 })).rejects.toThrow("is held by");
+    await worker.terminate();
+    expect(await node.lock("report", () => "granted")).toBe("granted");
   });
 
   test("does not judge a process that /proc hides and that it may not signal", () => {

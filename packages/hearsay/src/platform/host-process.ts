@@ -2,7 +2,8 @@
  * What the kernel knows for certain about this process and about others.
  *
  * A process is described as `SCOPE.PID.START`. The scope is a hash of everything that gives a
- * process id its meaning, and a process is judged only by another with the same scope.
+ * process id its meaning, and a process is judged only by another with the same scope. A node
+ * in a worker thread appends `.TID`, because `worker.terminate()` stops the node without a notice.
  * @see proc(5), pid_namespaces(7), time_namespaces(7); docs/protocols/exits.md
  * @module
  */
@@ -25,6 +26,8 @@ interface ProcessStat {
   readonly start: string;
 }
 
+const DESCRIPTION = /^(\w+)\.([1-9]\d{0,9})\.(\d*)(?:\.([1-9]\d{0,9}))?$/u;
+
 /** @param bound `undefined` if the node does not use the kernel's sockets */
 export function hostProcess(address: Address, bound: Address | undefined): HostProcess {
   const machine = machineOf(address);
@@ -36,12 +39,16 @@ export function hostProcess(address: Address, bound: Address | undefined): HostP
   if (isLinux && pids === "") return { socket };
   // Start times are relative to the time namespace of the reader.
   const scope = digest([machine, pids, namespaceOf("time")]);
+  const own = [scope, process.pid, statOf(process.pid)?.start ?? ""].join(".");
+  const worker = workerThreadId();
   return {
     socket,
-    kernel: [scope, process.pid, statOf(process.pid)?.start ?? ""].join("."),
+    kernel: worker === undefined ? own : `${own}.${worker}`,
     hasExited: (description) => {
-      const [, itsScope, pid, start] = /^(\w+)\.([1-9]\d{0,9})\.(\d*)$/u.exec(description) ?? [];
-      return itsScope === scope && hasExited(Number(pid), start);
+      const [, itsScope, pid, start, thread] = DESCRIPTION.exec(description) ?? [];
+      if (itsScope !== scope) return false;
+      if (hasExited(Number(pid), start)) return true;
+      return thread !== undefined && hasThreadExited(Number(pid), thread);
     },
   };
 }
@@ -62,6 +69,24 @@ export function hasExited(pid: number, start = ""): boolean {
   // The main thread becomes a zombie while other threads may still run.
   const isZombie = (stat.state === "Z" || stat.state === "X") && stat.threads <= 1;
   return isZombie || (start !== "" && start !== stat.start);
+}
+
+/** The kernel's id of this thread; `undefined` in the main thread, or if /proc does not show it. */
+function workerThreadId(): string | undefined {
+  const path = probe(() => fs.readlinkSync("/proc/thread-self")) ?? "";
+  const [, pid, thread] = /^(\d+)\/task\/(\d+)$/u.exec(path) ?? [];
+  return Number(pid) === process.pid && thread !== pid ? thread : undefined;
+}
+
+/** A missing entry proves the exit only if /proc shows the main thread of the same process. */
+function hasThreadExited(pid: number, thread: string): boolean {
+  try {
+    fs.accessSync(`/proc/${pid}/task/${thread}`);
+    return false;
+  } catch (error) {
+    if (systemCode(error) !== "ENOENT" || statOf(pid) === undefined) return false;
+    return readStat(`${pid}/task/${pid}`) !== undefined;
+  }
 }
 
 /** Empty if the system has no such namespaces, or hides them. */
