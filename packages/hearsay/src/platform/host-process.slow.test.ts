@@ -51,14 +51,19 @@ describe.runIf(process.platform === "linux")("the kernel", () => {
   });
 
   test("confirms the exit of a thread, unless the thread runs or /proc hides its process", () => {
-    const isGone = (thread: number) => own.hasExited?.(`${scope}.${process.pid}.${started}.${thread}`);
+    const isGone = (thread: number) =>
+      own.hasExited?.(`${scope}.${process.pid}.${started}.${thread}`);
     expect([isGone(UNUSED_PID), isGone(process.pid)]).toEqual([true, false]);
     vi.spyOn(process, "kill").mockReturnValue(true);
     expect(own.hasExited?.(`${scope}.${UNUSED_PID}.1.${UNUSED_PID + 1}`)).toBe(false);
   });
 
   test("frees the lock of a terminated worker thread that was the ring's oldest voter", async () => {
-    const options = { cluster: `threads-${process.pid}`, discovery: "auto", closeOnSignals: false } as const;
+    const options = {
+      cluster: `threads-${process.pid}`,
+      discovery: "auto",
+      closeOnSignals: false,
+    } as const;
     const program = join(import.meta.dirname, "test/holds-lock-in-thread.mjs");
     const worker = new Worker(program, { workerData: options, execArgv: [] });
     onTestFinished(async () => void (await worker.terminate()));

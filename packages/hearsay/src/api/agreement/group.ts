@@ -33,6 +33,8 @@ export interface ClaimOptions {
   readonly ttlMs?: number;
   /** When the call of a tick began. The ring may open much later, and must cover the whole wait. */
   readonly askedAt?: Instant;
+  /** For a tick: the time before `askedAt` that the ring's memory must also cover. */
+  readonly lookbackMs?: number | undefined;
   readonly rebalances?: boolean;
   readonly isTry?: boolean;
   /** Whether the claim and its release share a write with others. See `Groups.post`. */
@@ -389,7 +391,7 @@ export class Group {
 
   #send(claim: Claim): void {
     const { id, options } = claim;
-    const { key, ttlMs = 0, rebalances = false, askedAt } = options;
+    const { key, ttlMs = 0, rebalances = false, askedAt, lookbackMs } = options;
     if (this.#phase !== "open" || this.isBlocked) return;
     if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
     claim.phase = "sent";
@@ -397,7 +399,7 @@ export class Group {
     this.#claims.delete(replaces);
     const waitedMs = askedAt === undefined ? 0 : this.#groups.clock.now() - askedAt;
     const asked = { id, key, ttlMs, replaces, rebalances, isTry: options.isTry || undefined };
-    this.#submit(claim, { type: "claim", ring: this.name, claim: asked, waitedMs });
+    this.#submit(claim, { type: "claim", ring: this.name, claim: asked, waitedMs, lookbackMs });
   }
 
   /** The machine keeps a tick until all know that it is taken. */

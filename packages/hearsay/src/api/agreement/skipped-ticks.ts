@@ -11,7 +11,7 @@ type SkipReason = "late" | "uncovered" | "unreachable" | "inDoubt";
 
 const EXPLANATIONS: Readonly<Record<SkipReason, string>> = {
   late: "the ring did not answer within ttlMs",
-  uncovered: "members whose state this ring has lost may have run them while the calls waited",
+  uncovered: "members whose state this ring has lost may have run them",
   unreachable: "the database did not answer within ttlMs",
   inDoubt:
     "the calls ended before the database confirmed their claims, which may keep other members from running them",

@@ -125,7 +125,9 @@ export class RowTicks {
     const route = await this.#route(call);
     if (route === "ringThenRow") {
       const granted = (): void => void (call.mayOwn = true);
-      if (!(await claimInRing(group, call, this.#groups, { signal, granted }))) return false;
+      // A node without the database may have run the tick up to `ttlMs` ago, and has left no row.
+      const options = { signal, granted, lookbackMs: ttlMs };
+      if (!(await claimInRing(group, call, this.#groups, options))) return false;
     }
     const claim = { ring: group.name, key: name, claimant, keepMs: TICK_MEMORY_FACTOR * ttlMs };
     const isMine = await this.#retry(call, async (options) => {

@@ -2,8 +2,10 @@
  * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
  * @module
  */
+import { MAX_TICKS } from "../../protocols/locks/agreement/index.ts";
 import {
   DAY_MS,
+  HearsayError,
   later,
   MINUTE_MS,
   option,
@@ -48,6 +50,8 @@ export interface Tick {
 
 interface RingClaimOptions extends AbortOptions {
   readonly headStartMs?: number;
+  /** See `ClaimOptions.lookbackMs`. */
+  readonly lookbackMs?: number;
   /** Called at the moment of the grant, before the promise resolves. */
   readonly granted?: () => void;
 }
@@ -69,7 +73,7 @@ export function claimInRing(
   group: Group,
   tick: Tick,
   { clock }: Groups,
-  { signal, headStartMs = 0, granted }: RingClaimOptions,
+  { signal, headStartMs = 0, lookbackMs, granted }: RingClaimOptions,
 ): Promise<boolean> {
   const { name, ttlMs, askedAt } = tick;
   const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
@@ -85,8 +89,10 @@ export function claimInRing(
           key: tickKey(name),
           ttlMs,
           askedAt,
+          lookbackMs,
           granted: () => (granted?.(), resolve(true)),
           ended: (why) => {
+            if (why === "full") return reject(fullError(group, tick));
             if (why === "late" || why === "uncovered") group.skipped.add(name, why);
             resolve(false);
           },
@@ -114,4 +120,11 @@ export function claimInRing(
   };
   const deadline = { clock, at: later(askedAt, ttlMs), onTimeout };
   return waitFor(start, { signal, deadline });
+}
+
+function fullError(group: Group, { name }: Tick): HearsayError {
+  const message =
+    `ring ${group.name} has no room for the tick ${JSON.stringify(name)}, because it already remembers ${MAX_TICKS} keys. ` +
+    "Try again later, lower ttlMs, spread the keys over several rings, or use a database";
+  return new HearsayError("ERR_QUEUE_FULL", message);
 }

@@ -179,7 +179,8 @@ export class Ring {
    * `trouble` with `ERR_TICK_SKIPPED`. While a member runs hearsay 0.1 or 0.2, every call resolves
    * with `false`. With the node option `database` and no `policy`, a tick is a row in the database
    * and needs no leader.
-   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`; the signal's reason if the signal aborts
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many calls wait, or the ring has no
+   * room for another key; the signal's reason if the signal aborts
    */
   once(key: string, options: OnceOptions = {}): Promise<boolean> {
     return this.#rings.host.calls.run(async () => {

@@ -215,3 +215,42 @@ describe("a rollout from the arbiter alone", () => {
     expect(await cluster.run(() => Promise.all([first, second]))).toEqual([true, false]);
   });
 });
+
+describe.each(["majority", "all"] as const)("the last instance with the policy %s", (policy) => {
+  const ttl = { ttlMs: 30_000 };
+
+  test.each([
+    ["is killed", "waited"],
+    ["is killed", "joins later"],
+    ["is killed", "replaces the next instance"],
+    ["closes", "waited"],
+  ])("%s, and an instance that %s does not repeat its tick", async (how, caller) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const database = new VirtualDatabase(cluster);
+    const skipped: unknown[] = [];
+    const open = async (name: string) => {
+      const node = await cluster.launch({ name, discovery: "auto", database });
+      node.on("trouble", ({ error }) => {
+        if (error.code === "ERR_TICK_SKIPPED") skipped.push(error.received);
+      });
+      return node.ring("cron");
+    };
+    await cluster.run(async () => {
+      const old = await cluster.launch({ name: "old", discovery: "auto" });
+      const oldRing = old.ring("cron", { policy });
+      await oldRing.ready();
+      let ring = await open("new");
+      await cluster.sleep("5s");
+      expect(await oldRing.once("report", ttl)).toBe(true);
+      await (how === "closes" ? old.close() : cluster.kill(old));
+      await cluster.until(() => ring.leaseMs > 0);
+      if (caller === "replaces the next instance") await cluster.node("new").close();
+      if (caller !== "waited") ring = await open("later");
+      await cluster.sleep("2s");
+      expect(await ring.once("report", ttl)).toBe(false);
+      await cluster.sleep(how === "closes" ? 1 : ttl.ttlMs);
+      expect(await ring.once("next", ttl)).toBe(true);
+      expect(skipped).toEqual(how === "closes" ? [] : [["report"]]);
+    });
+  });
+});

@@ -64,6 +64,8 @@ export type RingCommand =
       readonly claim: KeyClaim;
       /** How long the call has waited before this command. @default 0 */
       readonly waitedMs?: number;
+      /** For a tick: the time before the call that the ring's memory must also cover. @default 0 */
+      readonly lookbackMs?: number | undefined;
     }
   /** The work has ended, or is no longer wanted. */
   | { readonly type: "release"; readonly ring: string; readonly id: number }
@@ -110,6 +112,8 @@ export type ClaimEnd =
   | "late"
   /** The call began before the ring's memory does, so another ring may have run the tick. */
   | "uncovered"
+  /** The ring has no room to remember another tick. */
+  | "full"
   /** This node lacks the tags, or closes the ring. */
   | "ineligible"
   | "leaseEnded"

@@ -22,7 +22,7 @@ export type {
 } from "./events.ts";
 export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
 export { isPlaceholder, MAP_RING_PREFIX } from "./consensus/ledger.ts";
-export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS } from "./limits.ts";
+export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_TICKS } from "./limits.ts";
 export { minMembers } from "./consensus/quorums.ts";
 export type { QuorumRule } from "./consensus/quorums.ts";
 export type { RingState } from "./ring-state.ts";

@@ -15,10 +15,15 @@ export const MAX_CLAIM_KEY_BYTES = 512;
  */
 export const MAX_CLAIMS = 4096;
 /**
- * Held locks and remembered ticks in one ring. Beyond the limit, the oldest tick is forgotten; if
- * there is none, claims wait. A new member gets all of them in one snapshot.
+ * Held locks and remembered ticks in one ring. Beyond the limit, jobs and locks
+ * wait. A new member gets all of them in one snapshot.
  */
 export const MAX_GRANTS = 65_536;
+/**
+ * Remembered ticks and held locks at which a ring refuses new ticks with `ERR_QUEUE_FULL`. The rest
+ * of `MAX_GRANTS` is reserved for jobs and locks.
+ */
+export const MAX_TICKS = 64_000;
 /**
  * Bytes of the keys of ticks in an arbiter's record, which is half of what an arbiter stores.
  * Beyond the limit, the record lists only the newest ticks, and a cluster that takes the record

@@ -59,7 +59,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
   const settings: RingSettings = ring;
   switch (command.type) {
     case "claim":
-      return addClaim(step, command.claim, command.waitedMs);
+      return addClaim(step, command.claim, command.waitedMs, command.lookbackMs);
     case "release":
       return releaseClaim(step, command.id);
     case "record":

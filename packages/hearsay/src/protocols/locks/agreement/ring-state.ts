@@ -5,7 +5,7 @@
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
-import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
+import type { Address, Deadlines, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
 import { MAP_RING_PREFIX, NO_POSITION } from "./consensus/ledger.ts";
 import type {
@@ -19,6 +19,7 @@ import type {
 } from "./consensus/ledger.ts";
 import type { QuorumRule } from "./consensus/quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { ClaimTable } from "./grants/claim-table.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
 import type { RingWish, Witnesses } from "./wire.ts";
@@ -155,7 +156,7 @@ export interface OwnRequests {
   told: RingWish;
   /** The node has asked to be removed, and does not act until the removal is committed. */
   isRetired: boolean;
-  readonly claims: Map<number, OwnClaim>;
+  readonly claims: ClaimTable<OwnClaim>;
 }
 
 /** Lower bounds for fencing tokens. Owner: `grants/token-floor.ts`. */
@@ -200,6 +201,8 @@ export interface TickMemory {
 }
 
 export interface OwnClaim extends KeyClaim {
+  /** See the command `claim`. */
+  readonly lookbackMs: number;
   readonly since: Instant;
   /** `ending`: it has lost its grant, and its work may still run. A tick is `held` until the ledger says that it is taken. */
   phase: "waiting" | "held" | "ending";
@@ -223,6 +226,8 @@ export interface Election {
 
 /** A claim as the leader keeps it. */
 export interface QueuedClaim extends KeyClaim {
+  /** See `ReportedClaim.failsIfFull`. */
+  readonly failsIfFull: boolean | undefined;
   /** With `isTry`: the round that the lock's holder must answer, and until when. */
   check?: { readonly round: number; readonly endsAt: Instant };
   readonly since: Instant;
@@ -253,7 +258,7 @@ export interface Follower {
   granted: number | undefined;
   /** When the leader sent the latest heartbeat for which this follower has made a promise. */
   readStamp: number;
-  readonly claims: Map<number, QueuedClaim>;
+  readonly claims: ClaimTable<QueuedClaim>;
 }
 
 export interface LeaderState {
@@ -289,7 +294,9 @@ export interface LeaderState {
   /** By run, the version in which its weight changed. */
   readonly reweighedIn: Map<number, number>;
   /** By key, when a tick may be forgotten. */
-  readonly ticksEndAt: Map<string, Instant>;
+  readonly ticksEndAt: Deadlines<string>;
+  /** The keys of all grants other than taken ticks. See `grant-index.ts`. */
+  readonly openGrants: Set<string>;
   readonly ticks: {
     /** Ticks of other ledgers that followers have brought. */
     offered: Grant[];
@@ -516,7 +523,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     graceMs: 0,
     lastBeat: { term: 0, round: 0 },
     promise: undefined,
-    claims: new Map(),
+    claims: new ClaimTable(),
     campaignAt: isDormant ? NEVER : now,
     campaignedAt: now,
     attempts: 0,

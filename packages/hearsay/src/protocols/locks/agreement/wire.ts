@@ -63,6 +63,8 @@ export interface ReportedClaim extends KeyClaim {
   readonly waitedMs: number;
   /** The token with which its work runs; 0 if it does not. */
   readonly token: number;
+  /** Whether a full ring refuses the claim. Version 0.4 would not report the refusal of a tick, so its claims wait. */
+  readonly failsIfFull?: boolean | undefined;
 }
 
 interface OfRing<Type extends string> {
@@ -208,7 +210,7 @@ type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
-/** The lock of a claim with `isTry` is held. */
+/** The lock of a claim with `isTry` is held, or the ring has no room for a claim with `failsIfFull`. */
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
 /** What a follower sends its leader. */
@@ -341,22 +343,27 @@ const claim = record<ReportedClaim>(
     waitedMs: count,
     token: count,
     isTry: optional(bool()),
+    failsIfFull: optional(bool()),
   },
-  1,
+  2,
 );
 const member = record<ViewMember>(
   { name, seat: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },
   1,
 );
-const grant = record<Grant>({
-  key,
-  run: count,
-  claim: count,
-  token: count,
-  ttlMs: count,
-  isRecalled: bool(),
-  isTaken: bool(),
-});
+const grant = record<Grant>(
+  {
+    key,
+    run: count,
+    claim: count,
+    token: count,
+    ttlMs: count,
+    isRecalled: bool(),
+    isTaken: bool(),
+    grantedAtMs: optional(count),
+  },
+  1,
+);
 const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
 const epoch = record<LedgerEpoch>({ id: count, adopts: text(16), checkpoint: optional(text(64)) });
 const change = record<LedgerChange>(

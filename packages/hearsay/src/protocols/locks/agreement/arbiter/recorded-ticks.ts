@@ -57,7 +57,8 @@ export function inheritRecord(
     );
   }
   // If the first read found the record missing or ended, no call has waited for another ring.
-  if (ring.memory.heldUnder === "") return;
+  // But while a database is added, calls also depend on the time before they began.
+  if (ring.memory.heldUnder === "" && !(ring.claimsRows && isDuration(memoryMs))) return;
   limitMemory(step, isDuration(memoryMs) ? later(seenAt, -memoryMs) : now);
 }
 

@@ -5,6 +5,7 @@
  */
 import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedSeats } from "../arbiter/arbitration.ts";
+import { ClaimTable } from "../grants/claim-table.ts";
 import {
   countRound,
   hasQuorum,
@@ -133,7 +134,7 @@ function enrolFollower(step: RingStep, lead: LeaderState, name: string, enrol: E
     offer: undefined,
     granted: undefined,
     readStamp: -Infinity,
-    claims: new Map(),
+    claims: new ClaimTable(),
   };
   for (const claim of enrol.claims) queueClaim(step, lead, follower, claim);
   lead.followers.set(name, follower);
@@ -157,10 +158,10 @@ function queueClaim(
   { now }: RingStep,
   lead: LeaderState,
   { claims }: Follower,
-  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry }: ReportedClaim,
+  { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry, failsIfFull }: ReportedClaim,
 ): void {
   const since = later(now, -waitedMs);
-  claims.set(id, { id, key, ttlMs, replaces, rebalances, token, isTry, since });
+  claims.put({ id, key, ttlMs, replaces, rebalances, token, isTry, failsIfFull, since });
   lead.hasTries ||= isTry === true;
 }
 

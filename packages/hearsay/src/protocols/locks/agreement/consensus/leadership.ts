@@ -2,8 +2,9 @@
  * How a candidate becomes the leader, and how the leader publishes a ledger.
  * @module
  */
-import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
+import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
+import { indexChange, indexLedger } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
 import { lostTokenBound } from "../grants/token-clock.ts";
 import { MAX_GRANTS } from "../limits.ts";
@@ -155,6 +156,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     const { prior = members, lastToken = ledger.lastToken } = start;
     takeChange(step, { ...snapshotOf(ledger), position, members, prior, lastToken, elders, epoch });
   }
+  indexLedger(step, lead, ledger);
   lead.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);
   announceTo(step, [step.self]);
@@ -191,6 +193,7 @@ export function publish(
   const change = { position, baseId, prior, ...edit };
   const isContended = passesLock(ring.ledger, change);
   takeChange(step, change);
+  indexChange(step, lead, change);
   lead.isPriorCommitSent = false;
   if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
     lead.ticks.granted = position.version;
@@ -245,7 +248,8 @@ function newLead(
     floor,
     strangersFloor: 0,
     reweighedIn: new Map(),
-    ticksEndAt: new Map(),
+    ticksEndAt: new Deadlines(),
+    openGrants: new Set(),
     ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
     writes: [],
     writing: [],

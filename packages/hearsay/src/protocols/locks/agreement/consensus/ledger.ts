@@ -47,6 +47,8 @@ export interface Grant {
   readonly isRecalled: boolean;
   /** The tick has run, or may have. */
   readonly isTaken: boolean;
+  /** For a tick: the time of the grant or later, in ms since 1970. Version 0.4 drops it. */
+  readonly grantedAtMs?: number | undefined;
 }
 
 /** A value of another protocol; `undefined` removes it. */

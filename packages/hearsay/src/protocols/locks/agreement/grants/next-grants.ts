@@ -7,18 +7,18 @@
  *
  * @module
  */
-import { earlier, later } from "../../../../core/kernel/index.ts";
+import { earlier } from "../../../../core/kernel/index.ts";
 import { Rendezvous } from "../../ownership/index.ts";
 import { meetsFixedQuorum, isAnswering } from "./leases.ts";
 import { isPlaceholder } from "../consensus/ledger.ts";
 import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
-import { MAX_GRANTS } from "../limits.ts";
+import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
 import { followerOf } from "../consensus/next-view.ts";
 import { isLeased } from "../consensus/quorums.ts";
 import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";
-import { limitMemory, TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 import { lowestToken } from "./token-clock.ts";
+import { sendRefusal } from "./try-claims.ts";
 
 interface Claimant {
   readonly follower: Follower;
@@ -30,12 +30,6 @@ export interface GrantChanges {
   readonly changes: Map<string, Grant | undefined>;
   lastToken: number;
 }
-
-/**
- * Expired ticks are swept in two of so many versions. A sweep reads all ticks, and there can be
- * thousands.
- */
-const SWEEP_EVERY = 16;
 
 export function nextGrants(
   step: RingStep,
@@ -55,48 +49,65 @@ export function nextGrants(
   const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
   const mayGrant =
     meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);
-  const ticks: Grant[] = [];
-  for (const grant of ledger.grants.values()) {
-    if (grant.isTaken) ticks.push(grant);
-    else {
-      const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
-      if (kept !== grant) next.changes.set(grant.key, kept);
-    }
+  for (const key of lead.openGrants) {
+    const grant = ledger.grants.get(key) as Grant;
+    const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
+    if (kept !== grant) next.changes.set(key, kept);
   }
-  let room = MAX_GRANTS - ledger.grants.size;
-  for (const tick of lead.ticks.offered.splice(0)) {
-    if (ledger.grants.has(tick.key) || next.changes.has(tick.key)) continue;
-    if (room-- > 0) next.changes.set(tick.key, tick);
-  }
+  let size = ledger.grants.size + addOfferedTicks(lead, ledger, next);
+  let lacksRoom = false;
   for (const [key, queue] of queues) {
     const before = ledger.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
     const resolved = resolveConflicts(step, grant, queue);
     if (resolved !== grant) next.changes.set(key, resolved);
     if (resolved !== undefined || !mayGrant) continue;
-    if (step.now < lead.grantsAt && !key.startsWith("tick:")) {
+    const isTick = key.startsWith("tick:");
+    if (step.now < lead.grantsAt && !isTick) {
       lead.reviewAt = earlier(lead.reviewAt, lead.grantsAt);
       continue;
     }
-    if (before === undefined && room-- <= 0) {
-      const oldest = ticks.shift();
-      if (oldest === undefined) continue;
-      next.changes.set(oldest.key, undefined);
-      const endsAt = lead.ticksEndAt.get(oldest.key);
-      const memoryMs = TICK_MEMORY_FACTOR * oldest.ttlMs;
-      limitMemory(step, endsAt === undefined ? lead.electedAt : later(endsAt, -memoryMs));
+    if (before === undefined && size >= (isTick ? MAX_TICKS : MAX_GRANTS)) {
+      lacksRoom = true;
+      if (step.now < lead.ticksEndAt.next) refuseOrDefer(step, lead, queue);
+      continue;
     }
     const token = nextToken(step, next.lastToken);
     if (token === undefined) continue;
     next.lastToken = token;
-    next.changes.set(key, grantTo(winnerOf(key, queue, before), token));
+    if (before === undefined) size++;
+    next.changes.set(key, grantTo(step, winnerOf(key, queue, before), token));
   }
   for (const grant of next.changes.values())
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
   // Forgetting alone is no reason to publish: a ring at rest stays silent.
-  if (next.changes.size > 0 && ledger.position.version % SWEEP_EVERY < 2)
-    sweep(step, lead, ticks, next);
+  if (next.changes.size > 0 || lacksRoom) forgetExpiredTicks(step, lead, next);
   return next;
+}
+
+/**
+ * Adds the ticks that followers have brought from other ledgers, and returns their number. Ticks
+ * that do not fit stay offered, so they get any later room before a claim does.
+ */
+function addOfferedTicks({ ticks }: LeaderState, { grants }: Ledger, next: GrantChanges): number {
+  let [added, visited] = [0, 0];
+  for (const tick of ticks.offered) {
+    if (grants.size + added >= MAX_TICKS) break;
+    visited++;
+    if (grants.has(tick.key) || next.changes.has(tick.key)) continue;
+    next.changes.set(tick.key, tick);
+    added++;
+  }
+  ticks.offered.splice(0, visited);
+  return added;
+}
+
+/** The ledger is full. Forgetting a tick early would let it run twice. */
+function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
+  for (const { follower, claim } of queue) {
+    if (claim.failsIfFull === true) sendRefusal(step, follower, claim);
+    else lead.reviewAt = earlier(lead.reviewAt, lead.ticksEndAt.next);
+  }
 }
 
 function hasClaims({ followers }: LeaderState): boolean {
@@ -122,7 +133,7 @@ function mayClaim(
   return isKnown ? view : view.filter((one) => !isExternal(one));
 }
 
-/** The claims of members that answer, by key. */
+/** The claims of members that answer, by key. Of a member's waiters for a lock, only the first can win. */
 function queuesOf(
   { ring, now }: RingStep,
   lead: LeaderState,
@@ -132,7 +143,7 @@ function queuesOf(
   for (const member of view) {
     const follower = followerOf(lead, member);
     if (follower === undefined || !isAnswering(follower)) continue;
-    for (const claim of follower.claims.values()) {
+    for (const claim of follower.claims.active()) {
       // Its tick may have run, and been forgotten.
       const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
       if (claim.ttlMs > 0 && isTooOld) continue;
@@ -168,7 +179,7 @@ function keep(
  * should move to a member earlier in its order.
  */
 function resolveConflicts(
-  { ring }: RingStep,
+  step: RingStep,
   before: Grant | undefined,
   queue: readonly Claimant[],
 ): Grant | undefined {
@@ -178,7 +189,7 @@ function resolveConflicts(
     if (ttlMs > 0 || token === 0) continue;
     claimant.claim.token = 0;
     if (token <= (grant?.token ?? 0)) continue;
-    if (!isLeased(ring.rule)) grant = grantTo(claimant, token);
+    if (!isLeased(step.ring.rule)) grant = grantTo(step, claimant, token);
     else if (grant !== undefined) grant = { ...grant, isRecalled: true };
   }
   if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
@@ -202,8 +213,14 @@ function firstInLine(key: string, queue: readonly Claimant[]): Claimant {
   return queue.find(({ follower }) => follower.name === first) as Claimant;
 }
 
-function grantTo({ follower: { run }, claim: { id, key, ttlMs } }: Claimant, token: number): Grant {
-  return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false };
+function grantTo(
+  { ring, now }: RingStep,
+  { follower: { run }, claim }: Claimant,
+  token: number,
+): Grant {
+  const { id, key, ttlMs } = claim;
+  const grantedAtMs = ttlMs > 0 ? Math.max(0, Math.ceil(ring.wallOrigin + now)) : undefined;
+  return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false, grantedAtMs };
 }
 
 /** The next fencing token; `undefined` while the arbiter has reserved no more. */
@@ -213,17 +230,7 @@ function nextToken(step: RingStep, last: number): number | undefined {
   return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
 }
 
-function sweep(
-  { now }: RingStep,
-  lead: LeaderState,
-  ticks: readonly Grant[],
-  next: GrantChanges,
-): void {
-  const endsAt = new Map(lead.ticksEndAt);
-  lead.ticksEndAt.clear();
-  for (const { key, ttlMs } of ticks) {
-    const end = endsAt.get(key) ?? later(now, TICK_MEMORY_FACTOR * ttlMs);
-    if (now < end) lead.ticksEndAt.set(key, end);
-    else next.changes.set(key, undefined);
-  }
+function forgetExpiredTicks({ now }: RingStep, lead: LeaderState, next: GrantChanges): void {
+  for (let key; (key = lead.ticksEndAt.takeDue(now)) !== undefined;)
+    next.changes.set(key, undefined);
 }

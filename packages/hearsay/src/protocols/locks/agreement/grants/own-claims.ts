@@ -14,7 +14,7 @@ import { sendTo } from "../ring-state.ts";
 import type { OwnClaim, OwnRequests, RingState, RingStep } from "../ring-state.ts";
 import type { KeyClaim, ReportedClaim } from "../wire.ts";
 
-export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
+export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0, lookbackMs = 0): void {
   const { ring } = step;
   const { id, key, ttlMs, replaces, rebalances, isTry } = asked;
   // Claims are copied field by field, because a spread with further fields takes microseconds.
@@ -26,10 +26,11 @@ export function addClaim(step: RingStep, asked: KeyClaim, waitedMs = 0): void {
     rebalances,
     isTry,
     since: later(step.now, -waitedMs),
+    lookbackMs,
     phase: "waiting",
     token: 0,
   };
-  ring.claims.set(id, claim);
+  ring.claims.put(claim);
   review(step, claim);
   if (ring.claims.has(id)) sendClaim(step, claim);
   releaseClaim(step, replaces);
@@ -45,21 +46,30 @@ export function releaseClaim(step: RingStep, id: number): void {
 
 export function refuseClaim(step: RingStep, id: number): void {
   const { claims } = step.ring;
-  if (claims.get(id)?.phase !== "waiting") return;
+  const claim = claims.get(id);
+  if (claim?.phase !== "waiting") return;
   claims.delete(id);
-  step.notify({ type: "claimEnded", id, why: "held" });
+  step.notify({ type: "claimEnded", id, why: claim.ttlMs > 0 ? "full" : "held" });
 }
 
 export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedClaim {
   const { id, key, ttlMs, replaces, rebalances, isTry } = claim;
   const waitedMs = Math.floor(now - claim.since);
   const token = claim.phase === "held" ? claim.token : 0;
-  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry };
+  const failsIfFull = ttlMs > 0 || undefined;
+  return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry, failsIfFull };
 }
 
 /** Call it when the ledger, the lease or the wanted membership has changed. */
 export function reviewClaims(step: RingStep): void {
-  for (const claim of step.ring.claims.values()) review(step, claim);
+  const { claims, wanted, ledger } = step.ring;
+  if (claims.size === 0) return;
+  // While this node stays a member, only a grant changes the state of a lock's waiter.
+  const affected =
+    wanted.isEligible && !wanted.isClosing
+      ? claims.active((key) => ledger?.grants.get(key)?.claim)
+      : claims.values();
+  for (const claim of affected) review(step, claim);
 }
 
 /**
@@ -151,7 +161,7 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const isMine = grant?.run === ring.run && grant.claim === claim.id;
   if (!isMine && grant?.isTaken === true) return "taken";
   if (isLate) return "late";
-  if (ring.isCommitted && claim.since < ring.memory.since) return "uncovered";
+  if (ring.isCommitted && claim.since - claim.lookbackMs < ring.memory.since) return "uncovered";
   if (!isMine) return undefined;
   take(step, claim, grant.token);
   sendClaim(step, claim);
@@ -161,6 +171,7 @@ function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
 function take(step: RingStep, claim: OwnClaim, token: number): void {
   claim.phase = "held";
   claim.token = token;
+  step.ring.claims.put(claim);
   step.notify({ type: "claimGranted", id: claim.id, token });
 }
 

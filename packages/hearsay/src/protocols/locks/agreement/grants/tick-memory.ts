@@ -40,11 +40,14 @@ export function ticksOf(ledger: Ledger | undefined): Grant[] {
 }
 
 /** Keeps ticks outside the ledger, until a committed ledger has them. */
-export function keepTicks({ ring }: RingStep, ticks: readonly Grant[]): void {
+export function keepTicks({ ring, now }: RingStep, ticks: readonly Grant[]): void {
   if (ticks.length === 0) return;
-  const all = new Map([...ring.ticks, ...ticks].map(({ key, ttlMs }) => [key, ttlMs]));
+  const wallMs = Math.max(0, Math.ceil(ring.wallOrigin + now));
+  const all = new Map(ring.ticks.map((tick) => [tick.key, tick]));
+  for (const { key, ttlMs, grantedAtMs = wallMs } of ticks)
+    all.set(key, { ...takenTick(key, ttlMs), grantedAtMs });
   const state: InheritedTicks = ring;
-  state.ticks = Array.from(all, ([key, ttlMs]) => takenTick(key, ttlMs)).slice(-MAX_GRANTS);
+  state.ticks = [...all.values()].slice(-MAX_GRANTS);
   persist(ring);
 }
 

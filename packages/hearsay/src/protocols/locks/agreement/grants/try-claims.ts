@@ -20,12 +20,12 @@ export function refuseTries(
   if (!lead.hasTries) return;
   lead.hasTries = false;
   for (const follower of lead.followers.values()) {
-    for (const claim of follower.claims.values()) {
+    for (const claim of follower.claims.active()) {
       const grant = grants.get(claim.key);
       if (!claim.isTry || (grant?.run === follower.run && grant.claim === claim.id)) continue;
       if (grant === undefined || changes.has(claim.key) || !isHeld(step, lead, grant, claim)) {
         lead.hasTries = true;
-      } else refuse(step, follower, claim);
+      } else sendRefusal(step, follower, claim);
     }
   }
 }
@@ -44,7 +44,7 @@ function isHeld(step: RingStep, lead: LeaderState, grant: Grant, claim: QueuedCl
   return false;
 }
 
-function refuse(step: RingStep, follower: Follower, { id }: QueuedClaim): void {
+export function sendRefusal(step: RingStep, follower: Follower, { id }: QueuedClaim): void {
   follower.claims.delete(id);
   sendTo(step, follower.name, { type: "refusal", id });
 }
