@@ -11,7 +11,7 @@ import type {
   Peers,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger, MAP_RING_PREFIX } from "../consensus/ledger.ts";
+import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
 import { closedStatus } from "../consensus/status-messages.ts";
 import { tally } from "../consensus/tally.ts";
@@ -55,6 +55,19 @@ const ENDED = {
   ledger: { ...ledgerOf(true), members: [], prior: ledgerOf(true).members },
   run: 21,
 };
+const EVICTED = {
+  ...RESTARTED,
+  ledger: {
+    ...ledgerOf(true),
+    members: ledgerOf(true).members.map((one) => (one.name === "b" ? placeholderOf(one) : one)),
+  },
+};
+const EVICTED_WISH = {
+  isEligible: true,
+  weight: 1,
+  isClosing: false,
+  process: EVICTED.ledger.members[1]!.process,
+};
 const WITNESS = { witnesses: ["c"], processes: ["c"] };
 const AMNESIACS = { b: { seat: 8 }, c: { seat: 9 } };
 
@@ -66,6 +79,7 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
     },
   ],
   quorum: [
+    { ring: EVICTED, answers: { b: { wish: EVICTED_WISH } } },
     { answers: { b: {} } },
     { ring: RESTARTED, answers: { b: { run: 22 } }, election: { isUnrivaled: true } },
   ],
