@@ -140,6 +140,17 @@ test("of five voters, a silent voter keeps its vote for as long as its lease", a
   expect(voters("a")).toBe("abcd");
 });
 
+test("if one of four voters leaves while two are silent, the last voter waits for them", async () => {
+  const { cluster, add } = await start("abcd");
+  cluster.partition(["a", "b"], ["c", "d"]);
+  await cluster.sleep("2s");
+  await cluster.run(() => cluster.node("b").close());
+  expect(await add("a", "other")).toBe("rejected");
+  cluster.repair();
+  await cluster.sleep("40s");
+  expect(await add("a")).toBe(1);
+});
+
 test("a voter with a disk is waited for after its exit, and the halt says so", async () => {
   const { cluster, ringOf } = await start("ab", { discovery: "auto", maps: { snapshots: "data" } });
   await cluster.kill("a");

@@ -52,6 +52,7 @@ export function keepSilentVoters(
     // After a departure, the active voters may be too few for that many silent voters.
     if (isQuorum("majority", present)) return view;
   }
+  // If only one of these three voters is active, the ring halts until another returns.
   return withVotes(proposed, ranked.slice(0, fewest));
 }
 
