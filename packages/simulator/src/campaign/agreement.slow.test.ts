@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { isNightly, SEED, seeds } from "../../../../scripts/gate.mjs";
+import { isNightly, SEED, seeds, sized } from "../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
 import type { AgreementEvent } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
 import { ClusterState } from "../../../hearsay/src/protocols/locks/agreement/cluster-state.ts";
@@ -57,7 +57,7 @@ test(
   "never two act, lost memory is reported, and all work continues after the faults",
   async () => {
     const count = seeds(GATE_SEEDS, 300).length;
-    const { tally, faults } = await campaign(count, [3, 7], 40);
+    const { tally, faults } = await campaign(count, [3, sized(4, 7)], 40);
     if (count < GATE_SEEDS) return;
     for (const name of COMMANDS.split(" ")) expect(faults[name], name).toBeGreaterThan(count / 50);
     const { judged = 0, excused = 0 } = tally;
@@ -180,6 +180,17 @@ describe("a planted fault is found:", () => {
     });
   }
 
+  /** A tick runs again when a node asks for it a second time, as one node does after the faults. */
+  function forgetTicks(only?: string): void {
+    const { once } = Ring.prototype;
+    const asked: [Ring, string][] = [];
+    vi.spyOn(Ring.prototype, "once").mockImplementation(async function (this: Ring, key) {
+      if (asked.some(([ring, tick]) => ring === this && tick === key)) return true;
+      if (key === (only ?? key)) asked.push([this, key]);
+      return once.call(this, key);
+    });
+  }
+
   test("none, if none is planted", async () => {
     expect(await verdict(ONE_BY_ONE, { hasMap: true })).toBe("right");
     expect(await verdict(TWO_DIE)).toBe("right");
@@ -219,7 +230,7 @@ describe("a planted fault is found:", () => {
 
   test("take() does not delete", async () => {
     vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(ReplicatedMap.prototype.latest);
-    expect(await verdict(["run 40s"], { hasMap: true })).toContain("not linearizable");
+    expect(await verdict(["run 10s"], { hasMap: true })).toContain("not linearizable");
   });
 
   test("a read is stale", async () => {
@@ -259,6 +270,40 @@ describe("a planted fault is found:", () => {
     expect(await verdict(faults, { hasMap: true, hasList: true })).toContain("not linearizable");
   });
 
+  test("one crash of three instances loses a tick, after staggered partitions", async () => {
+    forgetTicks("t1");
+    const faults = ["isolate n3;run 3s;isolate n2;run 3s;kill n1;retire n1"];
+    expect(await verdict(faults, { hasList: true })).toContain("ran twice");
+  });
+
+  test("a tick that ran after a loss runs again", async () => {
+    forgetTicks();
+    expect(await verdict(TWO_DIE, { hasList: true })).toContain("ran twice");
+  });
+
+  test("a token falls in a recovery with a survivor and a small clock skew", async () => {
+    let drop = 0;
+    changeEvents((event) => {
+      if (event.type === "memoryLost") drop = 1e12;
+      return event.type === "claimGranted" ? { ...event, token: event.token - drop } : event;
+    });
+    expect(await verdict(["skew n1 1000", ...TWO_DIE], { hasList: true })).toContain("has not grown");
+  });
+
+  test("a loss brings back a value that was taken", async () => {
+    const { take } = ReplicatedMap.prototype;
+    const taken = new Map<string, unknown>();
+    let isLost = false;
+    changeEvents((event) => ((isLost ||= event.type === "memoryLost"), event));
+    vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(async function (this: ReplicatedMap, key) {
+      const value = await take.call(this, key);
+      if (!isLost && key.startsWith("token")) taken.set(key, value);
+      return value ?? taken.get(key);
+    });
+    const faults = ["run 10s", ...TWO_DIE];
+    expect(await verdict(faults, { hasMap: true, hasList: true })).toContain("taken twice");
+  });
+
   test("lost memory is not reported", async () => {
     const { on } = HearsayNode.prototype;
     vi.spyOn(HearsayNode.prototype, "on").mockImplementation(function (
@@ -272,7 +317,8 @@ describe("a planted fault is found:", () => {
       };
       return on.call(this, type, filtered as never);
     });
-    expect(await verdict(TWO_DIE, { hasList: true })).toContain("n3 reports no lost memory");
+    const faults = ["isolate n3;run 9s", ...TWO_DIE];
+    expect(await verdict(faults, { hasList: true })).toContain("n3 reports no lost memory");
   });
 
   test("evidence of an exit is ignored", async () => {

@@ -174,8 +174,8 @@ export class Application {
   }
 
   #runJob(): void {
-    const work = async ({ signal }: SingleRun): Promise<void> => {
-      const run = { by: this.life, from: this.#now(), to: Infinity };
+    const work = async ({ signal, token }: SingleRun): Promise<void> => {
+      const run = { by: this.life, token, from: this.#now(), to: Infinity };
       this.#history.jobRuns.push(run);
       if (!signal.aborted) await new Promise((end) => signal.addEventListener("abort", end));
       await sleep(50);

@@ -13,6 +13,17 @@ import type { FinalState, History, Life, SessionCall } from "./history.ts";
 
 type Checker = (history: History, ends: readonly FinalState[]) => Iterable<string>;
 
+/** At the quorum level, these also hold during partitions. */
+const OF_AGREEMENT = {
+  "one job at a time": oneJobAtATime,
+  "tokens grow": tokensGrow,
+  "job resumes": jobResumes,
+  "no tick twice": noTickTwice,
+  "logins hold": loginsHold,
+  "logouts hold": logoutsHold,
+  "sessions resume": sessionsResume,
+} satisfies Record<string, Checker>;
+
 const OF_EVERY_RUN = {
   "complete copy": completeCopy,
   "kept writes": keptWrites,
@@ -20,13 +31,8 @@ const OF_EVERY_RUN = {
   "messages or a report": messagesOrReport,
   "complete presence": completePresence,
   "presence converges": presenceConverges,
-  "one job at a time": oneJobAtATime,
-  "job resumes": jobResumes,
-  "no tick twice": noTickTwice,
+  ...OF_AGREEMENT,
   "no tick lost": noTickLost,
-  "logins hold": loginsHold,
-  "logouts hold": logoutsHold,
-  "sessions resume": sessionsResume,
   "no failed call": noFailedCall,
 } satisfies Record<string, Checker>;
 
@@ -54,8 +60,9 @@ export type MemoryCheckerName = keyof typeof IN_MEMORY;
 export type DatabaseCheckerName = Exclude<keyof typeof WITH_DATABASE, MemoryCheckerName>;
 export type CheckerName = MemoryCheckerName | DatabaseCheckerName;
 
-export function checkersOf({ hasDatabase }: History): [CheckerName, Checker][] {
-  return Object.entries(hasDatabase ? WITH_DATABASE : IN_MEMORY) as [CheckerName, Checker][];
+export function checkersOf({ hasDatabase, plan }: History): [CheckerName, Checker][] {
+  const inMemory = plan.strands === undefined ? IN_MEMORY : OF_AGREEMENT;
+  return Object.entries(hasDatabase ? WITH_DATABASE : inMemory) as [CheckerName, Checker][];
 }
 
 const LOSSES = new Set(["ERR_MEMORY_LOST", "ERR_SEPARATED"]);
@@ -176,7 +183,7 @@ function* presenceConverges(history: History, ends: readonly FinalState[]): Iter
   }
 }
 
-/** Without a partition, a run of the job ends before the next run starts. */
+/** A run of the job ends before the next run starts. */
 function* oneJobAtATime({ jobRuns }: History): Iterable<string> {
   for (const [i, { by, from }] of jobRuns.entries()) {
     const other = jobRuns
@@ -184,6 +191,14 @@ function* oneJobAtATime({ jobRuns }: History): Iterable<string> {
       .find((run) => Math.min(run.to, run.by.process.exitedAt) > from);
     if (other)
       yield `the job started on ${by.name} at ${ms(from)} while it ran on ${other.by.name}`;
+  }
+}
+
+/** No loss excuses a fencing token that does not grow, because the wall clocks are right. */
+function* tokensGrow({ jobRuns }: History): Iterable<string> {
+  for (const [i, { by, from, token }] of jobRuns.entries()) {
+    const earlier = jobRuns[i - 1]?.token ?? -Infinity;
+    if (token <= earlier) yield `${by.name} got the token ${token} at ${ms(from)}, after ${earlier}`;
   }
 }
 
@@ -197,7 +212,7 @@ function* noTickTwice(history: History): Iterable<string> {
   for (const first of runs) {
     for (const second of runs) {
       if (second === first || second.slot !== first.slot || second.ranAt! < first.ranAt!) continue;
-      if (history.mayForget(first.ranAt!, second.ranAt)) continue;
+      if (history.mayForget(first.ranAt!, second.ranAt!)) continue;
       yield `${first.slot} ran on ${first.by.name} at ${ms(first.ranAt!)} and on ${second.by.name} at ${ms(second.ranAt!)}`;
     }
   }
@@ -254,7 +269,7 @@ function* lostLogins(history: History): Iterable<{ login: SessionCall; read: Ses
 /** A login is known everywhere until its logout: with a database always, otherwise as long as an instance serves. */
 function* loginsHold(history: History): Iterable<string> {
   for (const { login, read } of lostLogins(history)) {
-    if (history.mayForget(login.calledAt, read.returnedAt)) continue;
+    if (history.mayForget(login.returnedAt!, read.returnedAt!)) continue;
     yield `${read.by.name} lacks session ${read.id} at ${ms(read.calledAt)}, which was saved at ${ms(login.returnedAt!)}`;
   }
 }

@@ -15,6 +15,7 @@ import { DatabaseFaults } from "./database-faults.ts";
 import { History, Life, ms } from "./history.ts";
 import { DATABASE_FAULTS, DATABASE_ROUND, databasePlanOf } from "./plan.ts";
 import { CELLS, describePlan, ENDS, KINDS, LARGE_EVERY, planOf, ROUND } from "./plan.ts";
+import { STAGGERED_ROUND, staggeredPlanOf } from "./plan.ts";
 import type { Cell } from "./plan.ts";
 import { runDeployment } from "./trial.ts";
 import type { Report } from "./trial.ts";
@@ -22,6 +23,7 @@ import type { Report } from "./trial.ts";
 const COLUMNS = {
   "in memory": { plans: planOf, round: ROUND, nightly: 500 },
   "with a database": { plans: databasePlanOf, round: DATABASE_ROUND, nightly: 100 },
+  "after staggered partitions": { plans: staggeredPlanOf, round: STAGGERED_ROUND, nightly: 30 },
 };
 
 type Column = keyof typeof COLUMNS;

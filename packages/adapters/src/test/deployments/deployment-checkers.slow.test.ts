@@ -4,10 +4,11 @@
  * Virtual timers: bugs are planted on simulated machines.
  */
 import type { ReplicatedMap, Topic } from "hearsay";
-import type { DatabaseBackup } from "hearsay/sim";
+import type { DatabaseBackup, VirtualInstance } from "hearsay/sim";
 import { expect, test, vi } from "vitest";
 import type { StoredSession } from "../../sessions/stored-session.ts";
 import type { CheckerName, DatabaseCheckerName, MemoryCheckerName } from "./checkers.ts";
+import { History, Life } from "./history.ts";
 import type { Plan } from "./plan.ts";
 import { runDeployment } from "./trial.ts";
 import type { Plant } from "./trial.ts";
@@ -107,6 +108,10 @@ const BUGS: Record<MemoryCheckerName, [bug: string, plant: Plant]> = {
     "each node has a job of its own",
     (node) => replace(node, "single", (real, _, run) => real(node.name, run)),
   ],
+  "tokens grow": [
+    "every run has the same token",
+    (node) => replace(node, "single", (real, name, run) => real(name, (it) => run({ ...it, token: 7 }))),
+  ],
   "job resumes": [
     "new nodes do not take part",
     (node) =>
@@ -145,6 +150,16 @@ test.each(Object.entries(BUGS).map(([checker, [bug, plant]]) => ({ checker, bug,
     expect([...(await runDeployment(PLAN, 1, plant)).violations.keys()]).toContain(checker);
   },
 );
+
+test("a restart of all instances excuses only what was acknowledged before it", () => {
+  const history = new History(PLAN);
+  for (const [readyAt, exitedAt] of [[10, 20], [30, Infinity]]) {
+    history.lives.push(new Life({ readyAt, stoppingAt: exitedAt, exitedAt } as VirtualInstance));
+  }
+  expect(history.mayForget(15, 35)).toBe(true);
+  expect(history.mayForget(5, 15)).toBe(false);
+  expect(history.mayForget(25, 35)).toBe(false);
+});
 
 const DATABASE_PLAN: Plan = {
   kind: "rolling",

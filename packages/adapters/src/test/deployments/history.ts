@@ -97,7 +97,7 @@ export class History {
   readonly writes: Write[] = [];
   /** The latest write of each key. */
   readonly latest = new Map<string, Write>();
-  readonly jobRuns: { readonly by: Life; readonly from: number; to: number }[] = [];
+  readonly jobRuns: { readonly by: Life; readonly token: number; readonly from: number; to: number }[] = [];
   readonly ticks: Tick[] = [];
   readonly sessionCalls: SessionCall[] = [];
   readonly additions: Addition[] = [];
@@ -129,9 +129,16 @@ export class History {
     return this.faults.some((fault) => fault.from <= to && from <= fault.to);
   }
 
-  /** Whether ticks and sessions may be forgotten between two times. With a database they never may. */
-  mayForget(from: number, to?: number): boolean {
-    return !this.hasDatabase && !this.isContinuous(from, to);
+  /**
+   * Whether a call at `seenAt` may miss a tick or a session: only if an instance has stopped since the acknowledgement
+   * and left no instance serving, and never with a database.
+   */
+  mayForget(acknowledgedAt: number, seenAt: number): boolean {
+    if (this.hasDatabase) return false;
+    return this.lives.some(({ process: { stoppingAt, exitedAt } }) => {
+      const isBetween = acknowledgedAt <= exitedAt && stoppingAt <= seenAt;
+      return isBetween && !this.lives.some((life) => life.serves(stoppingAt));
+    });
   }
 
   /** Whether at least one instance was serving at every moment between two times. Data in memory lives no longer. */

@@ -60,6 +60,8 @@ export interface Plan extends Cell {
   readonly database?: readonly DatabaseFault[];
   /** Whether all instances are killed at once before the deployment, or after it. */
   readonly killsAll?: "before" | "after";
+  /** After the deployment, all instances but the one at this position are partitioned one by one. Then it crashes. */
+  readonly strands?: number;
 }
 
 function cellsOf(kinds: readonly Cell["kind"][], sizes: readonly number[]): Cell[] {
@@ -91,6 +93,16 @@ export function planOf(seed: number, { kind, end, size } = cellOf(seed)): Plan {
   // Without reports of exits, an explicit majority waits for an operator after SIGKILL.
   const policy = rng.below(2) === 0 && (reportsExits || end !== "sigkill") ? "majority" : "all";
   return { kind, end, size, start, discovery, reportsExits, policy };
+}
+
+/** So many consecutive seeds strand each of three instances. */
+export const STAGGERED_ROUND = 3;
+
+/** One crash of three instances may lose nothing, whatever partitions came before. */
+export function staggeredPlanOf(seed: number): Plan {
+  const kind = OF_ANY_SIZE[seed % OF_ANY_SIZE.length]!;
+  const plan = planOf(seed, { kind, end: "close", size: 3 });
+  return { ...plan, policy: "majority", strands: (seed - 1) % STAGGERED_ROUND };
 }
 
 /** With a database, so many consecutive seeds run every deployment. The seed chooses how instances end. */

@@ -64,6 +64,18 @@ export async function runDeployment(plan: Plan, seed: number, plant?: Plant): Pr
   };
 
   const serve = () => cluster.sleep(1000 + 3000 * cluster.random());
+  const strand = async (position: number): Promise<void> => {
+    await cluster.sleep("5s");
+    const others = deployment.nodes.map(({ name }) => name);
+    const [last] = others.splice(position, 1);
+    for (const name of others.toReversed()) {
+      cluster.links.isolate([name]);
+      await cluster.sleep(3000 + 6000 * cluster.random());
+    }
+    await cluster.sleep("4s");
+    await cluster.kill(last!);
+    cluster.repair();
+  };
   const deploy = async (): Promise<Report["violations"]> => {
     try {
       faults.start();
@@ -72,6 +84,7 @@ export async function runDeployment(plan: Plan, seed: number, plant?: Plant): Pr
       if (plan.killsAll === "before") await deployment.killAll().then(serve);
       await DEPLOYMENTS[plan.kind](deployment, plan);
       if (plan.killsAll === "after") await serve().then(() => deployment.killAll());
+      if (plan.strands !== undefined) await strand(plan.strands);
       if (history.hasDatabase) await faults.end();
       await cluster.sleep("3s");
     } finally {
@@ -81,7 +94,7 @@ export async function runDeployment(plan: Plan, seed: number, plant?: Plant): Pr
     // The death of a member can still cause damage, so the run lasts until all deaths are known.
     const knowsSurvivors = (node: HearsayNode): boolean => {
       const living = node.members().filter(({ state }) => state === "alive" || state === "suspect");
-      return living.length === plan.size;
+      return living.length === history.survivors.length;
     };
     do await cluster.sleep("1s");
     while (!deployment.nodes.every(knowsSurvivors) && cluster.now() < settledBy);

@@ -10,6 +10,7 @@ export interface Turn {
   readonly what: string;
   readonly process: Process;
   readonly token: number;
+  readonly beganMs: number;
   /** Called when its process ends or stands still. */
   readonly stopped?: () => void;
 }
@@ -17,19 +18,24 @@ export interface Turn {
 /** What an offence breaks. */
 export type Promised = "lease" | "token" | "memory";
 
+/** `sinceMs` is the time of the earlier tick or token. */
+type Offend = (promised: Promised, words: string, sinceMs?: number) => void;
+
 export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key-${i}`);
 
 export class Actors {
   /** The turns that have not ended. */
   readonly turns: Set<Turn> = new Set();
   /** By tick, the node that ran it. */
-  readonly ticks: Map<number, string> = new Map();
+  readonly ticks: Map<number, { readonly name: string; readonly atMs: number }> = new Map();
   readonly #latest = new Map<string, Turn>();
   /** By key, those that owned it when they were last asked. */
   readonly #owners = new Map(KEYS.map((key) => [key, new Map<Process, Ring>()]));
-  readonly #offend: (promised: Promised, words: string) => void;
+  readonly #offend: Offend;
+  readonly #now: () => number;
 
-  constructor(offend: (promised: Promised, words: string) => void) {
+  constructor(now: () => number, offend: Offend) {
+    this.#now = now;
     this.#offend = offend;
   }
 
@@ -41,7 +47,7 @@ export class Actors {
     this.reviewTurns();
     if (before === undefined || token > before.token) return;
     const tokens = `${token} at ${process.node.name} after ${before.token}`;
-    this.#offend("token", `the token of ${what} has not grown: ${tokens}`);
+    this.#offend("token", `the token of ${what} has not grown: ${tokens}`, before.beganMs);
   }
 
   /** A process that stands still may be overtaken. When it goes on, its turn must have ended. */
@@ -77,7 +83,9 @@ export class Actors {
 
   tick(tick: number, name: string): void {
     const first = this.ticks.get(tick);
-    if (first !== undefined) this.#offend("memory", `tick ${tick} ran twice: ${first} and ${name}`);
-    this.ticks.set(tick, name);
+    this.ticks.set(tick, { name, atMs: this.#now() });
+    if (first === undefined) return;
+    const both = `${first.name} at ${Math.round(first.atMs)} ms and ${name}`;
+    this.#offend("memory", `tick ${tick} ran twice: ${both}`, first.atMs);
   }
 }

@@ -7,19 +7,12 @@ import { VirtualArbiter } from "../../programs/index.ts";
 import type { CommonOptions, Program } from "../../programs/index.ts";
 import type { VirtualCluster, VirtualPlatform } from "../../programs/index.ts";
 import { ScenarioError } from "../../scenario/scenario-text.ts";
+import type { Counted, Memory } from "./census.ts";
 import type { Setup } from "./setup.ts";
 
-/** What a voter remembers: in its process, or on a disk that later processes use. */
-export interface Memory {
-  isLost: boolean;
-  /** Whether it ends with its process. */
-  readonly isVolatile: boolean;
-}
-
-export interface Process {
+export interface Process extends Counted {
   readonly node: HearsayNode;
   readonly platform: VirtualPlatform;
-  readonly memory: Memory;
   isEnding: boolean;
   isOver: boolean;
   isWorker: boolean;
@@ -32,12 +25,20 @@ interface FleetPorts {
   readonly program: Program;
   /** A process has ended, or stands still. */
   stopped(process: Process): void;
+  closing(process: Process): void;
+  exited(process: Process, isCrash: boolean): void;
+  roleChanged(process: Process): void;
+  diskErased(memory: Memory): void;
 }
 
 const SEEDS = 3;
 /** Longer than a lease. */
 const PAUSE_MS = 7000;
-const ORDERLY = /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight)\b(?<!repair)/u;
+const ORDERLY = /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
+/** The faults that `repair` ends. */
+const PARTITIONS = /^(?:partition|bridge|ring|isolate|cut|coordinator isolate)\b/u;
+/** The commands that leave no fault of the network, a disk or the arbiter behind. */
+const TRANSIENT = /^(?:pause|repair|drift|skew|coordinator)\b/u;
 
 export class Fleet {
   /** By name, the processes that have not ended. */
@@ -49,7 +50,13 @@ export class Fleet {
   isRevived = false;
   wasLossy = false;
   /** Whether a wall clock has been stepped or has drifted. */
+  hasSkew = false;
+  /** Whether wall clocks differ by more than the manual allows. */
   hasWrongClock = false;
+  /** Whether new processes run an earlier release. */
+  startsOld = false;
+  #isPartitioned = false;
+  #hasLastingFault = false;
   readonly #setup: Setup;
   readonly #ports: FleetPorts;
   readonly #memories = new Map<string, Memory>();
@@ -76,6 +83,12 @@ export class Fleet {
     return [...this.running.values()].filter(({ isEnding }) => !isEnding);
   }
 
+  /** Whether a fault may be silencing a running process. */
+  get isDisturbed(): boolean {
+    const isStalled = [...this.running.values()].some(({ stalls }) => stalls > 0);
+    return isStalled || this.#isPartitioned || this.#hasLastingFault;
+  }
+
   begin(cluster: VirtualCluster, names: readonly string[]): void {
     this.#cluster = cluster;
     for (const name of this.#names) if (!names.includes(name)) this.#names.delete(name);
@@ -99,7 +112,7 @@ export class Fleet {
     const isVolatile = !this.#setup.hasDisks || this.#setup.policy === "all";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
-    const process = { node, platform, memory, ...states };
+    const process = { name: node.name, isOld: this.startsOld, node, platform, memory, ...states };
     this.#memories.set(node.name, process.memory);
     this.running.set(node.name, process);
     return process;
@@ -109,9 +122,8 @@ export class Fleet {
     const [verb = "", ...words] = line.split(" ");
     const names = words.filter((word) => /^[nx]\d+$/u.test(word));
     const last = words.at(-1) ?? "";
-    if (!ORDERLY.test(line)) this.isOrderly = false;
-    this.wasLossy ||= verb === "loss";
-    this.hasWrongClock ||= verb === "clock" || verb === "drift";
+    this.#note(line, verb);
+    if (verb === "upgrade") return void (this.startsOld = false);
     if (verb === "arbiter") return this.#breakArbiter(words[0], names, Number(last));
     if (verb === "coordinator") return this.#strikeCoordinator(last);
     if (verb === "add") return this.#launch(last);
@@ -123,6 +135,18 @@ export class Fleet {
     let isUsual = names.length === 0;
     for (const name of names) isUsual = !(await this.#befall(name, verb, last));
     if (isUsual) await usual();
+  }
+
+  #note(line: string, verb: string): void {
+    this.wasLossy ||= verb === "loss";
+    this.hasWrongClock ||= verb === "clock";
+    this.hasSkew ||= verb === "clock" || verb === "drift" || verb === "skew";
+    if (verb === "calm") this.#isPartitioned = this.#hasLastingFault = false;
+    if (ORDERLY.test(line)) return;
+    this.isOrderly = false;
+    if (line === "repair") this.#isPartitioned = false;
+    else if (PARTITIONS.test(line)) this.#isPartitioned = true;
+    else if (!TRANSIENT.test(line)) this.#hasLastingFault = true;
   }
 
   /** Returns whether the command is one of this file. */
@@ -143,6 +167,9 @@ export class Fleet {
         if (verb === "reinstall") this.#wipe(name);
         await this.#launch(name);
         return true;
+      case "skew":
+        this.cluster.stepClock(name, Number(last));
+        return true;
       case "retire":
         this.retired.add(name);
         return true;
@@ -161,7 +188,10 @@ export class Fleet {
 
   setTag(process: Process, tag: string, value: string): void {
     const { node, platform } = process;
-    if (tag === "role") process.isWorker = value === "worker";
+    if (tag === "role" && process.isWorker !== (value === "worker")) {
+      process.isWorker = !process.isWorker;
+      this.#ports.roleChanged(process);
+    }
     platform.setTimeout(() => {
       if (process.isEnding) return;
       const tags = Object.fromEntries(node.member(node.name)?.tags ?? []);
@@ -173,10 +203,11 @@ export class Fleet {
   #end(process: Process, how: "leave" | "stop" | "close"): void {
     const { node, platform } = process;
     process.isEnding = true;
+    this.#ports.closing(process);
     const end = async (): Promise<void> => {
       await node[how]().catch(() => {});
       await node.stop();
-      this.#bury(process);
+      this.#bury(process, false);
     };
     platform.setTimeout(() => void end(), 1);
   }
@@ -185,15 +216,16 @@ export class Fleet {
     const process = this.running.get(name);
     if (process === undefined) return;
     this.hasKilled ||= !process.isEnding;
-    this.#bury(process);
+    this.#bury(process, true);
     await this.cluster.kill(name);
   }
 
-  #bury(process: Process): void {
+  #bury(process: Process, isCrash: boolean): void {
     if (process.isOver) return;
     process.isOver = process.isEnding = true;
     process.memory.isLost ||= process.memory.isVolatile;
     this.running.delete(process.node.name);
+    this.#ports.exited(process, isCrash);
     this.#ports.stopped(process);
   }
 
@@ -227,8 +259,10 @@ export class Fleet {
 
   #wipe(name: string): void {
     const memory = this.#memories.get(name);
-    if (memory !== undefined) memory.isLost = true;
     this.cluster.disk(name).replace();
+    if (memory === undefined) return;
+    memory.isLost = true;
+    this.#ports.diskErased(memory);
   }
 
   #stall(process: Process, isSlow: boolean): void {

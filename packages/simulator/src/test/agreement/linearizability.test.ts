@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { firstIllegalCall, historyAt, jsonLinesOf } from "./linearizability.ts";
+import { firstIllegalCall, jsonLinesOf, secondTake } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
 
 type Row = [f: Call["f"], value: number, seen: number | null, from: number, to: number | null];
@@ -41,10 +41,30 @@ test("a lock has one holder, and its tokens grow", () => {
   expect(isRight(...first, ["acquire", 4, null, 0, 5])).toBe(false);
 });
 
-test("a history is cut at a time, and calls in flight then have no outcome", () => {
-  const calls = history(["add", 1, 1, 0, 1], ["add", 1, 1, 2, 5], ["add", 1, 1, 6, 7]);
-  expect(firstIllegalCall(historyAt(calls, 4))).toBeUndefined();
-  expect(firstIllegalCall(historyAt(calls, 5.5))).toBeDefined();
+const isRightWithLoss = (atMs: number, ...rows: Row[]): boolean => {
+  return firstIllegalCall(history(...rows), [{ fromMs: atMs, toMs: atMs }]) === undefined;
+};
+
+test("a loss excuses only a later call that misses an earlier update", () => {
+  const twice: Row[] = [["add", 1, 1, 1, 2], ["add", 1, 1, 4, 5]];
+  expect([0, 3, 6].map((atMs) => isRightWithLoss(atMs, ...twice))).toEqual([false, true, false]);
+  expect(isRightWithLoss(3, ...twice, ["add", 1, 1, 6, 7])).toBe(false);
+});
+
+test("a loss invents no value", () => {
+  expect(isRightWithLoss(3, ["update", 7, 0, 1, 2], ["latest", 0, 8, 4, 5])).toBe(false);
+  expect(isRightWithLoss(3, ["add", 1, 1, 1, 2], ["add", 1, 3, 4, 5])).toBe(false);
+});
+
+test("take may withhold only a value that is older than a loss, and then deletes nothing", () => {
+  const rows: Row[] = [["update", 7, 0, 1, 2], ["latest", 0, 7, 4, 5], ["take", 0, 0, 6, 7]];
+  expect([0, 3, 8].map((atMs) => isRightWithLoss(atMs, ...rows))).toEqual([false, true, false]);
+  expect(isRightWithLoss(3, ...rows, ["latest", 0, 0, 8, 9])).toBe(false);
+});
+
+test("a value that is taken twice is found", () => {
+  expect(secondTake(history(["take", 0, 7, 0, 1], ["take", 0, 7, 2, 3]))?.calledMs).toBe(2);
+  expect(secondTake(history(["take", 0, 0, 0, 1], ["take", 0, 0, 2, 3]))).toBeUndefined();
 });
 
 test("each key is judged alone, and a history is a line of JSON for each call", () => {

@@ -20,6 +20,17 @@ export interface Call {
   returnedMs: number | null;
 }
 
+/** At one moment of this period, each key may return to an earlier value. */
+interface Rollback {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+type Step = Call | (Pick<Call, "value" | "seen" | "calledMs" | "returnedMs"> & { f: "rollback" });
+
+/** The state after a rollback, until a call shows the value. */
+const UNKNOWN = Infinity;
+
 /** The state after a call; `undefined` if the call is not possible. A lock that is held has its token negated. */
 function after(state: number, { f, value, seen }: Call): number | undefined {
   if (f === "acquire") return state >= 0 && value > state ? -value : undefined;
@@ -30,37 +41,61 @@ function after(state: number, { f, value, seen }: Call): number | undefined {
   return seen === state ? value : undefined;
 }
 
+/** The same for the calls of one key, in a history with rollbacks. */
+function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
+  const predatesRollback = (value: number, { returnedMs }: Call): boolean => {
+    const begun = rollbacks.filter(({ fromMs }) => fromMs <= (returnedMs ?? Infinity));
+    const earlier = calls.filter(({ calledMs }) => begun.some(({ toMs }) => calledMs <= toMs));
+    const sum = earlier.reduce((all, one) => all + (one.f === "add" ? one.value : 0), 0);
+    return value <= sum || earlier.some((one) => one.f === "update" && one.value === value);
+  };
+  return (state: number, step: Step): number | undefined => {
+    if (step.f === "rollback") return UNKNOWN;
+    const { f, value, seen } = step;
+    // `take` withholds a value that a lost update may have taken, and deletes nothing.
+    const isEmpty = f === "take" && seen === 0;
+    if (isEmpty && (state === UNKNOWN || predatesRollback(state, step))) return state;
+    if (state !== UNKNOWN) return after(state, step);
+    if (f === "acquire") return -value;
+    if (seen === null) return state;
+    const found = f === "add" ? seen - value : seen;
+    // An `add` without an outcome may have counted since the rollback.
+    const doubtful = calls.filter((one) => one.f === "add" && one.returnedMs === null).length;
+    return predatesRollback(found - doubtful, step) ? after(found, step) : undefined;
+  };
+}
+
 /** The call at which the search got no further; `undefined` if the history is linearizable. */
-export function firstIllegalCall(history: readonly Call[]): Call | undefined {
+export function firstIllegalCall(
+  history: readonly Call[],
+  rollbacks: readonly Rollback[] = [],
+): Step | undefined {
+  const extra = rollbacks.map(({ fromMs, toMs }): Step => {
+    return { f: "rollback", value: 0, seen: null, calledMs: fromMs, returnedMs: toMs };
+  });
   for (const key of new Set(history.map((call) => call.key))) {
     const own = history.filter((call) => call.key === key);
-    const stuck = search(own.toSorted((a, b) => a.calledMs - b.calledMs));
+    const steps = [...own, ...extra].toSorted((a, b) => a.calledMs - b.calledMs);
+    const stuck = search(steps, modelOf(own, rollbacks));
     if (stuck !== undefined) return stuck;
   }
   return undefined;
 }
 
-/** The history as it was known at a time: later calls are missing, and those in flight have no outcome. */
-export function historyAt(history: readonly Call[], ms: number): Call[] {
-  const known = (call: Call): Call => {
-    if ((call.returnedMs ?? 0) < ms) return call;
-    return {
-      ...call,
-      seen: call.f === "add" || call.f === "take" ? null : call.seen,
-      returnedMs: null,
-    };
-  };
-  return history.filter(({ calledMs }) => calledMs <= ms).map(known);
+/** A call of `take` that got the same value as an earlier call. Every update must write a new value. */
+export function secondTake(history: readonly Call[]): Call | undefined {
+  const takes = history.filter(({ f, seen }) => f === "take" && (seen ?? 0) !== 0);
+  return takes.find((call) => call !== takes.find(({ seen }) => seen === call.seen));
 }
 
 export function jsonLinesOf(history: readonly Call[]): string {
   return history.map((call) => `${JSON.stringify(call)}\n`).join("");
 }
 
-function search(calls: readonly Call[]): Call | undefined {
+function search(calls: readonly Step[], model: ReturnType<typeof modelOf>): Step | undefined {
   const seen = new Set<string>();
   const stack = [{ state: 0, open: calls.map((_, i) => i) }];
-  let furthest: Call | undefined;
+  let furthest: Step | undefined;
   for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
     const { state, open } = top;
     const { next, due } = frontOf(calls, open);
@@ -72,10 +107,16 @@ function search(calls: readonly Call[]): Call | undefined {
     seen.add(name);
     // Equal calls without an outcome can stand in for each other.
     const tried = new Set<string>();
+    // So can rollbacks, of which the one that ends first is used first.
+    const [rollback] = next
+      .map((index) => calls[index] as Step)
+      .filter(({ f }) => f === "rollback")
+      .toSorted((a, b) => (a.returnedMs ?? 0) - (b.returnedMs ?? 0));
     for (const index of next) {
-      const call = calls[index] as Call;
+      const call = calls[index] as Step;
+      if (call.f === "rollback" && call !== rollback) continue;
       const kind = call.returnedMs === null ? `${call.f} ${call.value} ${call.seen}` : `${index}`;
-      const then = tried.has(kind) ? undefined : after(state, call);
+      const then = tried.has(kind) ? undefined : model(state, call);
       tried.add(kind);
       if (then !== undefined) stack.push({ state: then, open: open.filter((i) => i !== index) });
     }
@@ -84,11 +125,11 @@ function search(calls: readonly Call[]): Call | undefined {
 }
 
 /** The open call that returned first, and those that were made before then: one of them takes effect next. */
-function frontOf(calls: readonly Call[], open: readonly number[]) {
+function frontOf(calls: readonly Step[], open: readonly number[]) {
   const next: number[] = [];
-  let due: Call | undefined;
+  let due: Step | undefined;
   for (const index of open) {
-    const call = calls[index] as Call;
+    const call = calls[index] as Step;
     const dueMs = due?.returnedMs ?? Infinity;
     if (call.calledMs > dueMs) break;
     next.push(index);

@@ -8,6 +8,8 @@
  *     role n1 worker | idle,  weight n1 3
  *     arbiter down | slow 700 | lossy | cut n1 | mended
  *     coordinator isolate | pause | kill | restart       strikes the one that coordinates now
+ *     skew n1 40000                      steps a wall clock by so many ms, within what the manual allows
+ *     upgrade                            from now on, processes start with this release
  *     revive                             after the faults, all that are not retired run and meet
  *
  * @module
@@ -32,6 +34,8 @@ const PAUSES_MS = [0, 3, 10, 100, 500, 1000, 1600, 2500, 4000, 7000] as const;
 const MAX_DEPLOYED = 8;
 /** Two clocks then differ by less than a fifth, which agreement assumes. */
 const MAX_DRIFT_PERCENT = 8;
+/** All steps of a history together stay below the five minutes by which wall clocks may differ. */
+const SKEW_MS = 40_000;
 
 const pick = <T>(rng: Rng, all: readonly T[]): T => pickOne(all, rng);
 
@@ -127,6 +131,28 @@ const coordinator: Act = ({ rng, setup }) => {
   return [`coordinator ${pick(rng, ["isolate", "isolate", "pause", "kill", last])}`];
 };
 
+/**
+ * Silences the instances one after the other, so that a ring could drop one voter at a time. Then the instance that
+ * was reachable throughout crashes.
+ */
+const stagger: Act = (scene) => {
+  const { planned, rng } = scene;
+  if (planned.live.length < 2) return [];
+  // The oldest instance breaks ties.
+  const last = planned.one(rng.below(2) === 0 ? planned.live.slice(0, 1) : planned.live);
+  const others = planned.live.filter((name) => name !== last).slice(0, MAX_DEPLOYED);
+  const order = rng.below(2) === 0 ? others : others.toReversed();
+  const silenced = order.slice(rng.below(4) === 0 ? 1 : 0);
+  const gapMs = pick(rng, [2200, 2700, 3500, 7000]);
+  const aloneMs = pick(rng, [0, 3000, 6000]);
+  const lines = rng.below(3) === 0 ? [`skew ${last} ${pick(rng, [SKEW_MS, -SKEW_MS])}`] : [];
+  for (const [i, name] of silenced.entries()) {
+    const pause = `pause ${name} for ${(silenced.length - i) * gapMs + aloneMs + 100}ms`;
+    lines.push(rng.below(3) === 0 ? pause : `isolate ${name}`, `run ${gapMs}ms`);
+  }
+  return [...lines, `run ${aloneMs}ms`, ...end(scene, "kill", [last], rng.below(4) > 0), "repair"];
+};
+
 const usual = (name: string): Act => {
   const [fault] = trialFaults([name]);
   return ({ planned, rng }) => fault?.commands(planned, rng) ?? [];
@@ -185,10 +211,44 @@ const arbiter: Act = ({ planned, rng }) => {
   return [`arbiter ${pick(rng, ["down", "lossy", slow, cut])}`, ...mended];
 };
 
+/** Few faults, so that the guarantees apply in full: after many crashes, little is promised. */
+function staggeredPlanOf(scene: Scene): string[] {
+  const { rng, setup } = scene;
+  const before = rng.below(3) === 0 ? [...(FAULTS["end"] as Act)(scene), "run 2000ms"] : [];
+  const lines = [...before, ...stagger(scene)];
+  if (!mayStart(setup) || rng.below(3) > 0) return lines;
+  return [...lines, "run 8000ms", ...pick(rng, [stagger, deploy, FAULTS["restart"] as Act])(scene)];
+}
+
+/** Replaces the instances one by one, with pauses and partitions while both releases run. */
+export function upgradePlanOf(setup: Setup): string {
+  const rng = new Sfc32(setup.seed);
+  const planned = new PlannedNodes(setup.nodes, rng);
+  const scene = { planned, rng, setup };
+  const faults = [stagger, partition, FAULTS["pause"] as Act, () => ["coordinator isolate"]];
+  const lines = ["upgrade"];
+  for (const name of rng.below(2) === 0 ? planned.live : planned.live.toReversed()) {
+    if (!planned.live.includes(name)) continue;
+    const how = pick(rng, ["close", "close", "close", "kill"]);
+    if (rng.below(2) === 0) lines.push(...add(scene), "run 2000ms", ...end(scene, how, [name], true));
+    else lines.push(...end(scene, how, [name]), "run 1000ms", ...start(scene, name, 0));
+    lines.push("run 2500ms");
+    if (setup.isOrderly || !mayStart(setup) || rng.below(setup.nodes) > 1) continue;
+    lines.push(...pick(rng, faults)(scene), `run ${pick(rng, [2500, 8000])}ms`, "repair");
+  }
+  return afterBootstrap(scene, lines);
+}
+
+function afterBootstrap({ planned, setup }: Scene, lines: readonly string[]): string {
+  const first = `cluster ${planned.range} seed=${setup.seed}`;
+  return `${[first, "run 4000ms", ...lines, "calm", "revive"].join("\n")}\n`;
+}
+
 export function planOf(setup: Setup): string {
   const { seed, nodes, policy, isOrderly } = setup;
   const rng = new Sfc32(seed);
   const scene = { planned: new PlannedNodes(nodes, rng), rng, setup };
+  if (!isOrderly && seed % 5 < 2) return afterBootstrap(scene, staggeredPlanOf(scene));
   const steps = [deploy, scale, role, weight];
   const starts = new Set([deploy, scale, add, FAULTS["restart"]]);
   const swarm = [

@@ -9,7 +9,7 @@ export const POLICIES = ["majority", "arbiter", "oldest", "quorum", "all", "none
 export interface Setup {
   readonly seed: number;
   readonly nodes: number;
-  readonly policy: (typeof POLICIES)[number];
+  readonly policy: (typeof POLICIES)[number] | "listed-majority";
   /** Members that must run: more than half of the most that ever do, for a fixed quorum. */
   readonly least: number;
   /** On a slow network, more faults strike while a change is under way. */
@@ -28,7 +28,8 @@ const DRAWN = ["majority", "majority", "arbiter", ...POLICIES] as const;
 export function setupOf(seed: number, [fewest, most]: readonly [number, number]): Setup {
   const rng = new Sfc32(seed, 28);
   const nodes = fewest + Math.min(rng.below(most - fewest + 1), rng.below(most - fewest + 3));
-  const policy = DRAWN[seed % DRAWN.length] as Setup["policy"];
+  const isListed = seed % (2 * DRAWN.length) === DRAWN.lastIndexOf("majority");
+  const policy = isListed ? "listed-majority" : (DRAWN[seed % DRAWN.length] as Setup["policy"]);
   // A deployment runs one node more for a while.
   const least = policy === "quorum" ? ((nodes + 1) >> 1) + 1 : 1;
   const hasDisks = rng.below(2) === 0;

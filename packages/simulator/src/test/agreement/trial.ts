@@ -4,25 +4,27 @@
  *     during the faults   one actor, growing tokens, no tick twice, and never a `BUG:`
  *     after them          all work continues, by itself unless nothing can prove that the missing voters are gone; then a halt is
  *                         reported, and `forceLeave` ends it
- *     in the end          the calls are linearizable, and lost memory was reported
+ *     in the end          the calls are linearizable, no value was taken twice, and lost memory was reported
+ *
+ * The checkers use only what the test has done, and what the public API has answered.
  *
  * @module
  */
-import type { Group } from "../../../../hearsay/src/api/agreement/group.ts";
 import type { Ring } from "../../../../hearsay/src/api/index.ts";
 import type { Trial } from "../../campaign/index.ts";
 import type { NetworkOptions } from "../../network/network-options.ts";
-import type { Program, VirtualCluster } from "../../programs/index.ts";
+import type { MakeNode, Program, VirtualCluster } from "../../programs/index.ts";
 import { ScenarioError } from "../../scenario/scenario-text.ts";
 import { Actors, KEYS } from "./actors.ts";
 import type { Promised } from "./actors.ts";
+import { Census } from "./census.ts";
+import type { Loss } from "./census.ts";
 import { Fleet } from "./fleet.ts";
 import type { Process } from "./fleet.ts";
-import { firstIllegalCall, historyAt } from "./linearizability.ts";
+import { firstIllegalCall, secondTake } from "./linearizability.ts";
 import type { Call } from "./linearizability.ts";
-import { Memories } from "./memories.ts";
 import type { Setup } from "./setup.ts";
-import { MAP_GROUP, TICK_MS, work } from "./workload.ts";
+import { expectRefusal, MAP_GROUP, repeatCalls, TICK_MS, work } from "./workload.ts";
 import type { Workplace } from "./workload.ts";
 
 /** Counts of many histories, by name. */
@@ -30,7 +32,13 @@ export type Tally = Record<string, number>;
 
 interface Watched {
   readonly actors: Actors;
-  readonly memories: Memories;
+  readonly census: Census;
+  /** Whether only the instances with the role `worker` are members. */
+  readonly hasTags: boolean;
+  /** For each time that the ring has forgotten something, the losses that can explain it. */
+  readonly lapses: Loss[][];
+  /** Whether any node has reported `ERR_MEMORY_LOST`. */
+  isReported: boolean;
 }
 
 /** From the moment at which all nodes see each other. */
@@ -46,28 +54,55 @@ export class AgreementTrial implements Trial, Workplace {
   readonly calls: Call[] = [];
   readonly network: NetworkOptions;
   readonly revives = false;
+  readonly makeNode: MakeNode;
   readonly #tally: Tally;
   readonly #watched = new Map<string, Watched>();
-  readonly #rings = new Map<Process, Ring>();
-  readonly #groups = new Map<Process, Group[]>();
+  readonly #rings = new Map<Process, Map<string, Ring>>();
+  /** The losses after which a fencing token has fallen. */
+  readonly #tokenLosses = new Set<Loss>();
   /** Those that have reported a halt. */
   readonly #halted = new Set<Process>();
   #offence: string | undefined;
-  #isExcused = false;
+  /** The last time at which an instance of an earlier release was running. */
+  #oldUntilMs = -Infinity;
   #looks = 0;
 
-  constructor(setup: Setup, tally: Tally) {
+  /** @param makeOld creates the nodes until the command `upgrade` */
+  constructor(setup: Setup, tally: Tally, makeOld?: MakeNode) {
     this.setup = setup;
     this.network = { latencyMs: setup.latencyMs };
     this.#tally = tally;
-    this.fleet = new Fleet(setup, { program: this.program, stopped: (one) => this.#stopped(one) });
+    this.fleet = new Fleet(setup, {
+      program: this.program,
+      stopped: (process) => this.#stopped(process),
+      closing: (process) => {
+        for (const [ring, { census }] of this.#watched) {
+          census.leaving(process, ring === MAP_GROUP && setup.hasDisks);
+        }
+      },
+      exited: (process, isCrash) => {
+        for (const { census } of this.#watched.values()) census.exited(process, isCrash);
+      },
+      roleChanged: (process) => {
+        for (const { census, hasTags } of this.#watched.values()) {
+          if (hasTags) census[process.isWorker ? "started" : "leaving"](process);
+        }
+      },
+      diskErased: (memory) => {
+        for (const { census } of this.#watched.values()) census.diskErased(memory);
+      },
+    });
+    this.fleet.startsOld = makeOld !== undefined;
+    this.makeNode = (...given) => (this.fleet.startsOld ? makeOld?.(...given) : undefined);
+    const now = (): number => this.fleet.cluster.now();
     for (const ring of ["job", "work", ...(setup.hasMap ? ["hearsay.maps", MAP_GROUP] : [])]) {
-      const memories = new Memories(ring, setup, this.fleet);
-      const actors = new Actors((promised, words) => {
-        memories.review();
-        this.#judge(promised, memories, words);
+      this.#watched.set(ring, {
+        actors: new Actors(now, (...offence) => this.#judge(ring, ...offence)),
+        census: new Census(setup, now),
+        hasTags: ring === "job" || ring === "work",
+        lapses: [],
+        isReported: false,
       });
-      this.#watched.set(ring, { actors, memories });
     }
   }
 
@@ -86,23 +121,28 @@ export class AgreementTrial implements Trial, Workplace {
       if (code === "ERR_HALTED") this.#halted.add(process);
       if (code !== "ERR_MEMORY_LOST") return;
       this.#count("memoryLost");
-      for (const [ring, { memories }] of this.#watched) {
-        memories.isReported ||= error.message.includes(`ring ${ring} `);
+      for (const [ring, watched] of this.#watched) {
+        if (!error.message.includes(`ring ${ring} `)) continue;
+        watched.isReported = true;
+        watched.census.lossReported();
       }
     });
-    work(process, this);
+    for (const { census } of this.#watched.values()) census.started(process);
+    this.#rings.set(process, work(process, this));
+    this.#workOf(process).watch(() => this.#ask(process));
   };
 
-  readonly obey = (line: string, _: VirtualCluster, usual: () => Promise<void>): Promise<void> => {
-    this.#review();
-    return this.fleet.obey(line, usual);
+  readonly obey = async (line: string, _: VirtualCluster, usual: () => Promise<void>): Promise<void> => {
+    await this.fleet.obey(line, usual);
+    this.#noteFaults();
   };
 
   readonly always = (): void => {
+    this.#noteFaults();
     // A node is also asked at each change that it reports. Asking all costs the square of their number.
     if (this.#looks++ % Math.ceil(this.setup.nodes / 10) === 0) {
-      this.#review();
-      for (const [process, ring] of this.#rings) this.#ask(process, ring);
+      for (const process of this.fleet.running.values()) this.#ask(process);
+      this.#noteService();
     }
     for (const { actors } of this.#watched.values()) actors.reviewTurns();
     if (this.#offence !== undefined) throw new Error(this.#offence);
@@ -115,55 +155,80 @@ export class AgreementTrial implements Trial, Workplace {
     const lacking = setup.least - (fleet.running.size - idle.length);
     for (const one of idle.slice(0, Math.max(0, lacking))) fleet.setTag(one, "role", "worker");
     if ((await this.#recover(cluster)) !== undefined) await this.#forceLeave(cluster);
-    this.#checkCalls();
-    for (const [ring, { memories }] of this.#watched) {
-      const silent = memories.silentSurvivor?.node.name;
-      if (silent !== undefined) this.#offend(`${silent} reports no lost memory of ${ring}`);
-    }
+    const last = fleet.staying.findLast(({ isWorker }) => isWorker) as Process;
+    await repeatCalls(last, this.#workOf(last), this);
+    this.#checkLocks();
+    if (setup.hasMap) this.#checkMap();
+    if (setup.policy !== "all") this.#checkReports();
     this.always();
-    const losses = [...this.#watched.values()].flatMap(({ memories }) => memories.loss ?? []);
-    for (const excuse of new Set(losses.map((loss) => loss.excuse))) this.#count(excuse);
-    if (setup.policy !== "all") this.#count(this.#isExcused ? "excused" : "judged");
+    const watched = [...this.#watched.values()];
+    const causes = watched.flatMap(({ census }) => census.losses.map(({ cause }) => cause));
+    for (const cause of new Set(causes)) this.#count(cause);
+    const isExcused = watched.some(({ lapses }) => lapses.length > 0);
+    if (setup.policy !== "all") this.#count(isExcused ? "excused" : "judged");
+    for (const { f, returnedMs } of this.calls) this.#count(returnedMs === null ? "unknown" : f);
     this.#count("histories");
     this.#count("ticks", this.actorsOf("work").ticks.size);
   };
 
   readonly actorsOf = (ring: string): Actors => (this.#watched.get(ring) as Watched).actors;
 
-  opened(process: Process, group: Group, ring?: Ring): void {
-    this.#watched.get(group.name)?.memories.follow(process, () => group.state);
-    this.#groups.set(process, [...(this.#groups.get(process) ?? []), group]);
-    if (ring === undefined) return;
-    this.#rings.set(process, ring);
-    ring.watch(() => this.#ask(process, ring));
+  readonly served = (process: Process, calledMs: number): void => {
+    this.#watched.get(MAP_GROUP)?.census.served(process, calledMs);
+  };
+
+  #workOf(process: Process): Ring {
+    return this.#rings.get(process)?.get("work") as Ring;
   }
 
-  /** A promise was broken: that fails the history, unless the ring has lost its memory. */
-  #judge(promised: Promised, memories: Memories, words: string): void {
-    const { policy } = this.setup;
+  /** A promise was broken: that fails the history, unless a loss since `sinceMs` excuses it. */
+  #judge(ring: string, promised: Promised, words: string, sinceMs = Infinity): void {
+    const { fleet, setup } = this;
     // Without a policy, every side of a partition continues.
-    if (policy === "all" && !this.fleet.isOrderly) return;
-    // After a loss, tokens continue from the wall clock or from the arbiter's record.
-    const needsMemory =
-      promised === "memory" ||
-      (promised === "token" && policy !== "arbiter" && this.fleet.hasWrongClock);
-    if (!needsMemory || memories.loss === undefined) return this.#offend(words);
-    this.#isExcused = memories.isEvident = true;
+    if (setup.policy === "all" && !fleet.isOrderly) return;
+    // An arbiter stores the tokens and the ticks.
+    if (promised === "lease" || setup.policy === "arbiter") return this.#offend(words);
+    const { census, lapses } = this.#watched.get(ring) as Watched;
+    const losses = census
+      .lossesBetween(sinceMs, fleet.cluster.now())
+      .filter((loss) => promised === "memory" || this.#mayLowerTokens(loss));
+    if (losses.length === 0) return this.#offend(words);
+    lapses.push(losses);
+    if (promised === "token" && ring === "work") for (const loss of losses) this.#tokenLosses.add(loss);
+  }
+
+  /** Without a survivor, and in earlier releases, tokens continue from the wall clock. */
+  #mayLowerTokens({ survivors, fromMs }: Loss): boolean {
+    const followsClock = survivors.size === 0 || fromMs <= this.#oldUntilMs;
+    return followsClock ? this.fleet.hasSkew : this.fleet.hasWrongClock;
   }
 
   /** Under `all`, keys follow gossip, and two own one for a moment. */
-  #ask(process: Process, ring: Ring): void {
-    if (this.setup.policy !== "all") this.actorsOf("work").ask(process, ring);
+  #ask(process: Process): void {
+    if (this.setup.policy !== "all") this.actorsOf("work").ask(process, this.#workOf(process));
   }
 
   #stopped(process: Process): void {
-    this.#review();
-    if (process.isOver) this.#rings.delete(process);
+    if (process.isOld) this.#oldUntilMs = this.fleet.cluster.now();
     for (const turn of this.actorsOf("work").turns) if (turn.process === process) turn.stopped?.();
   }
 
-  #review(): void {
-    for (const { memories } of this.#watched.values()) memories.review();
+  #noteFaults(): void {
+    const { running, cluster, isDisturbed } = this.fleet;
+    if ([...running.values()].some(({ isOld }) => isOld)) this.#oldUntilMs = cluster.now();
+    if (isDisturbed) for (const { census } of this.#watched.values()) census.disturbed();
+  }
+
+  /** A ring serves an instance if it names the owner of a key. */
+  #noteService(): void {
+    const { staying, running, cluster } = this.fleet;
+    for (const [name, { census }] of this.#watched) {
+      for (const process of staying) {
+        const ring = this.#rings.get(process)?.get(name);
+        if (ring !== undefined && namesOwner(ring)) census.served(process, cluster.now());
+      }
+      if (staying.length === running.size) census.advance();
+    }
   }
 
   /** Returns what still lacks. */
@@ -178,15 +243,10 @@ export class AgreementTrial implements Trial, Workplace {
     return lack;
   }
 
+  /** What an operator is told. A halt can fail a history, but never excuses one. */
   #halts() {
     return this.fleet.staying.flatMap((process) => {
-      const halted = this.#groups.get(process)?.filter(({ isHalted }) => isHalted) ?? [];
-      return halted.map(({ name, halt: { words, missing } }) => ({
-        process,
-        name,
-        words,
-        missing,
-      }));
+      return process.node.rings().flatMap(({ name, halt }) => (halt ? { ...halt, process, name } : []));
     });
   }
 
@@ -196,7 +256,7 @@ export class AgreementTrial implements Trial, Workplace {
     if (halt !== undefined) return `${halt.name} halts at ${halt.process.node.name}: ${halt.words}`;
     const runners = this.actorsOf("job").turns.size;
     if (runners !== 1) return `the job has ${runners} runners`;
-    const rings = [...this.#rings.values()];
+    const rings = fleet.staying.map((process) => this.#workOf(process));
     const owners = (key: string): number => {
       if (setup.policy !== "all") return this.actorsOf("work").ownersOf(key);
       return rings.filter((ring) => ring.isMine(key)).length;
@@ -222,15 +282,15 @@ export class AgreementTrial implements Trial, Workplace {
     const isGraceful = fleet.isOrderly && !fleet.hasKilled;
     const isOwed = isAutomatic || hasProof || isGraceful || halts().length === 0;
     for (const { process, name } of halts()) {
-      const { memories } = this.#watched.get(name) as Watched;
-      if (memories.hasSurvived) throw new Error(`a quorum has survived, but ${lack}`);
+      const { census } = this.#watched.get(name) as Watched;
+      if (census.hasQuorum(fleet.staying)) throw new Error(`a quorum has survived, but ${lack}`);
       if (!this.#halted.has(process))
         throw new Error(`${process.node.name} reports no halt: ${lack}`);
     }
     if (isOwed) throw new Error(`no operator should be needed, but ${lack}`);
     this.#count("forced");
     // What the removed members alone knew is lost.
-    for (const { name } of halts()) this.#watched.get(name)?.memories.lose("majorityLost");
+    for (const { name } of halts()) this.#watched.get(name)?.census.forced();
     const removed = new Set<string>();
     // Two views may be in force, and a halt names the members of one.
     for (let round = 0; round < 3 && halts().length > 0; round++) {
@@ -246,24 +306,34 @@ export class AgreementTrial implements Trial, Workplace {
     if (rest !== undefined) throw new Error(`after forceLeave of ${[...removed].join()}, ${rest}`);
   }
 
-  #checkCalls(): void {
-    for (const [ring, promised, kinds] of [
-      ["work", "token", ["acquire", "release"]],
-      [MAP_GROUP, "memory", ["add", "update", "take", "latest"]],
-    ] as const) {
-      const memories = this.#watched.get(ring)?.memories;
-      if (memories === undefined) continue;
-      const calls = this.calls.filter(({ f }) => kinds.some((kind) => kind === f));
-      const illegal = firstIllegalCall(calls);
-      if (illegal !== undefined) {
-        const words = `not linearizable: ${JSON.stringify(illegal)}`;
-        // A loss excuses nothing that happened before it.
-        const isEarlier =
-          firstIllegalCall(historyAt(calls, memories.loss?.atMs ?? 0)) !== undefined;
-        if (isEarlier) this.#offend(words);
-        else this.#judge(promised, memories, words);
-      }
-      for (const { f, returnedMs } of calls) this.#count(returnedMs === null ? "unknown" : f);
+  #checkLocks(): void {
+    this.#checkOrder(this.calls.filter(isOfLock), [...this.#tokenLosses]);
+  }
+
+  #checkMap(): void {
+    const { census, lapses } = this.#watched.get(MAP_GROUP) as Watched;
+    const calls = this.calls.filter((call) => !isOfLock(call));
+    if (firstIllegalCall(calls) === undefined) return;
+    this.#checkOrder(calls, census.losses);
+    lapses.push(census.losses);
+    // In earlier releases, a loss could undo a `take`.
+    const early = census.lossesBetween(0, this.#oldUntilMs);
+    const twice = secondTake(calls.filter((call) => early.every(({ toMs }) => toMs < call.calledMs)));
+    if (twice !== undefined) this.#offend(`taken twice: ${JSON.stringify(twice)}`);
+  }
+
+  #checkOrder(calls: readonly Call[], losses: readonly Loss[]): void {
+    const illegal = firstIllegalCall(calls, losses);
+    if (illegal === undefined) return;
+    const times = losses.map(({ toMs }) => `${Math.round(toMs)} ms`).join(", ") || "none";
+    this.#offend(`not linearizable: ${JSON.stringify(illegal)}; losses: ${times}`);
+  }
+
+  /** A loss that had an effect must be reported, if an instance has survived it. */
+  #checkReports(): void {
+    for (const [ring, { lapses, isReported }] of this.#watched) {
+      const [silent] = isReported ? [] : lapses.flatMap(([first]) => Array.from(first?.survivors ?? []));
+      if (silent !== undefined) this.#offend(`${silent.name} reports no lost memory of ${ring}`);
     }
   }
 
@@ -273,5 +343,19 @@ export class AgreementTrial implements Trial, Workplace {
 
   #count(name: string, count = 1): void {
     this.#tally[name] = (this.#tally[name] ?? 0) + count;
+  }
+}
+
+function isOfLock({ f }: Call): boolean {
+  return f === "acquire" || f === "release";
+}
+
+function namesOwner(ring: Ring): boolean {
+  try {
+    ring.owner("key");
+    return true;
+  } catch (error) {
+    expectRefusal(error);
+    return false;
   }
 }

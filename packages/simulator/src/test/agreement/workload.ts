@@ -2,9 +2,6 @@
  * What each node of a history of agreement does: a job, keys, ticks, locks, `add`, `update`, `take` and `latest`.
  * @module
  */
-import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { Group } from "../../../../hearsay/src/api/agreement/group.ts";
-import { Groups } from "../../../../hearsay/src/api/agreement/groups.ts";
 import type { Ring, RingPolicy, SingleRun } from "../../../../hearsay/src/api/index.ts";
 import { GROUP_PREFIX } from "../../../../hearsay/src/protocols/maps/updates/index.ts";
 import type { Actors, Turn } from "./actors.ts";
@@ -20,10 +17,15 @@ export interface Workplace {
   readonly fleet: Fleet;
   readonly calls: Call[];
   actorsOf(ring: "job" | "work"): Actors;
-  opened(process: Process, group: Group, ring?: Ring): void;
+  /** A call of the map has succeeded. */
+  served(process: Process, calledMs: number): void;
 }
 
 export const TICK_MS = 2000;
+/** The default of `ttlMs`. */
+const TICK_TTL_MS = 300_000;
+/** One-time tokens wait in a queue of this length, so that faults strike between their `update` and their `take`. */
+const WAITING_TOKENS = 2;
 /** Nodes that ask for locks and numbers at one time, whatever the size of the cluster. */
 const CALLERS = 2;
 /** So many read that the leader nearly always has a read lease. */
@@ -32,7 +34,8 @@ const READERS = 6;
 const WIND_DOWN_MS = 80;
 const TAGS = { role: "worker" };
 
-export function work(process: Process, place: Workplace): void {
+/** Returns the rings that it has opened, by name. */
+export function work(process: Process, place: Workplace): Map<string, Ring> {
   const { node, platform } = process;
   const { setup, fleet } = place;
   const policy: RingPolicy =
@@ -43,40 +46,37 @@ export function work(process: Process, place: Workplace): void {
         : setup.policy;
   const rebalance = setup.seed % 4 === 0;
   node.single("job", (run) => runJob(process, run, place), { policy, tags: TAGS, rebalance });
-  place.opened(process, node.ring("job").group);
   const ring = node.ring("work", { policy, tags: TAGS, weightTag: "weight" });
-  place.opened(process, ring.group, ring);
+  const rings = new Map([["job", node.ring("job")], ["work", ring]]);
   void runTicks(process, ring, place);
   if (policy !== "all") void repeat(process, place, () => takeLock(process, place));
-  if (!setup.hasMap) return;
-  place.opened(process, node.ring("hearsay.maps", { policy }).group);
-  place.opened(
-    process,
-    groupOf(() => node.map("numbers")),
-  );
+  if (!setup.hasMap) return rings;
+  rings.set("hearsay.maps", node.ring("hearsay.maps", { policy }));
+  node.map("numbers");
   void repeat(process, place, () => changeNumber(process, place));
   void repeat(process, place, () => readNumber(process, place), READERS);
+  return rings;
 }
 
-/** The group that a call opens. A map does not show its own. */
-function groupOf(act: () => unknown): Group {
-  const { open } = Groups.prototype;
-  let group: Group | undefined;
-  Groups.prototype.open = function (...given) {
-    return (group = open.apply(this, given));
-  };
-  try {
-    act();
-  } finally {
-    Groups.prototype.open = open;
-  }
-  if (group?.name !== MAP_GROUP) throw new Error("the map has opened no group");
-  return group;
+/** Repeats every recent tick and every `take` of a token, so that nothing is forgotten unnoticed. */
+export async function repeatCalls(process: Process, ring: Ring, place: Workplace): Promise<void> {
+  const actors = place.actorsOf("work");
+  const sinceMs = place.fleet.cluster.now() - TICK_TTL_MS;
+  const ticks = [...actors.ticks.keys()].filter((tick) => tick * TICK_MS > sinceMs);
+  await Promise.all([
+    ...ticks.map(async (tick) => (await ring.once(`t${tick}`)) && actors.tick(tick, process.name)),
+    ...tokensOf(place.calls, "update").map((key) => change(process, place, "take", key)),
+    ...(place.setup.hasMap ? ["add-a", "add-b"] : []).map((key) => change(process, place, "add", key)),
+  ]);
+}
+
+function tokensOf(calls: readonly Call[], f: Call["f"]): string[] {
+  return calls.filter((call) => call.f === f && call.key.startsWith("token")).map(({ key }) => key);
 }
 
 async function runJob(process: Process, { signal, token }: SingleRun, place: Workplace) {
   const actors = place.actorsOf("job");
-  const turn = { what: "the job", process, token };
+  const turn = { what: "the job", process, token, beganMs: place.fleet.cluster.now() };
   if (process.isOver) return;
   actors.begin(turn);
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
@@ -128,7 +128,7 @@ async function takeLock(process: Process, { fleet: { cluster }, calls, actorsOf 
       release = { ...call, f: "release", calledMs: cluster.now(), returnedMs: null };
       calls.push(release);
     };
-    const turn: Turn = { what: key, process, token, stopped };
+    const turn: Turn = { what: key, process, token, beganMs: cluster.now(), stopped };
     actorsOf("work").begin(turn);
     if (process.stalls > 0) stopped();
     await new Promise<unknown>((resolve) => {
@@ -142,12 +142,23 @@ async function takeLock(process: Process, { fleet: { cluster }, calls, actorsOf 
   await node.lock(key, hold, { ring: "work", timeoutMs: 8000 }).catch(expectRefusal);
 }
 
-async function changeNumber(process: Process, { setup, fleet: { cluster }, calls }: Workplace) {
-  const { node, platform } = process;
-  const map = node.map<number>("numbers");
+function changeNumber(process: Process, place: Workplace): Promise<void> {
+  const { platform } = process;
   const draw = platform.random();
-  const f = draw < 0.5 ? "add" : draw < 0.8 || setup.policy === "all" ? "update" : "take";
-  const key = `${f === "add" ? "add" : "update"}-${platform.random() < 0.7 ? "a" : "b"}`;
+  const suffix = platform.random() < 0.7 ? "a" : "b";
+  if (draw < 0.35) return change(process, place, "add", `add-${suffix}`);
+  if (draw < 0.65) return change(process, place, draw < 0.55 ? "update" : "take", `update-${suffix}`);
+  const taken = new Set(tokensOf(place.calls, "take"));
+  const key = tokensOf(place.calls, "update").filter((one) => !taken.has(one)).at(-WAITING_TOKENS);
+  if (key !== undefined) return change(process, place, "take", key);
+  return change(process, place, "update", `token-${place.calls.length}`);
+}
+
+async function change(process: Process, place: Workplace, f: Call["f"], key: string) {
+  const { node, platform } = process;
+  const { calls } = place;
+  const { cluster } = place.fleet;
+  const map = node.map<number>("numbers");
   const value = f === "add" ? 1 : 1 + Math.floor(platform.random() * 1e9);
   const times = { calledMs: cluster.now(), returnedMs: null };
   const call: Call = { key, process: node.name, f, value, seen: null, ...times };
@@ -157,6 +168,7 @@ async function changeNumber(process: Process, { setup, fleet: { cluster }, calls
     else if (f === "take") call.seen = (await map.take(key)) ?? 0;
     else await map.update(key, (old) => ((call.seen = old ?? 0), value));
     call.returnedMs = cluster.now();
+    place.served(process, call.calledMs);
   } catch (error) {
     expectRefusal(error);
     const isRefused = (error as { mayHaveRun?: boolean }).mayHaveRun === false;
@@ -165,13 +177,19 @@ async function changeNumber(process: Process, { setup, fleet: { cluster }, calls
 }
 
 /** A read that fails has no effect, so the history leaves it out. */
-async function readNumber({ node, platform }: Process, { fleet: { cluster }, calls }: Workplace) {
+async function readNumber(process: Process, { fleet: { cluster }, calls, served }: Workplace) {
+  const { node, platform } = process;
   const key = platform.random() < 0.5 ? "add-a" : "update-a";
   const call = { key, process: node.name, f: "latest", value: 0, calledMs: cluster.now() } as const;
-  const record = (seen = 0): void => void calls.push({ ...call, seen, returnedMs: cluster.now() });
+  const record = (seen = 0): void => {
+calls.push({ ...call, seen, returnedMs: cluster.now() });
+served(process, call.calledMs);
+};
   await node.map<number>("numbers").latest(key).then(record, expectRefusal);
 }
 
-function expectRefusal(error: unknown): void {
-  if (!(error instanceof HearsayError) || error.code === "ERR_OPTION") throw error;
+/** Goes by the code, because each release has its own class of errors. */
+export function expectRefusal(error: unknown): void {
+  const { code } = error as { code?: string };
+  if (code === undefined || code === "ERR_OPTION") throw error;
 }

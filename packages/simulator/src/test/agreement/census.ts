@@ -1,0 +1,220 @@
+/**
+ * Counts the instances of one ring that the test has started, closed and killed, and derives what the ring's policy
+ * guarantees. It asks no node who votes.
+ * @see docs/decisions/0063-checkers-judge-from-outside.md
+ * @module
+ */
+import type { Setup } from "./setup.ts";
+
+/** What a voter remembers: in its process, or on a disk that later processes use. */
+export interface Memory {
+  isLost: boolean;
+  /** Whether it ends with its process. */
+  readonly isVolatile: boolean;
+}
+
+export interface Counted {
+  readonly name: string;
+  readonly memory: Memory;
+  /** Whether it runs an earlier release, in which silence can reduce the voters to one. */
+  readonly isOld: boolean;
+}
+
+/** At one moment of this period, the ring may forget what it has acknowledged until then. */
+export interface Loss {
+  readonly cause: "majorityLost" | "allGone";
+  readonly fromMs: number;
+  toMs: number;
+  /** The instances that certainly had the ring's state, and have stayed in the ring since. */
+  readonly survivors: Set<Counted>;
+}
+
+/** After a crash or a fault, an instance can serve this long under an old lease. */
+const LEASES_END_MS = 6500;
+/** An instance can serve just before it votes. */
+const ADMISSION_MS = 700;
+/** An acknowledgement can arrive after its sender has crashed. */
+const IN_FLIGHT_MS = 100;
+
+export class Census {
+  readonly losses: Loss[] = [];
+  readonly #setup: Pick<Setup, "policy" | "least">;
+  readonly #now: () => number;
+  /** The instances in the ring, with the start of their last successful call. */
+  readonly #present = new Map<Counted, number>();
+  /** The memories that have the ring's state. */
+  readonly #keepers = new Set<Memory>();
+  /** Disks that were offline while new instances could bootstrap a second ring. */
+  readonly #bypassed = new Set<Memory>();
+  /** The instances of the last steady state. The fields below describe what has happened since. */
+  #steady = new Set<Counted>();
+  #departures: { readonly instance: Counted; isCrash: boolean }[] = [];
+  #disturbedAt: number | undefined;
+  /** Losses by a leave whose end the test cannot see. */
+  #open: Loss[] = [];
+  #quietAt = 0;
+  #steadyAt = Infinity;
+  /** Crashed instances that may still count as voters, because no instance has taken their place. */
+  #unreplaced: Counted[] = [];
+
+  constructor(setup: Pick<Setup, "policy" | "least">, now: () => number) {
+    this.#setup = setup;
+    this.#now = now;
+  }
+
+  started(instance: Counted): void {
+    this.#present.set(instance, -Infinity);
+    this.#unsettle(0);
+    if (this.#bypassed.delete(instance.memory)) this.#lose("allGone");
+    else this.#checkAllGone();
+  }
+
+  /** A call that needs the ring has succeeded on an instance. */
+  served(instance: Counted, calledMs: number): void {
+    if (!this.#present.has(instance)) return;
+    this.#present.set(instance, calledMs);
+    this.#keepers.add(instance.memory);
+  }
+
+  /** Called for as long as an instance is paused, or the network, a disk or the arbiter has a fault. */
+  disturbed(): void {
+    this.#disturbedAt ??= this.#now();
+    this.#unsettle(LEASES_END_MS);
+  }
+
+  /** An instance leaves the ring. Unless `exited` follows, its process continues. */
+  leaving(instance: Counted, keepsState = false): void {
+    if (!this.#depart(instance)) return;
+    if (!keepsState) this.#keepers.delete(instance.memory);
+    const known = this.losses.length;
+    this.#count();
+    this.#open.push(...this.losses.slice(known));
+  }
+
+  exited(instance: Counted, isCrash: boolean): void {
+    this.#depart(instance);
+    const departure = this.#departures.findLast((one) => one.instance === instance);
+    if (departure === undefined) return;
+    departure.isCrash = isCrash;
+    if (isCrash) this.#unsettle(LEASES_END_MS);
+    this.#count();
+    this.#extendOpenLosses();
+    this.#open = [];
+  }
+
+  diskErased(memory: Memory): void {
+    if (this.#departures.some(({ instance }) => instance.memory === memory)) this.#count();
+  }
+
+  /** An operator has given up the missing majority. */
+  forced(): void {
+    this.#lose("majorityLost");
+  }
+
+  /** An arbiter stores no data, so during a fault it can pass the ring to an instance that lacks updates. */
+  lossReported(): void {
+    if (this.#setup.policy !== "arbiter" || this.#disturbedAt === undefined) return;
+    this.#lose("majorityLost", this.#disturbedAt);
+  }
+
+  /** Starts a new count when every instance has served in a period without faults and changes. */
+  advance(): void {
+    const now = this.#now();
+    this.#extendOpenLosses();
+    const calls = [...this.#present.values()];
+    if (calls.length === 0 || calls.some((calledMs) => calledMs < this.#quietAt)) return;
+    this.#steadyAt = Math.min(this.#steadyAt, now + ADMISSION_MS);
+    if (now < this.#steadyAt) return;
+    this.#unreplaced = calls.length < 3 ? this.#missing : [];
+    this.#steady = new Set(this.#present.keys());
+    this.#departures = [];
+    this.#open = [];
+    this.#disturbedAt = undefined;
+  }
+
+  /** The losses that can make a call at `seenMs` miss what was acknowledged at `acknowledgedMs`. */
+  lossesBetween(acknowledgedMs: number, seenMs: number): Loss[] {
+    return this.losses.filter(({ fromMs, toMs }) => acknowledgedMs <= toMs && fromMs <= seenMs);
+  }
+
+  /** Whether the ring must continue without an operator, once the given instances reach each other. */
+  hasQuorum(running: readonly Counted[]): boolean {
+    const missing = this.#missing.filter((one) => running.every((it) => it.memory !== one.memory));
+    if (missing.every(({ name }) => running.some((one) => one.name === name))) return true;
+    if (this.#setup.policy === "none" || this.#unreplaced.length > 0) return false;
+    return !this.#mayBeQuorum(missing.length);
+  }
+
+  /** During a fault, the others may not hear of a graceful leave. */
+  get #vanished(): Counted[] {
+    return this.#departures
+      .filter(({ isCrash }) => isCrash || this.#disturbedAt !== undefined)
+      .map(({ instance }) => instance);
+  }
+
+  get #missing(): Counted[] {
+    return [...this.#unreplaced, ...this.#vanished];
+  }
+
+  #depart(instance: Counted): boolean {
+    if (!this.#present.delete(instance)) return false;
+    this.#departures.push({ instance, isCrash: false });
+    for (const { survivors } of this.losses) survivors.delete(instance);
+    this.#unsettle(0);
+    return true;
+  }
+
+  #count(): void {
+    if (this.#checkAllGone()) return;
+    const lost = this.#vanished.filter(({ memory }) => !this.#hasState(memory));
+    if (this.#mayBeQuorum(lost.length)) this.#lose("majorityLost");
+  }
+
+  #hasState(memory: Memory): boolean {
+    return !memory.isLost && this.#keepers.has(memory);
+  }
+
+  /** The disks of earlier instances do not help new instances that run without them. */
+  #checkAllGone(): boolean {
+    const present = [...this.#present.keys()].map(({ memory }) => memory);
+    const memories = present.length > 0 ? present : [...this.#keepers];
+    if (this.#departures.length === 0 || memories.some((one) => this.#hasState(one))) return false;
+    for (const memory of this.#keepers) this.#bypassed.add(memory);
+    this.#lose("allGone");
+    return true;
+  }
+
+  /** Whether so many of the departed instances may have been a quorum, after the other departures. */
+  #mayBeQuorum(count: number): boolean {
+    if (count === 0) return false;
+    const voters = this.#fewestVoters - (this.#departures.length - count);
+    const { policy } = this.#setup;
+    if (policy === "none" || policy === "arbiter") return count >= voters;
+    return 2 * count >= voters || (policy === "oldest" && count >= 2);
+  }
+
+  /** How far silence alone may have reduced the voters. */
+  get #fewestVoters(): number {
+    const { policy, least } = this.#setup;
+    const { size } = this.#steady;
+    if (this.#disturbedAt === undefined || policy === "none") return size;
+    const isMajority = policy === "majority" || policy === "listed-majority";
+    const isUpgraded = [...this.#steady].every(({ isOld }) => !isOld);
+    return Math.min(size, isMajority && isUpgraded ? 3 : least);
+  }
+
+  #lose(cause: Loss["cause"], fromMs = this.#now()): void {
+    const stayed = (one: Counted) => this.#departures.every(({ instance }) => instance !== one);
+    const survivors = new Set([...this.#steady].filter(stayed));
+    this.losses.push({ cause, fromMs, toMs: this.#now() + IN_FLIGHT_MS, survivors });
+  }
+
+  #extendOpenLosses(): void {
+    for (const loss of this.#open) loss.toMs = this.#now() + IN_FLIGHT_MS;
+  }
+
+  #unsettle(forMs: number): void {
+    this.#quietAt = Math.max(this.#quietAt, this.#now() + forMs);
+    this.#steadyAt = Infinity;
+  }
+}
