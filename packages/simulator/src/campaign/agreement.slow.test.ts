@@ -284,7 +284,7 @@ describe("a planted fault is found:", () => {
   test("a token falls in a recovery with a survivor and a small clock skew", async () => {
     let drop = 0;
     changeEvents((event) => {
-      if (event.type === "memoryLost") drop = 1e12;
+      if (event.type === "ringMemoryLost") drop = 1e12;
       return event.type === "claimGranted" ? { ...event, token: event.token - drop } : event;
     });
     expect(await verdict(["skew n1 1000", ...TWO_DIE], { hasList: true })).toContain("has not grown");
@@ -294,7 +294,7 @@ describe("a planted fault is found:", () => {
     const { take } = ReplicatedMap.prototype;
     const taken = new Map<string, unknown>();
     let isLost = false;
-    changeEvents((event) => ((isLost ||= event.type === "memoryLost"), event));
+    changeEvents((event) => ((isLost ||= event.type === "ringMemoryLost"), event));
     vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(async function (this: ReplicatedMap, key) {
       const value = await take.call(this, key);
       if (!isLost && key.startsWith("token")) taken.set(key, value);

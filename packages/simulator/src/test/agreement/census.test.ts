@@ -39,7 +39,7 @@ test.each([
   ["majority", 5, "fault kill kill", true, false],
   ["majority", 5, "fault serve kill kill", false, true],
   ["listed-majority", 3, "fault kill", false, true],
-  ["quorum", 4, "fault kill", false, true],
+  ["quorum", 4, "fault kill", false, false],
   ["oldest", 3, "kill", false, true],
   ["oldest", 3, "fault kill", true, false],
   ["none", 3, "fault kill kill", false, false],

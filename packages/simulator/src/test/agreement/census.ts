@@ -142,6 +142,8 @@ export class Census {
     const missing = this.#missing.filter((one) => running.every((it) => it.memory !== one.memory));
     if (missing.every(({ name }) => running.some((one) => one.name === name))) return true;
     if (this.#setup.policy === "none" || this.#unreplaced.length > 0) return false;
+    // A fixed quorum counts members, and silence can leave fewer voters.
+    if (this.#setup.policy === "quorum" && this.#disturbedAt !== undefined) return false;
     return !this.#mayBeQuorum(missing.length);
   }
 
