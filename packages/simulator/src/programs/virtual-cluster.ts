@@ -611,7 +611,10 @@ export class VirtualCluster {
     ports: Ports,
   ): HearsayNode {
     return runIn(globals, () => {
-      const node = this.#makeNode?.(options, ports) ?? new HearsayNode(resolved, ports);
+      // A node of another release needs the virtual provider too.
+      const { discovery } = resolved;
+      const given = typeof options.discovery === "string" ? { ...options, discovery } : options;
+      const node = this.#makeNode?.(given, ports) ?? new HearsayNode(resolved, ports);
       if (globals !== undefined) bindTo(globals, node);
       return node;
     });
