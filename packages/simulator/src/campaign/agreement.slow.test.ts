@@ -11,6 +11,7 @@ import { HearsayNode } from "../../../hearsay/src/api/index.ts";
 import { ReplicatedMap } from "../../../hearsay/src/api/maps/map.ts";
 import { HaltWatch } from "../../../hearsay/src/api/rings/halt-watch.ts";
 import { Ring } from "../../../hearsay/src/api/rings/ring.ts";
+import { VirtualCluster } from "../programs/index.ts";
 import { jsonLinesOf } from "../test/agreement/linearizability.ts";
 import { planOf } from "../test/agreement/plan.ts";
 import { setupOf } from "../test/agreement/setup.ts";
@@ -282,22 +283,26 @@ describe("a planted fault is found:", () => {
   });
 
   test("a token falls in a recovery with a survivor and a small clock skew", async () => {
-    let drop = 0;
+    const { calls: kills } = vi.spyOn(VirtualCluster.prototype, "kill").mock;
     changeEvents((event) => {
-      if (event.type === "ringMemoryLost") drop = 1e12;
+      const drop = kills.length * 1e13;
       return event.type === "claimGranted" ? { ...event, token: event.token - drop } : event;
     });
-    expect(await verdict(["skew n1 1000", ...TWO_DIE], { hasList: true })).toContain("has not grown");
+    expect(await verdict(["skew n1 1000", ...TWO_DIE], { hasList: true })).toContain(
+      "has not grown",
+    );
   });
 
   test("a loss brings back a value that was taken", async () => {
     const { take } = ReplicatedMap.prototype;
     const taken = new Map<string, unknown>();
-    let isLost = false;
-    changeEvents((event) => ((isLost ||= event.type === "ringMemoryLost"), event));
-    vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(async function (this: ReplicatedMap, key) {
+    const { calls: kills } = vi.spyOn(VirtualCluster.prototype, "kill").mock;
+    vi.spyOn(ReplicatedMap.prototype, "take").mockImplementation(async function (
+      this: ReplicatedMap,
+      key,
+    ) {
       const value = await take.call(this, key);
-      if (!isLost && key.startsWith("token")) taken.set(key, value);
+      if (kills.length === 0 && key.startsWith("token")) taken.set(key, value);
       return value ?? taken.get(key);
     });
     const faults = ["run 10s", ...TWO_DIE];

@@ -198,7 +198,8 @@ function* oneJobAtATime({ jobRuns }: History): Iterable<string> {
 function* tokensGrow({ jobRuns }: History): Iterable<string> {
   for (const [i, { by, from, token }] of jobRuns.entries()) {
     const earlier = jobRuns[i - 1]?.token ?? -Infinity;
-    if (token <= earlier) yield `${by.name} got the token ${token} at ${ms(from)}, after ${earlier}`;
+    if (token <= earlier)
+      yield `${by.name} got the token ${token} at ${ms(from)}, after ${earlier}`;
   }
 }
 

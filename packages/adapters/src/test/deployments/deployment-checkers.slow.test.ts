@@ -110,7 +110,8 @@ const BUGS: Record<MemoryCheckerName, [bug: string, plant: Plant]> = {
   ],
   "tokens grow": [
     "every run has the same token",
-    (node) => replace(node, "single", (real, name, run) => real(name, (it) => run({ ...it, token: 7 }))),
+    (node) =>
+      replace(node, "single", (real, name, run) => real(name, (it) => run({ ...it, token: 7 }))),
   ],
   "job resumes": [
     "new nodes do not take part",
@@ -153,7 +154,10 @@ test.each(Object.entries(BUGS).map(([checker, [bug, plant]]) => ({ checker, bug,
 
 test("a restart of all instances excuses only what was acknowledged before it", () => {
   const history = new History(PLAN);
-  for (const [readyAt, exitedAt] of [[10, 20], [30, Infinity]]) {
+  for (const [readyAt, exitedAt] of [
+    [10, 20],
+    [30, Infinity],
+  ]) {
     history.lives.push(new Life({ readyAt, stoppingAt: exitedAt, exitedAt } as VirtualInstance));
   }
   expect(history.mayForget(15, 35)).toBe(true);

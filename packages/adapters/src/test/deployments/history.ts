@@ -97,7 +97,12 @@ export class History {
   readonly writes: Write[] = [];
   /** The latest write of each key. */
   readonly latest = new Map<string, Write>();
-  readonly jobRuns: { readonly by: Life; readonly token: number; readonly from: number; to: number }[] = [];
+  readonly jobRuns: {
+    readonly by: Life;
+    readonly token: number;
+    readonly from: number;
+    to: number;
+  }[] = [];
   readonly ticks: Tick[] = [];
   readonly sessionCalls: SessionCall[] = [];
   readonly additions: Addition[] = [];

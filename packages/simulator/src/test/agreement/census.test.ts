@@ -45,10 +45,13 @@ test.each([
   ["none", 3, "fault kill kill", false, false],
   ["arbiter", 3, "kill kill report", false, true],
   ["arbiter", 3, "fault report", true, true],
-] as const)("%s of %i after %s: may lose %s, must continue %s", (policy, size, steps, ...verdict) => {
-  const { census, running } = play(policy, size, steps);
-  expect([census.losses.length > 0, census.hasQuorum(running)]).toEqual(verdict);
-});
+] as const)(
+  "%s of %i after %s: may lose %s, must continue %s",
+  (policy, size, steps, ...verdict) => {
+    const { census, running } = play(policy, size, steps);
+    expect([census.losses.length > 0, census.hasQuorum(running)]).toEqual(verdict);
+  },
+);
 
 test("a loss excuses only what was acknowledged before it", () => {
   const { census, now } = play("majority", 3, "kill kill");

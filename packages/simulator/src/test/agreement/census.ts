@@ -50,7 +50,7 @@ export class Census {
   #steady = new Set<Counted>();
   #departures: { readonly instance: Counted; isCrash: boolean }[] = [];
   #disturbedAt: number | undefined;
-  /** Losses by a leave whose end the test cannot see. */
+  /** Losses whose moment the test cannot see: the end of a leave, or the meeting of two rings. */
   #open: Loss[] = [];
   #quietAt = 0;
   #steadyAt = Infinity;
@@ -65,7 +65,7 @@ export class Census {
   started(instance: Counted): void {
     this.#present.set(instance, -Infinity);
     this.#unsettle(0);
-    if (this.#bypassed.delete(instance.memory)) this.#lose("allGone");
+    if (this.#bypassed.delete(instance.memory)) this.#open.push(this.#lose("allGone"));
     else this.#checkAllGone();
   }
 
@@ -205,10 +205,12 @@ export class Census {
     return Math.min(size, isMajority && isUpgraded ? 3 : least);
   }
 
-  #lose(cause: Loss["cause"], fromMs = this.#now()): void {
+  #lose(cause: Loss["cause"], fromMs = this.#now()): Loss {
     const stayed = (one: Counted) => this.#departures.every(({ instance }) => instance !== one);
     const survivors = new Set([...this.#steady].filter(stayed));
-    this.losses.push({ cause, fromMs, toMs: this.#now() + IN_FLIGHT_MS, survivors });
+    const loss = { cause, fromMs, toMs: this.#now() + IN_FLIGHT_MS, survivors };
+    this.losses.push(loss);
+    return loss;
   }
 
   #extendOpenLosses(): void {

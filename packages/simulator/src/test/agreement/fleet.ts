@@ -34,7 +34,8 @@ interface FleetPorts {
 const SEEDS = 3;
 /** Longer than a lease. */
 const PAUSE_MS = 7000;
-const ORDERLY = /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
+const ORDERLY =
+  /^(?:run|calm|revive|leave|stop|close|kill|re\w+|add|role|weight|upgrade)\b(?<!repair)/u;
 /** The faults that `repair` ends. */
 const PARTITIONS = /^(?:partition|bridge|ring|isolate|cut|coordinator isolate)\b/u;
 /** The commands that leave no fault of the network, a disk or the arbiter behind. */

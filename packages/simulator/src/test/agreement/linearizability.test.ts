@@ -46,7 +46,10 @@ const isRightWithLoss = (atMs: number, ...rows: Row[]): boolean => {
 };
 
 test("a loss excuses only a later call that misses an earlier update", () => {
-  const twice: Row[] = [["add", 1, 1, 1, 2], ["add", 1, 1, 4, 5]];
+  const twice: Row[] = [
+    ["add", 1, 1, 1, 2],
+    ["add", 1, 1, 4, 5],
+  ];
   expect([0, 3, 6].map((atMs) => isRightWithLoss(atMs, ...twice))).toEqual([false, true, false]);
   expect(isRightWithLoss(3, ...twice, ["add", 1, 1, 6, 7])).toBe(false);
 });
@@ -57,7 +60,11 @@ test("a loss invents no value", () => {
 });
 
 test("take may withhold only a value that is older than a loss, and then deletes nothing", () => {
-  const rows: Row[] = [["update", 7, 0, 1, 2], ["latest", 0, 7, 4, 5], ["take", 0, 0, 6, 7]];
+  const rows: Row[] = [
+    ["update", 7, 0, 1, 2],
+    ["latest", 0, 7, 4, 5],
+    ["take", 0, 0, 6, 7],
+  ];
   expect([0, 3, 8].map((atMs) => isRightWithLoss(atMs, ...rows))).toEqual([false, true, false]);
   expect(isRightWithLoss(3, ...rows, ["latest", 0, 0, 8, 9])).toBe(false);
 });

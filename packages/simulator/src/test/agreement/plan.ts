@@ -230,7 +230,8 @@ export function upgradePlanOf(setup: Setup): string {
   for (const name of rng.below(2) === 0 ? planned.live : planned.live.toReversed()) {
     if (!planned.live.includes(name)) continue;
     const how = pick(rng, ["close", "close", "close", "kill"]);
-    if (rng.below(2) === 0) lines.push(...add(scene), "run 2000ms", ...end(scene, how, [name], true));
+    if (rng.below(2) === 0)
+      lines.push(...add(scene), "run 2000ms", ...end(scene, how, [name], true));
     else lines.push(...end(scene, how, [name]), "run 1000ms", ...start(scene, name, 0));
     lines.push("run 2500ms");
     if (setup.isOrderly || !mayStart(setup) || rng.below(setup.nodes) > 1) continue;

@@ -132,7 +132,11 @@ export class AgreementTrial implements Trial, Workplace {
     this.#workOf(process).watch(() => this.#ask(process));
   };
 
-  readonly obey = async (line: string, _: VirtualCluster, usual: () => Promise<void>): Promise<void> => {
+  readonly obey = async (
+    line: string,
+    _: VirtualCluster,
+    usual: () => Promise<void>,
+  ): Promise<void> => {
     await this.fleet.obey(line, usual);
     this.#noteFaults();
   };
@@ -194,7 +198,8 @@ export class AgreementTrial implements Trial, Workplace {
       .filter((loss) => promised === "memory" || this.#mayLowerTokens(loss));
     if (losses.length === 0) return this.#offend(words);
     lapses.push(losses);
-    if (promised === "token" && ring === "work") for (const loss of losses) this.#tokenLosses.add(loss);
+    if (promised === "token" && ring === "work")
+      for (const loss of losses) this.#tokenLosses.add(loss);
   }
 
   /** Without a survivor, and in earlier releases, tokens continue from the wall clock. */
@@ -246,7 +251,9 @@ export class AgreementTrial implements Trial, Workplace {
   /** What an operator is told. A halt can fail a history, but never excuses one. */
   #halts() {
     return this.fleet.staying.flatMap((process) => {
-      return process.node.rings().flatMap(({ name, halt }) => (halt ? { ...halt, process, name } : []));
+      return process.node
+        .rings()
+        .flatMap(({ name, halt }) => (halt ? { ...halt, process, name } : []));
     });
   }
 
@@ -318,7 +325,9 @@ export class AgreementTrial implements Trial, Workplace {
     lapses.push(census.losses);
     // In earlier releases, a loss could undo a `take`.
     const early = census.lossesBetween(0, this.#oldUntilMs);
-    const twice = secondTake(calls.filter((call) => early.every(({ toMs }) => toMs < call.calledMs)));
+    const twice = secondTake(
+      calls.filter((call) => early.every(({ toMs }) => toMs < call.calledMs)),
+    );
     if (twice !== undefined) this.#offend(`taken twice: ${JSON.stringify(twice)}`);
   }
 
@@ -332,7 +341,9 @@ export class AgreementTrial implements Trial, Workplace {
   /** A loss that had an effect must be reported, if an instance has survived it. */
   #checkReports(): void {
     for (const [ring, { lapses, isReported }] of this.#watched) {
-      const [silent] = isReported ? [] : lapses.flatMap(([first]) => Array.from(first?.survivors ?? []));
+      const [silent] = isReported
+        ? []
+        : lapses.flatMap(([first]) => Array.from(first?.survivors ?? []));
       if (silent !== undefined) this.#offend(`${silent.name} reports no lost memory of ${ring}`);
     }
   }

@@ -47,7 +47,10 @@ export function work(process: Process, place: Workplace): Map<string, Ring> {
   const rebalance = setup.seed % 4 === 0;
   node.single("job", (run) => runJob(process, run, place), { policy, tags: TAGS, rebalance });
   const ring = node.ring("work", { policy, tags: TAGS, weightTag: "weight" });
-  const rings = new Map([["job", node.ring("job")], ["work", ring]]);
+  const rings = new Map([
+    ["job", node.ring("job")],
+    ["work", ring],
+  ]);
   void runTicks(process, ring, place);
   if (policy !== "all") void repeat(process, place, () => takeLock(process, place));
   if (!setup.hasMap) return rings;
@@ -66,7 +69,9 @@ export async function repeatCalls(process: Process, ring: Ring, place: Workplace
   await Promise.all([
     ...ticks.map(async (tick) => (await ring.once(`t${tick}`)) && actors.tick(tick, process.name)),
     ...tokensOf(place.calls, "update").map((key) => change(process, place, "take", key)),
-    ...(place.setup.hasMap ? ["add-a", "add-b"] : []).map((key) => change(process, place, "add", key)),
+    ...(place.setup.hasMap ? ["add-a", "add-b"] : []).map((key) =>
+      change(process, place, "add", key),
+    ),
   ]);
 }
 
@@ -147,9 +152,12 @@ function changeNumber(process: Process, place: Workplace): Promise<void> {
   const draw = platform.random();
   const suffix = platform.random() < 0.7 ? "a" : "b";
   if (draw < 0.35) return change(process, place, "add", `add-${suffix}`);
-  if (draw < 0.65) return change(process, place, draw < 0.55 ? "update" : "take", `update-${suffix}`);
+  if (draw < 0.65)
+    return change(process, place, draw < 0.55 ? "update" : "take", `update-${suffix}`);
   const taken = new Set(tokensOf(place.calls, "take"));
-  const key = tokensOf(place.calls, "update").filter((one) => !taken.has(one)).at(-WAITING_TOKENS);
+  const key = tokensOf(place.calls, "update")
+    .filter((one) => !taken.has(one))
+    .at(-WAITING_TOKENS);
   if (key !== undefined) return change(process, place, "take", key);
   return change(process, place, "update", `token-${place.calls.length}`);
 }
@@ -182,9 +190,9 @@ async function readNumber(process: Process, { fleet: { cluster }, calls, served 
   const key = platform.random() < 0.5 ? "add-a" : "update-a";
   const call = { key, process: node.name, f: "latest", value: 0, calledMs: cluster.now() } as const;
   const record = (seen = 0): void => {
-calls.push({ ...call, seen, returnedMs: cluster.now() });
-served(process, call.calledMs);
-};
+    calls.push({ ...call, seen, returnedMs: cluster.now() });
+    served(process, call.calledMs);
+  };
   await node.map<number>("numbers").latest(key).then(record, expectRefusal);
 }
 
