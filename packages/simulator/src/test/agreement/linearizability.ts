@@ -10,7 +10,8 @@
 export interface Call {
   readonly key: string;
   readonly process: string;
-  readonly f: "acquire" | "release" | "add" | "update" | "take" | "latest";
+  /** Only the search adds a rollback. */
+  readonly f: "acquire" | "release" | "add" | "update" | "take" | "latest" | "rollback";
   /** `acquire`, `release`: the token. `add`: the amount. `update`: the new value. */
   readonly value: number;
   /** `add`: the sum that it returned. `update`: the value that its function got last. `take`, `latest`: the result. 0 stands for no value. */
@@ -25,8 +26,6 @@ interface Rollback {
   readonly fromMs: number;
   readonly toMs: number;
 }
-
-type Step = Call | (Pick<Call, "value" | "seen" | "calledMs" | "returnedMs"> & { f: "rollback" });
 
 /** The state after a rollback, until a call shows the value. */
 const UNKNOWN = Infinity;
@@ -49,7 +48,7 @@ function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
     const sum = earlier.reduce((all, one) => all + (one.f === "add" ? one.value : 0), 0);
     return value <= sum || earlier.some((one) => one.f === "update" && one.value === value);
   };
-  return (state: number, step: Step): number | undefined => {
+  return (state: number, step: Call): number | undefined => {
     if (step.f === "rollback") return UNKNOWN;
     const { f, value, seen } = step;
     // `take` withholds a value that a lost update may have taken, and deletes nothing.
@@ -69,9 +68,17 @@ function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
 export function firstIllegalCall(
   history: readonly Call[],
   rollbacks: readonly Rollback[] = [],
-): Step | undefined {
-  const extra = rollbacks.map(({ fromMs, toMs }): Step => {
-    return { f: "rollback", value: 0, seen: null, calledMs: fromMs, returnedMs: toMs };
+): Call | undefined {
+  const extra = rollbacks.map(({ fromMs, toMs }): Call => {
+    return {
+      key: "",
+      process: "",
+      f: "rollback",
+      value: 0,
+      seen: null,
+      calledMs: fromMs,
+      returnedMs: toMs,
+    };
   });
   for (const key of new Set(history.map((call) => call.key))) {
     const own = history.filter((call) => call.key === key);
@@ -92,10 +99,10 @@ export function jsonLinesOf(history: readonly Call[]): string {
   return history.map((call) => `${JSON.stringify(call)}\n`).join("");
 }
 
-function search(calls: readonly Step[], model: ReturnType<typeof modelOf>): Step | undefined {
+function search(calls: readonly Call[], model: ReturnType<typeof modelOf>): Call | undefined {
   const seen = new Set<string>();
   const stack = [{ state: 0, open: calls.map((_, i) => i) }];
-  let furthest: Step | undefined;
+  let furthest: Call | undefined;
   for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
     const { state, open } = top;
     const { next, due } = frontOf(calls, open);
@@ -109,11 +116,11 @@ function search(calls: readonly Step[], model: ReturnType<typeof modelOf>): Step
     const tried = new Set<string>();
     // So can rollbacks, of which the one that ends first is used first.
     const [rollback] = next
-      .map((index) => calls[index] as Step)
+      .map((index) => calls[index] as Call)
       .filter(({ f }) => f === "rollback")
       .toSorted((a, b) => (a.returnedMs ?? 0) - (b.returnedMs ?? 0));
     for (const index of next) {
-      const call = calls[index] as Step;
+      const call = calls[index] as Call;
       if (call.f === "rollback" && call !== rollback) continue;
       const kind = call.returnedMs === null ? `${call.f} ${call.value} ${call.seen}` : `${index}`;
       const then = tried.has(kind) ? undefined : model(state, call);
@@ -125,11 +132,11 @@ function search(calls: readonly Step[], model: ReturnType<typeof modelOf>): Step
 }
 
 /** The open call that returned first, and those that were made before then: one of them takes effect next. */
-function frontOf(calls: readonly Step[], open: readonly number[]) {
+function frontOf(calls: readonly Call[], open: readonly number[]) {
   const next: number[] = [];
-  let due: Step | undefined;
+  let due: Call | undefined;
   for (const index of open) {
-    const call = calls[index] as Step;
+    const call = calls[index] as Call;
     const dueMs = due?.returnedMs ?? Infinity;
     if (call.calledMs > dueMs) break;
     next.push(index);

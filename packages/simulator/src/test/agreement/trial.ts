@@ -253,7 +253,9 @@ export class AgreementTrial implements Trial, Workplace {
     return this.fleet.staying.flatMap((process) => {
       return process.node
         .rings()
-        .flatMap(({ name, halt }) => (halt ? { ...halt, process, name } : []));
+        .flatMap(({ name, halt }) =>
+          halt ? { process, name, words: halt.words, missing: halt.missing } : [],
+        );
     });
   }
 
