@@ -118,14 +118,18 @@ test("a node that is cut off while it is paused does not act when it continues",
   expect([...doubles]).toEqual([]);
 });
 
-test("lost packets alone stop no side", async () => {
+test("lost packets alone stop no majority, and rarely a member", async () => {
   const { cluster, doubles, acting } = await startAgreed("majority", 5);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
+  // Retransmissions can outlast one member's lease, as docs/internals/rings.md shows.
+  let lapses = 0;
   for (let i = 0; i < 60; i++) {
     await cluster.sleep("1s");
-    expect(acting()).toBe("abcde");
+    expect(acting().length).toBeGreaterThan(NAMES.length / 2);
+    lapses += NAMES.length - acting().length;
   }
+  expect(lapses / (60 * NAMES.length)).toBeLessThanOrEqual(0.01);
   expect([...doubles]).toEqual([]);
 });
 
