@@ -14,7 +14,7 @@ const PAIRS = [
   ["3 waiters", "9000 waiters"],
   ["0 ticks", "36000 ticks"],
 ];
-const OPERATIONS = 1500;
+const OPERATIONS = 9000;
 
 /** Starts the callers, and returns a function that waits for `OPERATIONS` hand-overs. */
 async function queueForLock(cluster, nodes, waiters) {
@@ -56,7 +56,7 @@ async function measure(cluster, size, kind) {
   const round = await (kind === "ticks"
     ? rememberTicks(cluster, rings, size)
     : queueForLock(cluster, nodes, size));
-  await round();
+  // The warm-up and the measurement each pass once through the longest queue.
   await round();
   const before = process.cpuUsage();
   await round();

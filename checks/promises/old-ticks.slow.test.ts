@@ -9,15 +9,45 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf(PREVIOUS);
+const make041 = await nodesOf("0.4.1");
 const OLD = ["old1", "old2", "old3"];
 
-function fleetOf(seed: number): TickFleet {
+function fleetOf(seed: number, make = makeOld): TickFleet {
   return new TickFleet({
     seed,
     makeNode: (options, ports) =>
-      (options.name?.startsWith("old") ? makeOld(options, ports as never) : undefined) as never,
+      (options.name?.startsWith("old") ? make(options, ports as never) : undefined) as never,
   });
 }
+
+/** The old ring has left neither ticks nor rows, so only a call whose `ttlMs` has passed since is safe. */
+async function expectPauseOfOneTtl({ cluster, skipped }: TickFleet): Promise<void> {
+  const ring = cluster.node("new1").ring("cron");
+  await cluster.until(() => ring.leaseMs > 0, { within: "40s" });
+  await cluster.sleep("6s");
+  expect(await cluster.run(() => ring.once("long", { ttlMs: 60_000 }))).toBe(false);
+  expect(await cluster.run(() => ring.once("short", { ttlMs: 5000 }))).toBe(true);
+  expect([...skipped]).toContain("long");
+}
+
+test.each(["all", "majority"] as const)(
+  "a graceful upgrade from 0.4.1 with %s to a database skips no tick",
+  async (before) => {
+    for (const seed of seeds(1, 5)) {
+      const fleet = fleetOf(seed, make041);
+      await fleet.start(OLD, before);
+      await fleet.untilTickRuns();
+      for (const name of OLD) {
+        await fleet.start([name.replace("old", "new")], "database", { behind: "3s" });
+        await fleet.sleep(2000);
+        await fleet.end([name], "close");
+      }
+      await fleet.untilTickRuns();
+      await fleet.sleep(3000);
+      expect([...fleet.repeated, ...fleet.skipped], `seed ${seed}`).toEqual([]);
+    }
+  },
+);
 
 describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
   test.each([
@@ -55,7 +85,8 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
           await fleet.sleep(5000);
           await fleet.end([name], how);
         }
-        await fleet.untilTickRuns();
+        if (before === "all") await expectPauseOfOneTtl(fleet);
+        else await fleet.untilTickRuns();
         await fleet.sleep(3000);
         expect(fleet.repeated, `seed ${seed}`).toEqual([]);
       }

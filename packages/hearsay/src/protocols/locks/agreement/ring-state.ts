@@ -196,6 +196,8 @@ export interface TickMemory {
   readonly awaited: Set<string>;
   /** The last ring that has ended. Late messages from its members are no evidence. */
   ended: Pick<LedgerPosition, "lineage" | "term">;
+  /** When this node learned of that end. */
+  endedAt?: Instant;
   /** For a node that claims rows: when it last saw a ring of this name with another policy, in ms since 1970. */
   otherPolicyAt?: number;
 }

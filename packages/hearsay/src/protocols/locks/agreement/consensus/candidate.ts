@@ -13,7 +13,12 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { acceptTransfer, consultArbiter } from "../arbiter/arbiter-calls.ts";
 import { isAboutToTakeOver, onRivalStatus } from "../arbiter/record-watch.ts";
 import { awaitsLostLease, onLeaseHolderStatus } from "../grants/read-lease.ts";
-import { inheritAnswers, onHolderStatus, rememberAwaited } from "../grants/tick-memory.ts";
+import {
+  inheritAnswers,
+  mayPredateEnd,
+  onHolderStatus,
+  rememberAwaited,
+} from "../grants/tick-memory.ts";
 import { mayRecover, mayRunOtherwise, missingWitnesses } from "../recovery/absence.ts";
 import { awaitElection, awaitMembers, noteFindings, noteSighting } from "../recovery/findings.ts";
 import { recoveryTerm } from "../recovery/later-ledger.ts";
@@ -266,7 +271,11 @@ function fail(step: RingStep, election: Election): void {
   if (ring.rule === "arbiter" && ring.ledger === undefined && election.isWide) {
     const missing = missingWitnesses(step, election);
     awaitMembers(ring, missing);
-    if (missing.length === 0 && !mayRunOtherwise(step, election)) {
+    if (
+      missing.length === 0 &&
+      !mayRunOtherwise(step, election) &&
+      !mayPredateEnd(step, election)
+    ) {
       inheritAnswers(step, election.answers.values());
       consultArbiter(step);
     }

@@ -16,7 +16,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Grant, Ledger } from "../consensus/ledger.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
-import type { InheritedTicks, RingStep } from "../ring-state.ts";
+import type { Election, InheritedTicks, RingStep } from "../ring-state.ts";
 import type { RingAnnouncement, RingStatus } from "../wire.ts";
 import { raiseTokenFloor } from "./token-floor.ts";
 
@@ -125,7 +125,18 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
   noteOtherPolicy(step, rule);
   if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
   ring.memory.ended = { lineage, term };
+  ring.memory.endedAt = now;
   forgetHolder(step);
+}
+
+/**
+ * Whether an answer may report a gap only because the last ring's final announcement was still in
+ * flight. The candidate then asks again, because a gap makes the next ring skip ticks.
+ */
+export function mayPredateEnd({ ring, timing }: RingStep, election: Election): boolean {
+  const { endedAt } = ring.memory;
+  if (endedAt === undefined || election.startedAt >= later(endedAt, timing.beatMs)) return false;
+  return [...election.answers.values()].some(({ memoryMs }) => memoryMs === 1);
 }
 
 /** Before a ring is bootstrapped or recovered: takes what the members that answered remember. */
