@@ -37,7 +37,7 @@ const FAULTS: PlantedFault[] = [
     right: "2 * PAIR === voters.length",
     wrong: "false",
     scope: { ...LISTED, nodes: 4, losesNothing: true, faults: [["release a"], ["crash ab"]] },
-    breaks: "tokens grow",
+    breaks: "no commit is lost",
   },
 ];
 
