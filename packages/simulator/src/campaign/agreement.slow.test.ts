@@ -146,6 +146,11 @@ test("a voter that returns from its disk does not act beside a ring bootstrapped
   expect(await runTrial(trial, faults.replaceAll(";", "\n"))).not.toHaveProperty("error");
 });
 
+test("after a recovery, no waiter gets a lock with the token of a superseded grant", async () => {
+  const setup = setupOf(10_171, [3, 4]);
+  expect(await runTrial(new AgreementTrial(setup, {}), planOf(setup))).not.toHaveProperty("error");
+});
+
 test("with an arbiter, a member that has missed the end of the ring reports lost memory", async () => {
   // The pause takes the leadership from n1, which would otherwise keep the record and lose nothing.
   const faults =

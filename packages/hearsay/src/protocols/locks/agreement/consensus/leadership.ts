@@ -6,7 +6,7 @@ import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/inde
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { indexChange, indexLedger } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
-import { lostTokenBound } from "../grants/token-clock.ts";
+import { lostTokenBound, renewTokens } from "../grants/token-clock.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
@@ -99,7 +99,11 @@ export function winElection(step: RingStep, election: Election, result: Election
   // leases end within `graceMs`.
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
   inheritAnswers(step, election.answers.values());
-  const lastToken = ring.ledger && lostTokenBound(step, ring.ledger);
+  let lastToken: number | undefined;
+  if (ring.ledger !== undefined) {
+    lastToken = lostTokenBound(step, ring.ledger);
+    if (loss !== undefined) lastToken = renewTokens(step, ring.ledger, lastToken);
+  }
   const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
   startLeadership(step, {
     leasesEndAt,

@@ -44,6 +44,20 @@ export function lostTokenBound(step: RingStep, { lastToken, position }: Ledger):
   return Math.max(clock, known + unseenMs * DRAWS_PER_MS);
 }
 
+/**
+ * Gives the jobs and locks of a recovered ledger tokens above `bound`, and returns the last token.
+ * Lost voters may have granted the same keys later, so no waiter may start with its old token. Work
+ * that runs with an old token is aborted, except on this node, whose lease proves its grants.
+ */
+export function renewTokens({ ring }: RingStep, { grants }: Ledger, bound: number): number {
+  let token = bound;
+  for (const [key, grant] of grants) {
+    const isHeldHere = grant.run === ring.run && ring.claims.get(grant.claim)?.phase === "held";
+    if (grant.ttlMs === 0 && !isHeldHere) grants.set(key, { ...grant, token: ++token });
+  }
+  return token;
+}
+
 /** Members of 0.1 and 0.2 take their tokens from the clock, so tokens must not lag while one is alive. */
 export function oldMembersTokenBound(step: RingStep, { elders }: Ledger): number {
   return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
