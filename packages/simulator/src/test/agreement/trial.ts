@@ -190,8 +190,9 @@ export class AgreementTrial implements Trial, Workplace {
     const { fleet, setup } = this;
     // Without a policy, every side of a partition continues.
     if (setup.policy === "all" && !fleet.isOrderly) return;
-    // An arbiter stores the tokens and the ticks.
-    if (promised === "lease" || setup.policy === "arbiter") return this.#offend(words);
+    // An arbiter stores the tokens and the ticks. Its ticks expire by the wall clock, so they need assumption 3 of the manual.
+    const isStored = setup.policy === "arbiter" && !(promised === "memory" && fleet.hasWrongClock);
+    if (promised === "lease" || isStored) return this.#offend(words);
     const { census, lapses } = this.#watched.get(ring) as Watched;
     const losses = census
       .lossesBetween(sinceMs, fleet.cluster.now())
