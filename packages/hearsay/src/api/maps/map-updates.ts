@@ -186,6 +186,13 @@ export class MapUpdates {
         );
         return true;
       }
+      case "takeRefused": {
+        const message = `take() returns undefined for the older values of map ${JSON.stringify(shownName(event.store))}, because ring ${GROUP_PREFIX}${event.store} cannot prove that they were never taken. Issue new tokens with update(), or use a durable map`;
+        this.#node.rings.host.trouble(
+          new HearsayError("ERR_MEMORY_LOST", message, { received: "takeRefused" }),
+        );
+        return true;
+      }
       case "snapshotWanted": {
         const { store } = event;
         this.#hosted.changed(store, event.isUrgent);

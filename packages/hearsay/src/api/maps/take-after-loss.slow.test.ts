@@ -18,6 +18,7 @@ class Instances {
   readonly cluster = new VirtualCluster({ seed: 1 });
   readonly arbiter = new VirtualArbiter(this.cluster);
   readonly codes: string[] = [];
+  readonly causes: unknown[] = [];
   readonly #maps = new Map<string, ReplicatedMap<string>>();
   readonly #setting: Setting;
 
@@ -33,6 +34,7 @@ class Instances {
     const { node: options, map, hasArbiter } = this.#setting;
     await this.cluster.form(names, { discovery: "auto", ...options }, (node, platform) => {
       node.on("trouble", ({ error }) => this.codes.push(error.code));
+      node.on("trouble", ({ error }) => this.causes.push(error.received));
       const policy = hasArbiter ? { arbiter: this.arbiter.client(node, platform) } : "majority";
       this.#maps.set(node.name, node.map<string>("tokens", { ...map, policy }));
     });
@@ -74,6 +76,7 @@ async function expectValid(all: Instances, name: string, key: string): Promise<v
 /** Only `take` refuses the values, and it does not delete them. */
 async function expectRefused(all: Instances, name: string, key: string): Promise<void> {
   expect(await all.redeem(name, key)).toEqual([undefined, undefined]);
+  expect(all.causes).toContain("takeRefused");
   expect(await all.at(name).latest(`${key} updated`)).toBe("ann");
   expect(await all.at(name).latest(`${key} set`)).toBe("bob");
 }

@@ -10,6 +10,7 @@ import type { LedgerEpoch } from "../../locks/agreement/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { hasCheckpoint } from "../replication/index.ts";
 import type { MapStore } from "../replication/index.ts";
+import type { UpdatesEvent } from "./events.ts";
 import { mutate, UNAWAITED } from "./map-state.ts";
 import type { MapStep } from "./map-state.ts";
 
@@ -17,6 +18,14 @@ export function mayTake(epoch: LedgerEpoch | undefined, { replica }: Row<unknown
   if (epoch === undefined) return false;
   if (epoch.adopts === "all") return true;
   return isMarked(replica) ? isOfEpoch(replica, epoch) : epoch.adopts === "unmarked";
+}
+
+/** A caller cannot tell a refused value from a taken value, and not every new epoch follows a reported loss. */
+export function reportRefusedTake({ map, ring, effects }: MapStep): void {
+  const id = ring.ledger?.epoch?.id;
+  if (map.reportedEpoch === id) return;
+  map.reportedEpoch = id;
+  effects.notify<UpdatesEvent>({ type: "takeRefused", store: map.name });
 }
 
 /** The epoch that a leader must commit before its first decision; `undefined` if the ledger's epoch stays as it is. */

@@ -59,5 +59,7 @@ export type UpdatesEvent =
   | { readonly type: "updatesCurrent"; readonly store: string }
   /** The map continues in a new ring without the rows of these replicas. */
   | { readonly type: "updatesMissing"; readonly store: string; readonly names: readonly string[] }
+  /** `take` has refused a value of another epoch, for the first time in this epoch. */
+  | { readonly type: "takeRefused"; readonly store: string }
   /** With `isUrgent`, the snapshot must not wait for its interval. */
   | { readonly type: "snapshotWanted"; readonly store: string; readonly isUrgent: boolean };

@@ -8,12 +8,12 @@
 import type { Row, Sibling } from "../crdt/index.ts";
 import type { MapStore } from "../replication/index.ts";
 import type { AskedUpdate } from "./compare-and-swap.ts";
-import { mayTake } from "./epochs.ts";
+import { mayTake, reportRefusedTake } from "./epochs.ts";
 import type { MapStep } from "./map-state.ts";
 
 /** The values of the asked key that count, the latest first. */
 export function liveValues(
-  { ring, now }: MapStep,
+  step: MapStep,
   store: MapStore,
   asked: AskedUpdate,
   wallMs: number,
@@ -22,11 +22,11 @@ export function liveValues(
   const rows = store.map.rowsAt(asked.key);
   const isTake = "before" in asked && asked.isTake === true;
   if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
-  const nowMs = store.clusterMsAt(wallMs, now);
-  const live = rows.filter(
-    (row) => (row.expires ?? Infinity) > nowMs && (!isTake || mayTake(ring.ledger?.epoch, row)),
-  );
+  const nowMs = store.clusterMsAt(wallMs, step.now);
+  const unexpired = rows.filter(({ expires = Infinity }) => expires > nowMs);
+  const live = unexpired.filter((row) => !isTake || mayTake(step.ring.ledger?.epoch, row));
   if (live.length === rows.length) return values;
+  if (live.length < unexpired.length && values.length > 0) reportRefusedTake(step);
   return values.filter((value) => live.some((row) => hasValue(row, value)));
 }
 

@@ -69,6 +69,8 @@ export interface MapState {
   isAwaited: boolean;
   /** The id of the epoch with which the store marks its own writes. */
   markedEpoch: number | undefined;
+  /** The id of the last epoch in which this node has reported that `take` refused a value. */
+  reportedEpoch: number | undefined;
 
   // After a change of policy.
   hasSeenOtherRule: boolean;
@@ -136,6 +138,7 @@ export function newMapState(name: string, { run, rule }: Readonly<RingState>): M
     retryAt: NEVER,
     isAwaited: false,
     markedEpoch: undefined,
+    reportedEpoch: undefined,
     hasSeenOtherRule: false,
     inheritance: undefined,
   };
