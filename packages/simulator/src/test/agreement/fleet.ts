@@ -109,8 +109,9 @@ export class Fleet {
 
   enter(node: HearsayNode, platform: VirtualPlatform): Process {
     const kept = this.#memories.get(node.name);
-    // Without a policy, a voter writes no file.
-    const isVolatile = !this.#setup.hasDisks || this.#setup.policy === "all";
+    // The manual promises updates on disk only at the quorum level.
+    const { hasDisks, policy } = this.#setup;
+    const isVolatile = !hasDisks || policy === "all" || policy === "arbiter";
     const memory = kept?.isLost === false ? kept : { isLost: false, isVolatile };
     const states = { isEnding: false, isOver: false, isWorker: true, stalls: 0, isSlow: false };
     const process = { name: node.name, isOld: this.startsOld, node, platform, memory, ...states };
