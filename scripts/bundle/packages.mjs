@@ -24,7 +24,7 @@ const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.di
 const groups = [
   {
     name: "base",
-    test: /core.(?:kernel.(?:options|saved|time)|codec.(?:message|struct|reader|writer))\.ts$/u,
+    test: /core.(?:kernel.(?:durations|options|saved|time)|codec.(?:message|struct|reader|writer))\.ts$/u,
   },
   { name: "rumors", test: /protocols.topics.broadcast.rumor/u },
   { name: "crdt", test: /protocols.maps.crdt/u },
