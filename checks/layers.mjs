@@ -28,6 +28,29 @@ import { importsOf, isTest, readTree, root } from "./sources.mjs";
 /** @type {(group: string, ...names: string[]) => string[]} */
 const protocols = (group, ...names) => names.map((name) => `protocols/${group}/${name}`);
 
+/** The layers within the library's `api/`, from the bottom up. */
+const API_LAYERS = [
+  // What all features share.
+  ["noop.ts", "inspection.ts"],
+  ["host", "encoding"],
+  ["calls"],
+  ["events"],
+  ["options"],
+  ["machine", "discovery", "definitions"],
+  ["runtime"],
+  // The features.
+  ["requests", "channels", "aggregates", "state", "serf", "coordination/agreement"],
+  ["topics", "presence", "coordination/rings"],
+  ["maps", "coordination/locks"],
+  // The nodes.
+  ["subsystems"],
+  ["lifecycle"],
+  ["methods"],
+  ["node.ts", "gossip"],
+  ["simulated-nodes.ts"],
+  ["index.ts"],
+];
+
 /**
  *     entry                                  one file for each subpath that a program may import
  *     platform                               sockets, files and services of Node
@@ -56,7 +79,7 @@ export const library = {
     ],
     ["core/composition", "protocols/maps/replication", "protocols/locks/agreement"],
     ["core/recording", "protocols/maps/updates", "protocols/maps/durable"],
-    ["api"],
+    ...API_LAYERS.map((layer) => layer.map((name) => `api/${name}`)),
     ["platform"],
     ["entry"],
   ],

@@ -51,6 +51,19 @@ test("a folder does not import from above", () => {
   );
 });
 
+test.each([
+  ["options/a.ts", "../maps/b.ts", "maps/b.ts"],
+  ["maps/a.ts", "../lifecycle/b.ts", "lifecycle/b.ts"],
+  ["coordination/rings/a.ts", "../locks/b.ts", "coordination/locks/b.ts"],
+])("within api/, %s does not import %s", (from, specifier, to) => {
+  const tree = new Map([
+    ["api/index.ts", `import "./${from}";`],
+    [`api/${from}`, `import "${specifier}";`],
+    [`api/${to}`, ""],
+  ]);
+  expect(checkLayers(tree, library)).toMatchObject([{ file: `api/${from}`, rule: "layer" }]);
+});
+
 test("types, re-exports and import() count as well", () => {
   for (const text of [
     `import type { x } from "../runtime/index.ts";`,

@@ -65,17 +65,17 @@ const GROUPS: readonly Group[] = [
   {
     title: "State",
     intro: "`node.state`. See [state of members](state.md).",
-    from: [["api/methods/node-state.ts", "NodeState"]],
+    from: [["api/state/node-state.ts", "NodeState"]],
   },
   {
     title: "Ring",
     intro: "`node.ring(name)`. See [one owner for each key](ownership.md).",
-    from: [["api/rings/ring.ts", "Ring"]],
+    from: [["api/coordination/rings/ring.ts", "Ring"]],
   },
   {
     title: "Job",
     intro: "`node.single(name, fn)`. See [run it once](run-it-once.md#jobs).",
-    from: [["api/locks/single-job.ts", "SingleJob"]],
+    from: [["api/coordination/locks/single-job.ts", "SingleJob"]],
   },
   {
     title: "Aggregate",

@@ -13,25 +13,22 @@
  * @module
  */
 export { Aggregate } from "./aggregates/aggregate.ts";
-export type {
-  AggregateOptions,
-  AggregatesOptions,
-  AggregateValue,
-} from "./aggregates/aggregates.ts";
+export type { AggregateOptions, AggregateValue } from "./aggregates/aggregates.ts";
+export type { AggregatesOptions } from "./options/aggregates-options.ts";
 export * from "./host/clock.ts";
 export * from "./host/driver.ts";
 export * from "./definitions/definitions.ts";
 export type { Schema } from "./definitions/schema.ts";
-export type { Tracing } from "./requests/tracing.ts";
+export type { Tracing } from "./options/tracing.ts";
 export * from "./options/metadata.ts";
-export { NodeState } from "./methods/node-state.ts";
+export { NodeState } from "./state/node-state.ts";
 export type {
   StateChange,
-  StateOptions,
   StateSetOptions,
   StateView,
   StateWatchOptions,
-} from "./methods/node-state.ts";
+} from "./state/node-state.ts";
+export type { StateOptions } from "./options/state-options.ts";
 export type { EncryptionOptions, WireOptions } from "./options/encryption-options.ts";
 export { Emitter } from "./events/emitter.ts";
 export type { EventBuffer, MissedEvents, Unsubscribe } from "./events/emitter.ts";
@@ -40,7 +37,7 @@ export type { ManagedNode, UnreferencedHandles } from "./host/managed-node.ts";
 export type { HostNetworks } from "./host/networks.ts";
 export type { HearsayStats } from "./methods/node-stats.ts";
 export * from "./node.ts";
-export type { SimulatedNodes } from "./host/simulated-nodes.ts";
+export type { SimulatedNodes } from "./simulated-nodes.ts";
 export { noop } from "./noop.ts";
 export type {
   HearsayEvent,
@@ -52,46 +49,46 @@ export type {
 } from "./events/node-events.ts";
 export type { NodeKeys } from "./methods/node-keys.ts";
 export * from "./options/discovery-options.ts";
-export { GuardedLogger } from "./options/logger.ts";
+export { GuardedLogger } from "./host/logger.ts";
 export * from "./options/node-options.ts";
 export * from "./options/secret.ts";
 export * from "./options/resolve-options.ts";
-export type { Blueprint } from "./lifecycle/blueprint.ts";
+export type { Blueprint } from "./machine/blueprint.ts";
 export * from "./lifecycle/engine.ts";
-export { replayNode } from "./lifecycle/replayed-node.ts";
-export type { ReplayedHearsayNode } from "./lifecycle/replayed-node.ts";
-export type { JoinResult } from "./lifecycle/seeds.ts";
-export type { NeighbourView, OverlayView } from "./topics/broadcast-tenants.ts";
-export type { Delivery, TopicsOptions } from "./topics/delivery-options.ts";
+export { replayNode } from "./machine/replayed-node.ts";
+export type { ReplayedHearsayNode } from "./machine/replayed-node.ts";
+export type { JoinResult } from "./discovery/seeds.ts";
+export type { NeighbourView, OverlayView } from "./machine/broadcast-tenants.ts";
+export type { Delivery, TopicsOptions } from "./options/delivery-options.ts";
 export * from "./maps/index.ts";
 export { RequestError } from "./requests/request-error.ts";
-export type {
-  ReceivedRequest,
-  RequestHandler,
-  RequestOptions,
-} from "./requests/request-options.ts";
+export type { ReceivedRequest, RequestHandler, RequestOptions } from "./options/request-options.ts";
 export { NodeSerf } from "./serf/node-serf.ts";
 export type { SerfQueryOptions } from "./serf/call-options.ts";
 export type { SerfNotice, SerfQuestion, SerfUserEvent } from "./serf/node-serf.ts";
 export { SerfKeys } from "./serf/serf-keys.ts";
 export type { ClusterKeys, KeyChanges } from "./serf/serf-keys.ts";
-export type { SerfOptions } from "./serf/serf-options.ts";
+export type { SerfOptions } from "./options/serf-options.ts";
 export { SerfAnswer, SerfQuery } from "./serf/serf-query.ts";
-export { Ring } from "./rings/ring.ts";
-export type { KeyMove, RingChange } from "./rings/ring.ts";
-export type { OnceOptions } from "./locks/ticks.ts";
-export type { RingOptions, RingPolicy } from "./rings/ring-options.ts";
-export type { RingHalt, RingView } from "./rings/ring-view.ts";
-export type { HeldLock, LockOptions } from "./locks/locks.ts";
-export type { JobStats } from "./locks/singles.ts";
-export type { JobView } from "./locks/single-job.ts";
-export { SingleJob } from "./locks/single-job.ts";
-export type { SingleFunction, SingleOptions, SingleRun } from "./locks/single-options.ts";
-export type { TenantContext } from "./lifecycle/tenant-context.ts";
+export { Ring } from "./coordination/rings/ring.ts";
+export type { KeyMove, RingChange } from "./coordination/rings/ring.ts";
+export type { OnceOptions } from "./coordination/agreement/ticks.ts";
+export type { RingOptions, RingPolicy } from "./options/ring-options.ts";
+export type { RingHalt, RingView } from "./coordination/rings/ring-view.ts";
+export type { HeldLock, LockOptions } from "./coordination/locks/locks.ts";
+export type { JobStats } from "./coordination/locks/singles.ts";
+export type { JobView } from "./coordination/locks/single-job.ts";
+export { SingleJob } from "./coordination/locks/single-job.ts";
+export type {
+  SingleFunction,
+  SingleOptions,
+  SingleRun,
+} from "./coordination/locks/single-options.ts";
+export type { TenantContext } from "./options/tenant-context.ts";
 export { Topic } from "./topics/topic.ts";
 export type { MissedMessages, SubscribeOptions, TopicMessage, TopicView } from "./topics/topic.ts";
-export { bytesEncoding, jsonEncoding, textEncoding } from "./topics/topic-encoding.ts";
-export type { TopicEncoding } from "./topics/topic-encoding.ts";
+export { bytesEncoding, jsonEncoding, textEncoding } from "./encoding/topic-encoding.ts";
+export type { TopicEncoding } from "./encoding/topic-encoding.ts";
 export type { TopicOptions } from "./topics/topic-options.ts";
 export type * from "./host/protocol-types.ts";
 export * from "./host/transport.ts";

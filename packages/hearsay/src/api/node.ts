@@ -38,8 +38,8 @@ import { inspection, showAs } from "./inspection.ts";
 import type { LibraryHook } from "./lifecycle/close-hooks.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
-import { describeFailure, resolveAll } from "./lifecycle/seeds.ts";
-import type { JoinResult } from "./lifecycle/seeds.ts";
+import { describeFailure, resolveAll } from "./discovery/seeds.ts";
+import type { JoinResult } from "./discovery/seeds.ts";
 import type {
   MapOptions,
   MapView,
@@ -49,25 +49,29 @@ import type {
 } from "./maps/index.ts";
 import { examine } from "./methods/examination.ts";
 import { NodeKeys } from "./methods/node-keys.ts";
-import type { NodeState } from "./methods/node-state.ts";
+import type { NodeState } from "./state/node-state.ts";
 import { statsOf } from "./methods/node-stats.ts";
 import type { HearsayStats } from "./methods/node-stats.ts";
-import { checkPayload, copyOf } from "./methods/payload.ts";
+import { checkPayload, copyOf } from "./encoding/payload.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "./options/metadata.ts";
 import { NODE_OPTIONS } from "./options/node-options.ts";
 import { checkEventBuffer, checkTags } from "./options/resolve-options.ts";
 import type { CheckedNodeOptions } from "./options/resolve-options.ts";
-import type { RingOptions } from "./rings/ring-options.ts";
-import type { RingView } from "./rings/ring-view.ts";
-import type { Ring } from "./rings/ring.ts";
-import type { Rings } from "./rings/rings.ts";
+import type { RingOptions } from "./options/ring-options.ts";
+import type { RingView } from "./coordination/rings/ring-view.ts";
+import type { Ring } from "./coordination/rings/ring.ts";
+import type { Rings } from "./coordination/rings/rings.ts";
 import { Presence } from "./presence/presence.ts";
-import type { RequestHandler, RequestOptions } from "./requests/request-options.ts";
+import type { RequestHandler, RequestOptions } from "./options/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
-import type { HeldLock, LockOptions } from "./locks/locks.ts";
-import type { JobView, SingleJob } from "./locks/single-job.ts";
-import type { SingleFunction, SingleOptions, SingleRun } from "./locks/single-options.ts";
-import type { OverlayView } from "./topics/broadcast-tenants.ts";
+import type { HeldLock, LockOptions } from "./coordination/locks/locks.ts";
+import type { JobView, SingleJob } from "./coordination/locks/single-job.ts";
+import type {
+  SingleFunction,
+  SingleOptions,
+  SingleRun,
+} from "./coordination/locks/single-options.ts";
+import type { OverlayView } from "./machine/broadcast-tenants.ts";
 import type { TopicOptions } from "./topics/topic-options.ts";
 import type { Topic, TopicView } from "./topics/topic.ts";
 

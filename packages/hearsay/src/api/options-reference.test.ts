@@ -29,10 +29,10 @@ import {
 } from "../protocols/topics/overlay/index.ts";
 import { resolveRequestsConfig } from "../protocols/messages/requests/index.ts";
 import { resolveStateConfig } from "../protocols/state/scuttlebutt/index.ts";
-import { AGGREGATES_DEFAULTS } from "./aggregates/aggregates.ts";
+import { AGGREGATES_DEFAULTS } from "./options/aggregates-options.ts";
 import { DEFAULT_EVENT_BUFFER } from "./options/resolve-options.ts";
 import { cell, optionsOf, shown } from "./test/source-docs.ts";
-import { PLUMTREE_ON_SOCKETS, SWAPPING } from "./topics/delivery-options.ts";
+import { PLUMTREE_ON_SOCKETS, SWAPPING } from "./options/delivery-options.ts";
 
 interface Group {
   readonly title: string;
@@ -107,7 +107,7 @@ const GROUPS: readonly Group[] = [
     defaults: DEFAULT_EVENT_BUFFER,
   },
   { title: "recording", from: [["core/recording/recorder.ts", "RecordingOptions"]] },
-  { title: "topics", from: [["api/topics/delivery-options.ts", "TopicsOptions"]] },
+  { title: "topics", from: [["api/options/delivery-options.ts", "TopicsOptions"]] },
   {
     title: "topics: plumtree",
     from: [["protocols/topics/broadcast/plumtree/config.ts", "PlumtreeConfig"]],
@@ -143,7 +143,7 @@ const GROUPS: readonly Group[] = [
     from: [["protocols/topics/broadcast/mail/config.ts", "MailConfig"]],
     defaults: resolveMailConfig(),
   },
-  { title: "maps", from: [["api/maps/map-options.ts", "MapsOptions"]] },
+  { title: "maps", from: [["api/options/map-options.ts", "MapsOptions"]] },
   {
     title: "maps: limits",
     intro:
@@ -176,7 +176,7 @@ const GROUPS: readonly Group[] = [
     from: [["protocols/membership/detection/phi-config.ts", "PhiConfig"]],
     defaults: resolveDetectionConfig().phi,
   },
-  { title: "serf", from: [["api/serf/serf-options.ts", "SerfOptions"]] },
+  { title: "serf", from: [["api/options/serf-options.ts", "SerfOptions"]] },
   {
     title: "node.topic(name, options)",
     from: [["api/topics/topic-options.ts", "TopicOptions"]],
@@ -198,13 +198,13 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "node.ring(name, options)",
-    from: [["api/rings/ring-options.ts", "RingOptions"]],
+    from: [["api/options/ring-options.ts", "RingOptions"]],
   },
   {
     title: "node.request(name, key, value, options)",
     intro: "`requestTo`, `stream` and `streamFrom` take the same options.",
     from: [
-      ["api/requests/request-options.ts", "RequestOptions"],
+      ["api/options/request-options.ts", "RequestOptions"],
       ["core/kernel/waiting.ts", "AbortOptions"],
     ],
   },

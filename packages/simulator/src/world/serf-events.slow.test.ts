@@ -10,7 +10,7 @@ import type {
   TenantInput,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { serfMembersOf } from "../../../hearsay/src/api/serf/serf-members.ts";
+import { serfMembersOf } from "../../../hearsay/src/api/machine/serf-members.ts";
 import { SERF_MESSAGES, SerfLayer } from "../../../hearsay/src/protocols/serf/index.ts";
 import type {
   SerfCommand,

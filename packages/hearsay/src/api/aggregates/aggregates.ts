@@ -11,7 +11,6 @@ import type {
   Aggregated,
   AggregateResult,
   AveragingCommand,
-  AveragingConfig,
   ValueWanted,
 } from "../../protocols/state/aggregation/index.ts";
 import { utf8Size } from "../../core/codec/index.ts";
@@ -25,18 +24,9 @@ import {
 import type { NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { Aggregate } from "./aggregate.ts";
 import type { EventBuffer } from "../events/emitter.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
 import type { Calls } from "../calls/calls.ts";
 import { asPromise } from "../calls/listener.ts";
-
-/** Options that apply to all aggregates of a node. Use the same options on every node. */
-export type AggregatesOptions = Partial<AveragingConfig>;
-
-/**
- * A node's overrides of the protocol's defaults. A result every four seconds, with quantiles. By
- * then the spread of the means is about 1/100,000 of that of the values.
- */
-export const AGGREGATES_DEFAULTS: AggregatesOptions = { quantiles: true, cycles: 20 };
 
 /** Options of `node.aggregate`. */
 export interface AggregateOptions {

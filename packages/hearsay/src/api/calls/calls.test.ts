@@ -3,7 +3,7 @@ import { types } from "node:util";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import * as hearsay from "../../entry/index.ts";
-import type { Rings } from "../rings/rings.ts";
+import type { Rings } from "../coordination/rings/rings.ts";
 import { readSource } from "../test/source-docs.ts";
 import { noop } from "../noop.ts";
 import { Calls } from "./calls.ts";

@@ -3,14 +3,7 @@
  * Time is divided into periods, so that lasting waits can be found without a list of all waits.
  * @module
  */
-
-/** @internal */
-export interface WaitPeriod {
-  /** Whether any wait began in the period. */
-  readonly hasNewWait: boolean;
-  /** Whether a wait was open for the whole period. */
-  readonly hasLastingWait: boolean;
-}
+import type { WaitPeriod } from "../host/managed-node.ts";
 
 /** @internal */
 export class OpenWaits {

@@ -8,7 +8,7 @@ import type {
   ChannelsEvent,
 } from "../../protocols/messages/channels/index.ts";
 import type { ChannelValueEvent } from "../../protocols/messages/channels/index.ts";
-import { decodeValue } from "../requests/request-value.ts";
+import { decodeValue } from "../encoding/request-value.ts";
 import type { Calls } from "../calls/calls.ts";
 
 /**

@@ -16,10 +16,10 @@ import { REPORT_INTERVAL_MS, Throttle, waitFor } from "../../core/kernel/index.t
 import type { NodeEvent, OptionTable, Waiter } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-import type { Readiness } from "../rings/readiness.ts";
-import { checkShortText } from "../requests/request-options.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Readiness } from "../runtime/readiness.ts";
+import { checkShortText } from "../options/request-options.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
 import type { ChannelListener } from "./listener-calls.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
 

@@ -17,7 +17,7 @@ import { waitFor, within } from "../../core/kernel/index.ts";
 import type { AbortOptions, ErrorCode, Waiter } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-import { encodeArgument } from "../requests/request-value.ts";
+import { encodeArgument } from "../encoding/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
 

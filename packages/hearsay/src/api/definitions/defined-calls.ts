@@ -5,8 +5,8 @@
 import { abortable, checkOptions, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
-import type { RequestHandler } from "../requests/request-options.ts";
-import { decodeValue, encodeValue } from "../requests/request-value.ts";
+import type { RequestHandler } from "../options/request-options.ts";
+import { decodeValue, encodeValue } from "../encoding/request-value.ts";
 import type { RequestDefinition, ValueDefinition } from "./definitions.ts";
 import { valueOf } from "./validator.ts";
 import { ValidationQueue } from "./validation-queue.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";
-import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 import { SchemaEncoding } from "./schema-encoding.ts";
 import type { Schema } from "./schema.ts";
 import { Validator, valueOf } from "./validator.ts";

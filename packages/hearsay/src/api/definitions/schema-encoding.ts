@@ -9,8 +9,8 @@
  */
 import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
 import { describeThrown, HearsayError } from "../../core/kernel/index.ts";
-import { jsonText } from "../topics/topic-encoding.ts";
-import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import { jsonText } from "../encoding/topic-encoding.ts";
+import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 import { addDefaults } from "./schema-defaults.ts";
 import { afterValidation, valueOf } from "./validator.ts";
 import type { Validated, Validation, Validator } from "./validator.ts";

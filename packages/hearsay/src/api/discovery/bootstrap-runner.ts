@@ -20,8 +20,8 @@ import type {
 } from "../../core/kernel/index.ts";
 import type { ReadyBy } from "../events/node-events.ts";
 import type { Ports } from "../host/clock.ts";
-import { noSeedAnswered } from "../lifecycle/seeds.ts";
-import type { JoinResult, SeedSource } from "../lifecycle/seeds.ts";
+import { noSeedAnswered } from "./seeds.ts";
+import type { JoinResult, SeedSource } from "./seeds.ts";
 import { noop } from "../noop.ts";
 import { askProvider, providerHangs, providerListsNothing, withdrawalFailed } from "./listing.ts";
 import type { Listing } from "./listing.ts";

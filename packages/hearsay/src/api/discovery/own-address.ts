@@ -16,7 +16,7 @@ import type { AbortSignalLike, Address, Discovery } from "../../core/kernel/inde
 import type { Troubles } from "../events/troubles.ts";
 import type { Ports } from "../host/clock.ts";
 import type { HostNetworks } from "../host/networks.ts";
-import { resolveAll } from "../lifecycle/seeds.ts";
+import { resolveAll } from "./seeds.ts";
 import { noop } from "../noop.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import { advertisedAddress } from "../options/resolve-options.ts";

@@ -17,7 +17,7 @@ import {
 import type { Emitter } from "./emitter.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
-import { GuardedLogger } from "../options/logger.ts";
+import { GuardedLogger } from "../host/logger.ts";
 import type { HearsayEvent } from "./node-events.ts";
 
 /** Kinds of `trouble` events that a node reports in one minute. Further kinds are not reported. */

@@ -55,8 +55,8 @@ import type {
   PeerSamplingConfig,
 } from "../../protocols/topics/overlay/index.ts";
 import type { Ports } from "../host/clock.ts";
-import { datagramBytesOf } from "../lifecycle/node-wire.ts";
-import type { NodeWire } from "../lifecycle/node-wire.ts";
+import { datagramBytesOf } from "../machine/node-wire.ts";
+import type { NodeWire } from "../machine/node-wire.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
 /** Each process has its own origin, so one epoch is enough. */

@@ -13,10 +13,10 @@ import type {
 import type { HyParViewConfig, PeerSamplingOptions } from "../../protocols/topics/overlay/index.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Transport } from "../host/transport.ts";
-import type { TenantContext } from "../lifecycle/tenant-context.ts";
+import type { TenantContext } from "../options/tenant-context.ts";
 import { resolveWireOptions, WIRE_OPTIONS } from "../options/encryption-options.ts";
 import type { Filled, FilledWireOptions, WireOptions } from "../options/encryption-options.ts";
-import { GuardedLogger } from "../options/logger.ts";
+import { GuardedLogger } from "../host/logger.ts";
 import { NODE_OPTIONS } from "../options/node-options.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import {

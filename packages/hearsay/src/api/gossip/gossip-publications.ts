@@ -5,7 +5,7 @@
 import { Fifo, HearsayError, later, MINUTE_MS, Waiters } from "../../core/kernel/index.ts";
 import type { Address, Waiter } from "../../core/kernel/index.ts";
 import type { PublishCommand } from "../../protocols/topics/broadcast/index.ts";
-import { checkPayload, copyOf } from "../methods/payload.ts";
+import { checkPayload, copyOf } from "../encoding/payload.ts";
 import { publicationOverflow } from "../topics/topic-limits.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 

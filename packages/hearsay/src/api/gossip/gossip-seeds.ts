@@ -12,8 +12,8 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Address, HearsayError } from "../../core/kernel/index.ts";
 import type { Contact } from "../../protocols/topics/overlay/index.ts";
-import { noSeedAnswered, QUIET_START_MS, resolveAll, seedDelayMs } from "../lifecycle/seeds.ts";
-import type { JoinResult } from "../lifecycle/seeds.ts";
+import { noSeedAnswered, QUIET_START_MS, resolveAll, seedDelayMs } from "../discovery/seeds.ts";
+import type { JoinResult } from "../discovery/seeds.ts";
 import { checkSeeds } from "../options/resolve-options.ts";
 import { pause } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";

@@ -2,7 +2,14 @@
  * What the platform needs of a node to shut it down at a signal, or when the process has nothing else to do.
  * @module
  */
-import type { WaitPeriod } from "../calls/open-waits.ts";
+
+/** @internal */
+export interface WaitPeriod {
+  /** Whether any wait began in the period. */
+  readonly hasNewWait: boolean;
+  /** Whether a wait was open for the whole period. */
+  readonly hasLastingWait: boolean;
+}
 
 /** @internal */
 export interface ManagedNode {

@@ -5,7 +5,7 @@
 import { HearsayError, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
 import { noop } from "../noop.ts";
-import type { Work } from "./work.ts";
+import type { Work } from "../calls/work.ts";
 
 /** Marks a hook of hearsay or of an adapter, and describes its part to the automatic shutdown. @internal */
 export interface LibraryHook {

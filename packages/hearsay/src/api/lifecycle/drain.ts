@@ -13,7 +13,7 @@ import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import { isLivingMember } from "../../protocols/locks/ownership/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 
 interface DrainingNode extends SubsystemHost {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
-import { STOP_WITHIN_MS } from "../locks/single-options.ts";
-import type { SingleRun } from "../locks/single-options.ts";
+import { STOP_WITHIN_MS } from "../coordination/locks/single-options.ts";
+import type { SingleRun } from "../coordination/locks/single-options.ts";
 import { HearsayNode } from "../node.ts";
 import { troublesOf } from "../test/troubles.ts";
 import { resolveNodeOptions } from "./engine.ts";

@@ -9,8 +9,8 @@ import { Driver } from "../host/driver.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { checkNodeOptions } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { logChosenAddress, reportConflict, reportRefusal } from "./reports.ts";
-import { compose } from "./running-node.ts";
+import { logChosenAddress, reportConflict, reportRefusal } from "../runtime/reports.ts";
+import { compose } from "../runtime/running-node.ts";
 
 /** @internal */
 export interface Engine {

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Deadline, Limit } from "./deadline.ts";
-import type { Work } from "./work.ts";
+import type { Work } from "../calls/work.ts";
 
 // A line of log that can still be read.
 /**

@@ -20,20 +20,20 @@
  * @module
  */
 import { HearsayError, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Clock } from "../host/clock.ts";
 import type { MapFlush } from "../maps/index.ts";
-import { isLargeCluster, nextTurn } from "../methods/pacing.ts";
+import { isLargeCluster, nextTurn } from "../calls/pacing.ts";
 import { noop } from "../noop.ts";
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
-import { FIRST_JOIN_MS } from "../rings/readiness.ts";
+import { FIRST_JOIN_MS } from "../runtime/readiness.ts";
 import { Deadline } from "./deadline.ts";
 import type { Limit } from "./deadline.ts";
 import { CloseHooks } from "./close-hooks.ts";
 import { Drain } from "./drain.ts";
 import { ShutdownRun } from "./shutdown-run.ts";
-import type { Work } from "./work.ts";
+import type { Work } from "../calls/work.ts";
 
 /** What a shutdown needs of its node. */
 export interface ShutdownNode extends SubsystemHost {

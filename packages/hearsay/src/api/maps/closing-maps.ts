@@ -20,8 +20,8 @@ import {
 import type { WaitDeadline } from "../../core/kernel/index.ts";
 import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
-import { FIRST_JOIN_MS } from "../rings/readiness.ts";
-import type { Readiness } from "../rings/readiness.ts";
+import { FIRST_JOIN_MS } from "../runtime/readiness.ts";
+import type { Readiness } from "../runtime/readiness.ts";
 import { noSuccessorError, unclaimedVotesError, untransferredPart } from "./map-reports.ts";
 import type { MapWrites } from "./map-writes.ts";
 import type { Snapshots } from "./snapshots.ts";

@@ -17,8 +17,8 @@ import type {
 } from "../../protocols/maps/replication/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-import type { ResolvedRingOptions } from "../rings/ring-options.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { ResolvedRingOptions } from "../options/ring-options.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import { deadlineAfter } from "./closing-maps.ts";
 import { DurableLimits } from "./durable-limits.ts";
 import { DurableUpdates } from "./durable-updates.ts";

@@ -1,7 +1,7 @@
 /** The first copy of a map, as a watcher of the new replica sees it. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
-import { bytesEncoding } from "../topics/topic-encoding.ts";
+import { bytesEncoding } from "../encoding/topic-encoding.ts";
 
 /** The values that the watcher gets, and how many of them arrive at each moment. */
 async function copy(keys: number) {

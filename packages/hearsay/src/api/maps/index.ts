@@ -3,8 +3,8 @@
  * @see docs/maps.md
  * @module
  */
-export type { MapsOptions, ResolvedMaps } from "./map-options.ts";
-export { resolveMaps, withinHeap } from "./map-options.ts";
+export type { MapsOptions, ResolvedMaps } from "../options/map-options.ts";
+export { resolveMaps, withinHeap } from "../options/map-options.ts";
 export { ReplicatedCounter } from "./counter.ts";
 export type { CounterChange } from "./counter.ts";
 export type { ReadOptions, UpdateOptions } from "./write-options.ts";
@@ -17,7 +17,7 @@ export type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts"
 export type { MapView } from "./shared-value.ts";
 export { Maps } from "./maps.ts";
 export type { MapOptions } from "./open-options.ts";
-export type { ReadyOptions } from "./shared-value.ts";
+export type { ReadyOptions } from "../options/ready-options.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";
 export { RowCalls } from "./row-calls.ts";

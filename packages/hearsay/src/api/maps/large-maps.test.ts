@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import { DurableTable } from "../../protocols/maps/durable/table.ts";
-import { bytesEncoding } from "../topics/topic-encoding.ts";
+import { bytesEncoding } from "../encoding/topic-encoding.ts";
 
 const KEYS = Array.from({ length: 300 }, (_, i) => `user:${i % 30}:${i}`);
 const withPrefix = (prefix: string): string[] => KEYS.filter((key) => key.startsWith(prefix));

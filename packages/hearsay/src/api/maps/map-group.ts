@@ -9,12 +9,12 @@
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { NoOwnerReason, Refused } from "../../protocols/locks/ownership/index.ts";
 import { GROUP_PREFIX, UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
-import type { Group } from "../agreement/group.ts";
-import { HaltWatch } from "../rings/halt-watch.ts";
-import type { ResolvedRingOptions } from "../rings/ring-options.ts";
-import { ringViewOf } from "../rings/ring-view.ts";
-import type { RingView } from "../rings/ring-view.ts";
-import type { Rings } from "../rings/rings.ts";
+import type { Group } from "../coordination/agreement/group.ts";
+import { HaltWatch } from "../coordination/rings/halt-watch.ts";
+import type { ResolvedRingOptions } from "../options/ring-options.ts";
+import { ringViewOf } from "../coordination/rings/ring-view.ts";
+import type { RingView } from "../coordination/rings/ring-view.ts";
+import type { Rings } from "../coordination/rings/rings.ts";
 import { shownName } from "./map-reports.ts";
 
 export class MapGroup {

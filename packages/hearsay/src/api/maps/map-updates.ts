@@ -13,8 +13,8 @@ import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/i
 import { GROUP_PREFIX, UPDATE_REQUESTS, UPDATES } from "../../protocols/maps/updates/index.ts";
 import type { AskedUpdate, HostTime } from "../../protocols/maps/updates/index.ts";
 import type { UpdatesCommand, UpdatesEvent } from "../../protocols/maps/updates/index.ts";
-import { resolveRingOptions } from "../rings/ring-options.ts";
-import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import { resolveRingOptions } from "../options/ring-options.ts";
+import type { ResolvedRingOptions } from "../options/ring-options.ts";
 import { HandlerRefusal } from "../requests/handlers.ts";
 import type { CancellableRequest } from "../requests/handlers.ts";
 import { MapGroup } from "./map-group.ts";

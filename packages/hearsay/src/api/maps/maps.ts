@@ -26,11 +26,11 @@ import {
 } from "../../protocols/maps/replication/index.ts";
 import type { MapEvent, KindNames } from "../../protocols/maps/replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
 import { noop } from "../noop.ts";
-import type { Readiness } from "../rings/readiness.ts";
-import { resolveRingOptions } from "../rings/ring-options.ts";
-import type { ResolvedRingOptions } from "../rings/ring-options.ts";
+import type { Readiness } from "../runtime/readiness.ts";
+import { resolveRingOptions } from "../options/ring-options.ts";
+import type { ResolvedRingOptions } from "../options/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
@@ -43,7 +43,7 @@ import {
   shownName,
   untransferredPart,
 } from "./map-reports.ts";
-import type { ResolvedMaps } from "./map-options.ts";
+import type { ResolvedMaps } from "../options/map-options.ts";
 import { MapUpdates } from "./map-updates.ts";
 import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";

@@ -6,10 +6,10 @@
 import { CONVERGENCE_MS, LazyMap } from "../../core/kernel/index.ts";
 import { storedRingOf } from "../../protocols/locks/agreement/index.ts";
 import { GROUP_PREFIX } from "../../protocols/maps/updates/index.ts";
-import type { VoterFile } from "../agreement/voter-file.ts";
+import type { VoterFile } from "../coordination/agreement/voter-file.ts";
 import { noop } from "../noop.ts";
-import { resolveRingOptions } from "../rings/ring-options.ts";
-import type { ResolvedRingOptions, RingPolicy } from "../rings/ring-options.ts";
+import { resolveRingOptions } from "../options/ring-options.ts";
+import type { ResolvedRingOptions, RingPolicy } from "../options/ring-options.ts";
 import type { MapUpdates } from "./map-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 

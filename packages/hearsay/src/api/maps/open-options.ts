@@ -4,9 +4,9 @@
  */
 import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
-import { POLICY_OPTION } from "../rings/ring-options.ts";
-import type { Resolved, RingPolicy } from "../rings/ring-options.ts";
-import type { TopicEncoding } from "../topics/topic-encoding.ts";
+import { POLICY_OPTION } from "../options/ring-options.ts";
+import type { Resolved, RingPolicy } from "../options/ring-options.ts";
+import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 import type { MergeValues } from "./map.ts";
 
 /** Options of `node.map`. */

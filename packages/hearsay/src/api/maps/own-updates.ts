@@ -22,8 +22,8 @@ import type {
   SwapResult,
 } from "../../protocols/maps/updates/index.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
-import type { Rings } from "../rings/rings.ts";
-import type { RequestOptions } from "../requests/request-options.ts";
+import type { Rings } from "../coordination/rings/rings.ts";
+import type { RequestOptions } from "../options/request-options.ts";
 import { noop } from "../noop.ts";
 import type { MapGroup } from "./map-group.ts";
 import { StrandedError } from "./stranded-calls.ts";

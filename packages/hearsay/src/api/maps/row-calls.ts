@@ -15,8 +15,8 @@ import type { RowStoreCall, DurableCommand } from "../../protocols/maps/durable/
 import type { DurableEvent } from "../../protocols/maps/durable/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { noop } from "../noop.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
 import { detached } from "../host/clock.ts";
 
 export class RowCalls implements Subsystem {

@@ -21,13 +21,14 @@ import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
 import { inspection, showAs } from "../inspection.ts";
 import { noop } from "../noop.ts";
-import { asObject } from "../rings/ring-options.ts";
+import { asObject } from "../options/ring-options.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
 import { partialError } from "./map-reports.ts";
 import type { KeyUpdates } from "./own-updates.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
+import type { ReadyOptions } from "../options/ready-options.ts";
 import type { Calls } from "../calls/calls.ts";
 
 /** The status of a map, set or counter that a node has open. */
@@ -66,12 +67,6 @@ export interface MapView {
    * Present only if the map is durable.
    */
   readonly isMigrating?: boolean;
-}
-
-/** Options of the `ready` method of maps, sets, counters, stores and presence rooms. */
-export interface ReadyOptions extends AbortOptions {
-  /** Rejects instead of resolving with a copy that may be incomplete. @default false */
-  readonly complete?: boolean;
 }
 
 const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';

@@ -5,7 +5,7 @@
  */
 import { later, LazySet, RESPONSE_MS } from "../../core/kernel/index.ts";
 import { RequestError } from "../requests/request-error.ts";
-import type { Rings } from "../rings/rings.ts";
+import type { Rings } from "../coordination/rings/rings.ts";
 
 interface AwaitedCall {
   readonly leaderOf: () => string;

@@ -5,8 +5,8 @@
 import { checkInteger, CONVERGENCE_MS, DAY_MS, HOUR_MS, option } from "../../core/kernel/index.ts";
 import { optionError, callOptionTable } from "../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike, OptionTable } from "../../core/kernel/index.ts";
-import { SIGNAL_OPTION } from "../rings/ring-options.ts";
-import type { Resolved } from "../rings/ring-options.ts";
+import { SIGNAL_OPTION } from "../options/ring-options.ts";
+import type { Resolved } from "../options/ring-options.ts";
 
 /** Options of a write to a replicated map, set or counter. */
 export interface WriteOptions extends AbortOptions {

@@ -23,8 +23,8 @@ import type {
 } from "../../protocols/membership/swim/index.ts";
 import type { Clock } from "../host/clock.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
-import type { RunningNode } from "../lifecycle/running-node.ts";
-import { paced, nextTurn } from "./pacing.ts";
+import type { RunningNode } from "../runtime/running-node.ts";
+import { paced, nextTurn } from "../calls/pacing.ts";
 
 // Enough to show a pattern, and done in seconds.
 /**

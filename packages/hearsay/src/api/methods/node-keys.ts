@@ -7,7 +7,7 @@
  */
 import type { Keyring, KeyInput, KeyView } from "../../core/codec/index.ts";
 import { HearsayError } from "../../core/kernel/index.ts";
-import { checkKeysOfSecret } from "./secret-keys.ts";
+import { checkKeysOfSecret } from "../options/secret-keys.ts";
 
 /**
  * The encryption keys of one node, available as `node.keys`. Changes take effect with the next

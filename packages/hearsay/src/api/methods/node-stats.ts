@@ -7,12 +7,12 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { MemberView } from "../../protocols/membership/swim/index.ts";
 import type { ChannelStats } from "../channels/node-channels.ts";
 import type { DriverStats } from "../host/driver.ts";
-import type { ResolvedSerfOptions } from "../serf/serf-options.ts";
+import type { ResolvedSerfOptions } from "../options/serf-options.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { NO_SNAPSHOTS } from "../maps/index.ts";
 import type { SnapshotStats } from "../maps/index.ts";
 import type { RequestStats } from "../requests/node-requests.ts";
-import type { JobStats } from "../locks/singles.ts";
+import type { JobStats } from "../coordination/locks/singles.ts";
 
 /** Counters of a node since its start. */
 export interface HearsayStats extends NodeStats, DriverStats {

@@ -9,7 +9,7 @@ import { resolveCrdtLimits } from "../../protocols/maps/crdt/limits.ts";
 import { resolvePhiConfig } from "../../protocols/membership/detection/phi-config.ts";
 import { resolvePeerSamplingConfig } from "../../protocols/topics/overlay/sampling/config.ts";
 import { CLOSE_OPTIONS, UPDATE_OPTIONS } from "../maps/write-options.ts";
-import { checkTopics } from "../topics/delivery-options.ts";
+import { checkTopics } from "./delivery-options.ts";
 import { checkNodeOptions } from "./resolve-options.ts";
 
 const CASES: [name: string, resolve: (given: never) => unknown, given: unknown, result: object][] =

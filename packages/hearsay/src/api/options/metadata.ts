@@ -7,7 +7,7 @@
  * @module
  */
 import { describeThrown, HearsayError, optionError } from "../../core/kernel/index.ts";
-import { jsonText } from "../topics/topic-encoding.ts";
+import { jsonText } from "../encoding/topic-encoding.ts";
 
 /** Functions that convert metadata to a string and back. The default is JSON. */
 export interface MetadataCodec<Metadata> {

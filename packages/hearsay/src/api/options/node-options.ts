@@ -24,10 +24,10 @@ import type {
 import type { MessagingConfig } from "../../protocols/messages/messaging/index.ts";
 import type { RequestsConfig } from "../../protocols/messages/requests/index.ts";
 import type { RecordingOptions } from "../../core/recording/index.ts";
-import type { AggregatesOptions } from "../aggregates/aggregates.ts";
-import type { Tracing } from "../requests/tracing.ts";
-import type { SerfOptions } from "../serf/serf-options.ts";
-import type { TopicsOptions } from "../topics/delivery-options.ts";
+import type { AggregatesOptions } from "./aggregates-options.ts";
+import type { Tracing } from "./tracing.ts";
+import type { SerfOptions } from "./serf-options.ts";
+import type { TopicsOptions } from "./delivery-options.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger } from "../host/clock.ts";
 import type { EventBuffer } from "../events/emitter.ts";
@@ -35,11 +35,11 @@ import { checkDatabase, EXPECTED_DATABASE } from "./database-option.ts";
 import type { DiscoveryOption } from "./discovery-options.ts";
 import { WIRE_OPTIONS } from "./encryption-options.ts";
 import type { Filled, WireOptions } from "./encryption-options.ts";
-import type { MapsOptions } from "../maps/map-options.ts";
+import type { MapsOptions } from "./map-options.ts";
 import { jsonCodec } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
-import type { StateOptions } from "../methods/node-state.ts";
-import type { TenantContext } from "../lifecycle/tenant-context.ts";
+import type { StateOptions } from "./state-options.ts";
+import type { TenantContext } from "./tenant-context.ts";
 import type { Transport } from "../host/transport.ts";
 
 /** Port of memberlist and Serf. */

@@ -12,9 +12,9 @@ import { HearsayError, LazyMap, LazySet, Waiters } from "../../core/kernel/index
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { ReliableChannel } from "../channels/reliable-channel.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Readiness } from "../rings/readiness.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Readiness } from "../runtime/readiness.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 import type { Calls } from "../calls/calls.ts";

@@ -7,9 +7,9 @@
  */
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { ReadyOptions } from "../maps/shared-value.ts";
-import { checkShortText } from "../requests/request-options.ts";
-import { jsonText } from "../topics/topic-encoding.ts";
+import type { ReadyOptions } from "../options/ready-options.ts";
+import { checkShortText } from "../options/request-options.ts";
+import { jsonText } from "../encoding/topic-encoding.ts";
 import type { NodePresence } from "./node-presence.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 

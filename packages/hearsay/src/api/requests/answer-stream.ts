@@ -8,7 +8,7 @@
  * @module
  */
 import type { EncodedValue } from "../../protocols/messages/requests/index.ts";
-import { decodeValue } from "./request-value.ts";
+import { decodeValue } from "../encoding/request-value.ts";
 
 export interface AnswerStreamPorts {
   /** The program has taken a part of so many bytes. */

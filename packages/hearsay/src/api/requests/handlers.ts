@@ -15,13 +15,13 @@ import { MAX_HANDLER_BYTES } from "../../protocols/messages/requests/index.ts";
 import type { RequestReceived, RequestsCommand } from "../../protocols/messages/requests/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Work } from "../lifecycle/work.ts";
+import type { Work } from "../calls/work.ts";
 import { noop } from "../noop.ts";
-import { checkShortText } from "./request-options.ts";
-import type { ReceivedRequest, RequestHandler } from "./request-options.ts";
-import { decodeValue, encodeValue } from "./request-value.ts";
-import { withinTrace } from "./tracing.ts";
-import type { Tracing } from "./tracing.ts";
+import { checkShortText } from "../options/request-options.ts";
+import type { ReceivedRequest, RequestHandler } from "../options/request-options.ts";
+import { decodeValue, encodeValue } from "../encoding/request-value.ts";
+import { withinTrace } from "../options/tracing.ts";
+import type { Tracing } from "../options/tracing.ts";
 import type { Calls } from "../calls/calls.ts";
 
 export interface HandlerPorts {

@@ -23,17 +23,23 @@ import type {
 } from "../../protocols/messages/requests/index.ts";
 import type { RequestsCommand, RequestsEvent } from "../../protocols/messages/requests/index.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Ring } from "../rings/ring.ts";
-import type { RingContext } from "../rings/ring-context.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
 import type { HandlerPorts } from "./handlers.ts";
 import { RequestError } from "./request-error.ts";
-import { checkShortText, REQUEST_OPTIONS } from "./request-options.ts";
-import type { RequestHandler, RequestOptions } from "./request-options.ts";
-import { decodeValue, encodeArgument } from "./request-value.ts";
-import { activeTrace } from "./tracing.ts";
+import { checkShortText, REQUEST_OPTIONS } from "../options/request-options.ts";
+import type { RequestHandler, RequestOptions } from "../options/request-options.ts";
+import { decodeValue, encodeArgument } from "../encoding/request-value.ts";
+import { activeTrace } from "../options/tracing.ts";
+
+/** What requests need of a `Ring`. */
+export interface KeyOwners {
+  readonly options: { readonly policy: unknown };
+  owner(key: string): string;
+  owners(key: string, count: number): string[];
+  isMine(key: string): boolean;
+}
 
 /** Counters of requests since the node started, including the requests of maps and adapters. */
 export interface RequestStats {
@@ -63,7 +69,7 @@ export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before
   /** See `Requests.attemptsOf`. */
   attemptsOf(id: number): Attempts;
   /** The ring whose owners get the requests of a name. */
-  ring(name: string): Ring;
+  ring(name: string): KeyOwners;
   /** @throws HearsayError `ERR_STATE` while the node does not run */
   command(command: RequestsCommand): void;
 }
@@ -396,7 +402,7 @@ export class NodeRequests implements Subsystem {
 }
 
 /** A policy promises that only the owner acts for a key. */
-function passesKeysOn(ring: Ring): boolean {
+function passesKeysOn(ring: KeyOwners): boolean {
   return ring.options.policy === "all";
 }
 
@@ -422,7 +428,7 @@ function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): 
  * @throws HearsayError as `ring.owners` does
  */
 function preferenceListOf(
-  ring: Pick<Ring, "owners">,
+  ring: KeyOwners,
   key: string,
   isLast: (member: string, rank: number) => boolean,
 ): KeyLine {
@@ -432,10 +438,4 @@ function preferenceListOf(
     if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
     if (members.length < count || count >= MAX_COUNT) return { members, isWhole: true };
   }
-}
-
-/** For the parts of rings that send requests to other members. */
-export interface AskingContext extends RingContext {
-  /** `undefined` with the option `requests: false`. */
-  readonly requests: () => NodeRequests | undefined;
 }

@@ -35,8 +35,8 @@ import type {
 } from "../../protocols/serf/index.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
-import type { Subsystem } from "../subsystems/subsystem.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import { noop } from "../noop.ts";
 import {
   checkFilter,

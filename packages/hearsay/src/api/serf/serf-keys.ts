@@ -18,7 +18,7 @@ import {
   encodeKeyRequest,
 } from "../../protocols/serf/index.ts";
 import type { KeyAnswer } from "../../protocols/serf/index.ts";
-import { checkKeysOfSecret } from "../methods/secret-keys.ts";
+import { checkKeysOfSecret } from "../options/secret-keys.ts";
 import type { SerfQuery } from "./serf-query.ts";
 import type { Calls } from "../calls/calls.ts";
 

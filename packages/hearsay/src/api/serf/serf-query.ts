@@ -10,7 +10,7 @@ import { decodeUtf8 } from "../../core/codec/index.ts";
 import { Waiters } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 
 /** One member's response to a query. */
 export class SerfAnswer {

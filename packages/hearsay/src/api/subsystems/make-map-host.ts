@@ -8,7 +8,7 @@ import { NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import type { MapNode, SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { Snapshots } from "../maps/snapshots.ts";
-import type { SubsystemHost } from "./subsystem-host.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 
 const TENANT = "antiEntropy";
 

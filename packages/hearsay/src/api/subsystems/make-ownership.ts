@@ -6,15 +6,15 @@
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { resolveMembershipConfig } from "../../protocols/membership/swim/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
-import { Groups } from "../agreement/groups.ts";
+import { Groups } from "../coordination/agreement/groups.ts";
 import type { Ports } from "../host/clock.ts";
-import { Halts } from "../rings/halts.ts";
-import { Readiness } from "../rings/readiness.ts";
-import { Rings } from "../rings/rings.ts";
+import { Halts } from "../coordination/rings/halts.ts";
+import { Readiness } from "../runtime/readiness.ts";
+import { Rings } from "../coordination/rings/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
-import { Locks } from "../locks/locks.ts";
-import { Singles } from "../locks/singles.ts";
-import type { SubsystemHost } from "./subsystem-host.ts";
+import { Locks } from "../coordination/locks/locks.ts";
+import { Singles } from "../coordination/locks/singles.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
 type Options = Pick<

@@ -17,12 +17,12 @@ import { HearsayError, LazyMap, Throttle } from "../../core/kernel/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
-import type { Subsystem } from "./subsystem.ts";
-import type { SubsystemHost } from "./subsystem-host.ts";
+import type { Subsystem } from "../runtime/subsystem.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import { makeSubsystems } from "./make-subsystems.ts";
 import type { SubsystemOptions, MadeSubsystems } from "./make-subsystems.ts";
 import type { Maps } from "../maps/index.ts";
-import type { Readiness } from "../rings/readiness.ts";
+import type { Readiness } from "../runtime/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 
 /**

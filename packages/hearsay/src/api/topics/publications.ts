@@ -27,11 +27,11 @@ import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../../protocols/topic
 import type { PubSub, PubSubCommand } from "../../protocols/topics/pubsub/index.ts";
 import type { NodeChannels } from "../channels/node-channels.ts";
 import type { Clock, Ports } from "../host/clock.ts";
-import type { RunningNode } from "../lifecycle/running-node.ts";
-import { checkPayload } from "../methods/payload.ts";
-import type { SubsystemHost } from "../subsystems/subsystem-host.ts";
-import type { BroadcastTenants } from "./broadcast-tenants.ts";
-import type { Delivery } from "./delivery-options.ts";
+import type { RunningNode } from "../runtime/running-node.ts";
+import { checkPayload } from "../encoding/payload.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
+import type { BroadcastTenants } from "../machine/broadcast-tenants.ts";
+import type { Delivery } from "../options/delivery-options.ts";
 import { publicationOverflow } from "./topic-limits.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 

@@ -14,9 +14,9 @@ import {
 } from "../../core/kernel/index.ts";
 import { isSameEncoding } from "../definitions/schema-encoding.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
-import type { Delivery } from "./delivery-options.ts";
-import { jsonEncoding } from "./topic-encoding.ts";
-import type { TopicEncoding } from "./topic-encoding.ts";
+import type { Delivery } from "../options/delivery-options.ts";
+import { jsonEncoding } from "../encoding/topic-encoding.ts";
+import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 
 /** Options of `node.topic`. */
 export interface TopicOptions<T> {

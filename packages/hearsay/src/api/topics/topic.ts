@@ -19,11 +19,11 @@ import { NO_VALUE, ValidationQueue } from "../definitions/validation-queue.ts";
 import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
-import { decodeWith } from "./topic-encoding.ts";
+import { decodeWith } from "../encoding/topic-encoding.ts";
 import type { ResolvedTopicOptions } from "./topic-options.ts";
 import { inspection, showAs } from "../inspection.ts";
-import { activeTrace, withinTrace } from "../requests/tracing.ts";
-import type { Tracing } from "../requests/tracing.ts";
+import { activeTrace, withinTrace } from "../options/tracing.ts";
+import type { Tracing } from "../options/tracing.ts";
 import type { Calls } from "../calls/calls.ts";
 
 /** A message that was published on a topic by any node, including this node. */

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { replayNode } from "../../../../hearsay/src/api/lifecycle/replayed-node.ts";
+import { replayNode } from "../../../../hearsay/src/api/machine/replayed-node.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
 import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

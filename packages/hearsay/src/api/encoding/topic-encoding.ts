@@ -1,0 +1,75 @@
+/**
+ * Encodings of topics: two functions between a value and its bytes.
+ * @module
+ */
+import { lostInJson } from "./lost-in-json.ts";
+import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
+import { copyOf } from "./payload.ts";
+
+/**
+ * Converts values to bytes and back. `decode` can validate with any schema library, because a
+ * message is not delivered if `decode` throws.
+ */
+export interface TopicEncoding<T> {
+  /** Converts a value to bytes. */
+  encode(value: T): Uint8Array;
+  /** Converts bytes to a value, and throws if the bytes are invalid. */
+  decode(bytes: Uint8Array): T;
+  /**
+   * With `true`, `decode` receives a view into one of the node's buffers, which it must not modify.
+   * That saves one copy per message.
+   * @default false: `decode` receives its own copy
+   */
+  readonly takesViews?: boolean;
+}
+
+/** The text of a value; `undefined` if JSON has none. */
+function jsonOf(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value) as string | undefined;
+  } catch (error) {
+    // It names no path: `lostInJson` does.
+    if (/BigInt/.test(String(error))) return undefined;
+    throw error;
+  }
+}
+
+/** @throws TypeError for what JSON would lose @internal */
+export function jsonText(value: unknown): string {
+  const text = jsonOf(value);
+  const lost = lostInJson(value);
+  if (text !== undefined && lost === undefined) return text;
+  const what = lost ?? `value is ${typeof value}`;
+  throw new TypeError(`JSON would lose this: ${what}. Convert it, or use another encoding`);
+}
+
+/**
+ * Reads a value. Bytes that the value may keep are copied first: they can be part of a larger buffer, which is not the application's.
+ */
+export function decodeWith<T>(encoding: TopicEncoding<T>, bytes: Uint8Array): T {
+  return encoding.decode(
+    encoding.takesViews === true || READERS.has(encoding) ? bytes : copyOf(bytes),
+  );
+}
+
+/** The default encoding, JSON. Decoded values are not validated. */
+export function jsonEncoding<T>(): TopicEncoding<T> {
+  const encoding: TopicEncoding<T> = {
+    encode: (value) => encodeUtf8(jsonText(value)),
+    decode: (bytes) => JSON.parse(decodeUtf8(bytes)) as T,
+  };
+  READERS.add(encoding);
+  return encoding;
+}
+
+/** An encoding that passes bytes through unchanged. */
+export const bytesEncoding: TopicEncoding<Uint8Array> = {
+  encode: (bytes) => bytes,
+  decode: (bytes) => bytes,
+};
+
+/** An encoding for strings, as UTF-8. */
+export const textEncoding: TopicEncoding<string> = { encode: encodeUtf8, decode: decodeUtf8 };
+
+/** Encodings whose values do not refer to the bytes that they were read from. */
+const READERS = /* @__PURE__ */ new WeakSet<object>([textEncoding]);

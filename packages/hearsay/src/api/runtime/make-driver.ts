@@ -1,0 +1,39 @@
+/**
+ * Creates the driver of a node, with the same label and encryption for datagrams and streams.
+ * @module
+ */
+import { StreamEnvelope } from "../../core/codec/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import { detached } from "../host/clock.ts";
+import type { Ports } from "../host/clock.ts";
+import { Driver } from "../host/driver.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { NodeWire } from "../machine/node-wire.ts";
+import { reportRefusal } from "./reports.ts";
+
+export function makeDriver(
+  {
+    bind,
+    transport,
+    tcpOnly,
+    wire,
+  }: Pick<CheckedNodeOptions, "bind" | "transport" | "tcpOnly" | "wire">,
+  ports: Ports,
+  { envelope, sealing }: NodeWire,
+  troubles: Troubles,
+  onEvent: (event: NodeEvent) => void,
+): Driver {
+  const { clock, rng } = ports;
+  return new Driver({
+    transport: transport ?? ports.transport(bind.host, bind.port, tcpOnly),
+    clock,
+    rng,
+    envelope,
+    streams: new StreamEnvelope(wire.label, sealing),
+    allows: wire.allows,
+    onEvent,
+    onTrouble: (error) => detached(clock, () => troubles.report(error)),
+    onRefused: (reason, from) => reportRefusal(troubles, reason, from),
+  });
+}
