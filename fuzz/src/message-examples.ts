@@ -75,8 +75,8 @@ const FIELDS: Readonly<Record<string, object>> = {
     notice: {
       ring: "r",
       term: 2,
-      lineage: 7,
-      coordinator: "bob",
+      historyId: 7,
+      leaderName: "bob",
       serial: 1,
       rule: "majority",
       witnesses: ["bob"],

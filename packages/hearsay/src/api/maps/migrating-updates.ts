@@ -74,7 +74,7 @@ export class MigratingUpdates implements KeyUpdates {
     const replicas = this.#plainReplicas();
     if (replicas.length === 0) throw NO_PLAIN_REPLICA;
     const { running } = this.#node.rings.host;
-    const announced = running?.agreement.cluster.hintOf(GROUP_PREFIX + this.#store)?.coordinator;
+    const announced = running?.agreement.cluster.hintOf(GROUP_PREFIX + this.#store)?.leaderName;
     const leader = this.#known() ?? announced;
     const isReplica = (name: string): boolean =>
       name === this.#node.rings.self ||

@@ -41,7 +41,7 @@ async function start(options = {}) {
     if (input.type !== "message" || voters.has(this)) return;
     const from = this.cluster.nameOf(input.peer) ?? "";
     reached.set(from, (reached.get(from) ?? new Set()).add(this));
-    hints.set(this, this.cluster.hintOf("jobs")?.coordinator);
+    hints.set(this, this.cluster.hintOf("jobs")?.leaderName);
   });
   const coordinator = (name: string): string => cluster.node(name).rings()[0]!.coordinator!;
   const mostReached = (): number => Math.max(...Array.from(reached.values(), ({ size }) => size));

@@ -186,7 +186,7 @@ export class Group {
   /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
   get coordinator(): string | undefined {
     if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.role.leader;
-    return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.coordinator;
+    return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.leaderName;
   }
 
   /** Whether its votes and its ledger outlive the process. */

@@ -15,7 +15,7 @@ function ringOf(model: ModelState, i: number): Readonly<RingState> {
   return model.nodes[i]!.ring!;
 }
 
-/** With a as the coordinator. */
+/** With a as the leader. */
 function begin(setting: Setting): ModelState {
   const model = settledState(setting, machine);
   expect(ringOf(model, A).role.lead).toBeDefined();
@@ -65,7 +65,7 @@ describe("with quorums", () => {
     expect(model.nodes[C]!.mayAct(model.around.time)).toBe(false);
   });
 
-  test("a new coordinator gives no vote back to members that are still silent", () => {
+  test("a new leader gives no vote back to members that are still silent", () => {
     const model = begin({ rule: "oldest", nodes: 5, hasDisks: true });
     const voters = (): number => ringOf(model, B).committed!.filter((one) => one.isVoter).length;
     cut(model, [A, B, C]);
@@ -77,7 +77,7 @@ describe("with quorums", () => {
     expect(model.nodes[B]!.mayAct(model.around.time)).toBe(true);
   });
 
-  test("two coordinators that share a follower do not outbid each other for ever", () => {
+  test("two leaders that share a follower do not outbid each other for ever", () => {
     const model = begin({ rule: "majority", nodes: 3 });
     cut(model, [A]);
     until(model, () => (ringOf(model, B).role.election?.term ?? 0) > 0);

@@ -49,7 +49,7 @@ import { haltOf, mayAct } from "./grants/halt.ts";
 import type { Halt } from "./grants/halt.ts";
 import { hasReadLease } from "./grants/read-lease.ts";
 import { awaitMembers } from "./recovery/findings.ts";
-import { awaitsDrop } from "./recovery/roll-call.ts";
+import { awaitsDrop } from "./recovery/discovery-check.ts";
 import {
   keptLedgerOf,
   storedLedgerOf,
@@ -261,15 +261,15 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   /** With a failing disk, the node does not vote, and answers as if it had not opened the ring yet. */
   #abstain(ring: RingState, peer: PeerId, message: RingMessage, { now, effects }: Context): void {
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
-    const isCanvass = message.type === "canvass";
+    const isVoteRequest = message.type === "canvass";
     // Without this node's ledger, the candidate would bootstrap a second ring, or undo a recovery.
-    if (isCanvass && ring.ledger !== undefined) {
+    if (isVoteRequest && ring.ledger !== undefined) {
       const { position } = message;
-      if (position.lineage === 0 || isOfLaterTerm(ring.ledger.position, position)) return;
+      if (position.historyId === 0 || isOfLaterTerm(ring.ledger.position, position)) return;
     }
-    const attempt = isCanvass ? message.attempt : 0;
+    const attempt = isVoteRequest ? message.attempt : 0;
     const status = closedStatus(ring.name, attempt, this.cluster, this.#timing, now);
-    if (isCanvass && this.isReadingVotes && unreadStatus(message, status) === undefined) return;
+    if (isVoteRequest && this.isReadingVotes && unreadStatus(message, status) === undefined) return;
     effects.post(peer, { ...status, isStarting: true });
   }
 

@@ -48,9 +48,9 @@ test("a notice that was overtaken changes no hint", () => {
     const peer = peers.intern(`n${i}`, parseAddress(`10.0.0.1:${i}`));
     state.handle({ type: "peerUp", peer }, `n${i}`, 0 as Instant);
   }
-  const of = { ring: "r", lineage: 7, rule: "majority", processes: [], wantsVoters: false };
+  const of = { ring: "r", historyId: 7, rule: "majority", processes: [], wantsVoters: false };
   const take = (term: number, serial: number, witness: string): string | undefined => {
-    state.takeNotice({ ...of, term, serial, coordinator: `n${term}`, witnesses: [witness] });
+    state.takeNotice({ ...of, term, serial, leaderName: `n${term}`, witnesses: [witness] });
     return state.hintOf("r")?.witnesses[0];
   };
   const announce = (term: number, isOver: boolean): void => {

@@ -2,7 +2,7 @@
  * What a node knows of the cluster, for all of its rings: the live members, those that have gone,
  * and each ring's leader.
  *
- * Only an operator's `forceLeave` and the rule in `roll-call.ts` remove a voter from a quorum.
+ * Only an operator's `forceLeave` and the rule in `discovery-check.ts` remove a voter from a quorum.
  * @module
  */
 import {
@@ -24,12 +24,12 @@ import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint extends Witnesses {
-  readonly coordinator: string;
+  readonly leaderName: string;
   readonly rule: string;
 }
 
 /** Where a hint stands among the others of its ring. The serial is infinite after the ring's end. */
-type HintOrder = Pick<Notice, "lineage" | "term" | "coordinator" | "serial">;
+type HintOrder = Pick<Notice, "historyId" | "term" | "leaderName" | "serial">;
 
 interface Departure {
   readonly how: "failed" | "left" | "dismissed";
@@ -203,21 +203,21 @@ export class ClusterState {
   }
 
   /** A leader's own announcements come in order. */
-  onAnnouncement(coordinator: string, announcement: RingAnnouncement): void {
-    const { ring, lineage, term, isOver } = announcement;
+  onAnnouncement(leaderName: string, announcement: RingAnnouncement): void {
+    const { ring, historyId, term, isOver } = announcement;
     if (isOver) this.forgetHint(ring);
-    else keepRecent(this.hints, ring, hintOf(coordinator, announcement));
-    const order = { lineage, term, coordinator, serial: isOver ? Infinity : 0 };
+    else keepRecent(this.hints, ring, hintOf(leaderName, announcement));
+    const order = { historyId, term, leaderName, serial: isOver ? Infinity : 0 };
     const isKnown = this.orders.get(ring)?.term === term && this.#isLate(ring, order);
     if (this.isLarge && !isKnown) keepRecent(this.orders, ring, order);
   }
 
   /** Returns false if a later one has overtaken it. */
   takeNotice(notice: Notice): boolean {
-    const { ring, lineage, term, coordinator, serial } = notice;
-    const order = { lineage, term, coordinator, serial };
+    const { ring, historyId, term, leaderName, serial } = notice;
+    const order = { historyId, term, leaderName, serial };
     if (this.#isLate(ring, order)) return false;
-    keepRecent(this.hints, ring, hintOf(coordinator, notice));
+    keepRecent(this.hints, ring, hintOf(leaderName, notice));
     keepRecent(this.orders, ring, order);
     return true;
   }
@@ -297,14 +297,14 @@ export class ClusterState {
   }
 
   /** Without a policy, two sides can have leaders in the same term. */
-  #isLate(ring: string, { lineage, term, coordinator, serial }: HintOrder): boolean {
+  #isLate(ring: string, { historyId, term, leaderName, serial }: HintOrder): boolean {
     const known = this.orders.get(ring);
-    if (known?.lineage !== lineage || term > known.term) return false;
-    return term < known.term || (coordinator === known.coordinator && serial < known.serial);
+    if (known?.historyId !== historyId || term > known.term) return false;
+    return term < known.term || (leaderName === known.leaderName && serial < known.serial);
   }
 }
 
-function hintOf(coordinator: string, source: Notice | RingAnnouncement): RingHint {
+function hintOf(leaderName: string, source: Notice | RingAnnouncement): RingHint {
   const { rule, witnesses, processes, wantsVoters } = source;
-  return { coordinator, rule, witnesses, processes, wantsVoters };
+  return { leaderName, rule, witnesses, processes, wantsVoters };
 }

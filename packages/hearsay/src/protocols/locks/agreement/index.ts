@@ -32,6 +32,6 @@ export { needsNoStandby } from "./consensus/standby-voters.ts";
 export { TICK_MEMORY_FACTOR } from "./grants/tick-memory.ts";
 export { isRowRecorded, tickRouteOf } from "./grants/tick-rows.ts";
 export type { TickRoute } from "./grants/tick-rows.ts";
-export { READ_BEATS, timingOf } from "./timing.ts";
+export { READ_HEARTBEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
 export { needsOtherVoters, storedRingName, storedRingOf } from "./consensus/voter-state.ts";

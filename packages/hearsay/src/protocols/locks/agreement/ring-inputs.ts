@@ -36,14 +36,14 @@ import {
 import { announceTo, askStatus } from "./consensus/status-messages.ts";
 import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./consensus/voter-state.ts";
 import type { RingCommand } from "./events.ts";
-import { addClaim, releaseClaim, reviewClaims, sendWish } from "./grants/own-claims.ts";
+import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
 import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";
 import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
 import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
 import { noteLedgerOf } from "./recovery/later-ledger.ts";
 import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingSettings, RingState, RingStep } from "./ring-state.ts";
-import type { Notice, RingMessage, RingWish } from "./wire.ts";
+import type { Notice, RingMessage, MemberSettings } from "./wire.ts";
 
 export function deadlineOf(ring: RingState): Instant {
   const { campaignAt, leaseUntil = NEVER } = ring;
@@ -51,7 +51,7 @@ export function deadlineOf(ring: RingState): Instant {
   const own = earlier(earlier(campaignAt, leaseUntil), promiseDeadline(ring));
   return lead === undefined
     ? own
-    : earlier(own, earlier(lead.reviewAt, earlier(lead.beatAt, lead.extraRoundAt)));
+    : earlier(own, earlier(lead.reviewAt, earlier(lead.heartbeatAt, lead.extraRoundAt)));
 }
 
 export function onRingCommand(step: RingStep, command: RingCommand): void {
@@ -117,20 +117,20 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   const isAlike = rule === "" || rule === String(ring.rule);
   noteSender(ring, from, rule !== "" && ring.role.leader === undefined && step.cluster.isLarge);
   if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
-  else if (ring.isDormant) wakeRing(step, step.timing.beatMs + staggerOf(step));
+  else if (ring.isDormant) wakeRing(step, step.timing.heartbeatMs + staggerOf(step));
   if (message.type === "canvass" || message.type === "status")
     noteLedgerOf(ring, from, message.position);
   switch (message.type) {
     case "canvass":
       // A leader that campaigns has resigned.
       if (message.attempt > 0 && trustsAsLeader(step, from))
-        becomeLeaderless(step, step.timing.beatMs);
+        becomeLeaderless(step, step.timing.heartbeatMs);
       return onVoteRequest(step, from, message);
     case "status":
       onStatus(step, from, message);
       if (lead !== undefined && from !== step.self) onOutsiderStatus(step, lead, from, message);
       // An announcement can arrive after its sender has joined another ring.
-      else if (message.coordinator !== from && trustsAsLeader(step, from)) becomeLeaderless(step);
+      else if (message.leaderName !== from && trustsAsLeader(step, from)) becomeLeaderless(step);
       return;
     case "announce":
       if (isAlike) onAnnounce(step, from, message);
@@ -152,10 +152,10 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
 }
 
 /** A notice may be out of date, so the node follows only the leader's own answer. */
-export function onNotice(step: RingStep, { coordinator, term }: Notice): void {
+export function onNotice(step: RingStep, { leaderName, term }: Notice): void {
   const { ring, self } = step;
-  if (coordinator === self || (coordinator === ring.role.leader && term === ring.term)) return;
-  askStatus(step, [coordinator]);
+  if (leaderName === self || (leaderName === ring.role.leader && term === ring.term)) return;
+  askStatus(step, [leaderName]);
 }
 
 export function onMemberUp(step: RingStep, name: string): void {
@@ -195,7 +195,7 @@ export function advance(step: RingStep): void {
   if (ring.hasLeft) return;
   reviewPromise(step);
   watchHolder(step);
-  sendWish(step);
+  sendSettings(step);
   if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {
     endCandidacy(ring);
     setLeft(ring, true);
@@ -222,7 +222,7 @@ function trustsAsLeader({ ring, self }: RingStep, from: string): boolean {
   return from === ring.role.leader && from !== self && !isLeased(ring.rule);
 }
 
-function want(step: RingStep, wanted: RingWish): void {
+function want(step: RingStep, wanted: MemberSettings): void {
   const settings: RingSettings = step.ring;
   settings.wanted = wanted;
   reviewClaims(step);

@@ -22,7 +22,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { ClaimTable } from "./grants/claim-table.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
-import type { RingWish, Witnesses } from "./wire.ts";
+import type { MemberSettings, Witnesses } from "./wire.ts";
 
 /** Why discovery's list forbids a bootstrap or a recovery. */
 export type ListObstacle =
@@ -78,7 +78,7 @@ export interface RingSettings {
   takesStandbys: boolean;
   /** See `OpenRingCommand.claimsRows`. */
   claimsRows: boolean;
-  wanted: RingWish;
+  wanted: MemberSettings;
 }
 
 /** The node's part in the ring. Owner: `consensus/roles.ts`. */
@@ -92,8 +92,8 @@ export interface RoleState {
 
 /** What the node has voted for and accepted. Owner: `consensus/acceptor.ts`. */
 export interface AcceptorState {
-  seat: number;
-  formerSeat: number;
+  voterId: number;
+  formerVoterId: number;
   /** The node accepts nothing of an earlier term. */
   term: number;
   ledger: Ledger | undefined;
@@ -126,8 +126,8 @@ export interface RecoveryFindings {
   /** Members without which the node may not bootstrap the ring; empty if others have a ledger, but no leader. */
   awaited: readonly string[] | undefined;
   obstacle: ListObstacle | undefined;
-  /** While this node has no ledger: a member that has shown one, and that ledger's lineage. */
-  sighted: { readonly name: string; readonly lineage: number } | undefined;
+  /** While this node has no ledger: a member that has shown one, and that ledger's history id. */
+  sighted: { readonly name: string; readonly historyId: number } | undefined;
 }
 
 /** Signs of a recovery without this node. Owner: `recovery/later-ledger.ts`. */
@@ -146,14 +146,14 @@ export interface FollowerLeases {
   leasesEndAt: Instant;
   /** The longest `graceMs` of a leader. */
   graceMs: number;
-  lastBeat: { readonly term: number; readonly round: number };
+  lastHeartbeat: { readonly term: number; readonly round: number };
   promise: LeasePromise | undefined;
 }
 
 /** What the node has asked of the leader. Owner: `grants/own-claims.ts`. */
 export interface OwnRequests {
   /** Differs from `wanted` while the node still holds grants. */
-  told: RingWish;
+  told: MemberSettings;
   /** The node has asked to be removed, and does not act until the removal is committed. */
   isRetired: boolean;
   readonly claims: ClaimTable<OwnClaim>;
@@ -195,7 +195,7 @@ export interface TickMemory {
   /** Members that this node has waited for, because they may have had the ring. */
   readonly awaited: Set<string>;
   /** The last ring that has ended. Late messages from its members are no evidence. */
-  ended: Pick<LedgerPosition, "lineage" | "term">;
+  ended: Pick<LedgerPosition, "historyId" | "term">;
   /** When this node learned of that end. */
   endedAt?: Instant;
   /** For a node that claims rows: when it last saw a ring of this name with another policy, in ms since 1970. */
@@ -244,13 +244,13 @@ interface Stamp {
 
 export interface Follower {
   readonly name: string;
-  readonly seat: number;
+  readonly voterId: number;
   readonly run: number;
-  wish: RingWish;
+  settings: MemberSettings;
   /** The latest version and round of this term that it has answered. */
   version: number;
   round: number;
-  missedBeats: number;
+  missedHeartbeats: number;
   /** The last version that it commits by itself. See `early-commit.ts`. */
   earlyVersion?: number;
   latest: Stamp;
@@ -268,7 +268,7 @@ export interface LeaderState {
   readonly followers: Map<string, Follower>;
   /** Members of the view that have said that they do not have the ring open. */
   readonly closed: Set<string>;
-  /** The first change of this term, which followers that enrol can use in place of a snapshot. */
+  /** The first change of this term, which followers that register can use in place of a snapshot. */
   opening: LedgerChange | undefined;
   /** The latest committed version; 0 before the first of this term. */
   committedVersion: number;
@@ -327,26 +327,27 @@ export interface LeaderState {
   round: number;
   confirmedRound: number;
   leasedRound: number;
-  beats: number;
-  unconfirmedBeats: number;
-  beatAt: Instant;
+  heartbeats: number;
+  unconfirmedHeartbeats: number;
+  heartbeatAt: Instant;
   /** An extra round, for a follower without a lease. */
   extraRoundAt: Instant;
   /** Heartbeats that still renew the read lease, and about when the promises for it end. */
-  readBeats: number;
+  readHeartbeats: number;
   promisesEndAt: Instant;
   /** When all leases of earlier terms have ended; and by run, those of this term. */
   readonly inheritedEndAt: Instant;
   readonly leasesEndAt: Map<number, Instant>;
 }
 
-/** What a leader keeps at an arbiter. */
+/** What a leader keeps at an arbiter. The record is stored as JSON, so its field names cannot change. */
 export interface LeaderRecord {
   readonly term: number;
   readonly round: number;
+  /** The leader's name. */
   readonly coordinator: string;
   readonly run: number;
-  /** The seats that have all commits. None if the ring has ended. */
+  /** The ids of the voters that have all commits. None if the ring has ended. */
   readonly seats: readonly number[];
   /** No greater token was given. */
   readonly ceiling: number;
@@ -482,7 +483,7 @@ export function mayKeepLedger({ hasDisk, ring }: OpenRingCommand): boolean {
 
 export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
   const { ring: name, rule, isEligible, weight, isDormant, claimsRows = false } = command;
-  const wish = { isEligible, weight, isClosing: false, ...(claimsRows && { claimsRows }) };
+  const settings = { isEligible, weight, isClosing: false, ...(claimsRows && { claimsRows }) };
   const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
   const never = -Infinity as Instant;
   const unwatched = { value: undefined, isDoubted: false, touchedAt: undefined, wroteAt: never };
@@ -497,8 +498,8 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     claimsRows,
     isDormant,
     hasLeft: false,
-    seat: drawId(rng),
-    formerSeat: 0,
+    voterId: drawId(rng),
+    formerVoterId: 0,
     term: 0,
     ledger: undefined,
     floor: 0,
@@ -512,8 +513,8 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
       ended: NO_POSITION,
     },
     strangersFloor: 0,
-    wanted: wish,
-    told: wish,
+    wanted: settings,
+    told: settings,
     isRetired: false,
     role: { type: "leaderless" },
     leaderlessSince: now,
@@ -523,7 +524,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     leaseUntil: undefined,
     leasesEndAt: now,
     graceMs: 0,
-    lastBeat: { term: 0, round: 0 },
+    lastHeartbeat: { term: 0, round: 0 },
     promise: undefined,
     claims: new ClaimTable(),
     campaignAt: isDormant ? NEVER : now,

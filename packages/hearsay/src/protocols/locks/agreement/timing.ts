@@ -10,7 +10,7 @@
 
 export interface AgreementTiming {
   /** Between two heartbeats of a leader. */
-  readonly beatMs: number;
+  readonly heartbeatMs: number;
   /** Without a heartbeat for so long, members elect another leader. Their leases last five heartbeats more. */
   readonly silenceMs: number;
   /** How long a member may act, counted from its stamp. */
@@ -29,7 +29,7 @@ export interface AgreementTiming {
  * Heartbeats without an answer after which a member is silent. It counts heartbeats, not time, so a paused
  * leader blames no member. Two may be late.
  */
-export const SILENT_BEATS = 3;
+export const SILENT_HEARTBEATS = 3;
 /**
  * With more followers, a leader waits `staggerMs`, so that several share a round or a
  * publication. Small rings answer at once.
@@ -37,19 +37,19 @@ export const SILENT_BEATS = 3;
 export const FEW_FOLLOWERS = 16;
 
 /** Heartbeats after the last read that still renew the read lease. */
-export const READ_BEATS = 10;
+export const READ_HEARTBEATS = 10;
 
 export function timingOf(probeIntervalMs: number): AgreementTiming {
   // A lease of ten heartbeats outlasts a silence of three and an election. The grace is a fifth longer,
   // for clock drift. The stagger should exceed a round trip in a LAN.
-  const beatMs = probeIntervalMs / 2;
+  const heartbeatMs = probeIntervalMs / 2;
   return {
-    beatMs,
-    silenceMs: SILENT_BEATS * beatMs,
-    leaseMs: 10 * beatMs,
-    graceMs: 12 * beatMs,
-    readLeaseMs: 2 * beatMs,
-    readGraceMs: (12 * beatMs) / 5,
-    staggerMs: Math.min(beatMs / 10, 50),
+    heartbeatMs,
+    silenceMs: SILENT_HEARTBEATS * heartbeatMs,
+    leaseMs: 10 * heartbeatMs,
+    graceMs: 12 * heartbeatMs,
+    readLeaseMs: 2 * heartbeatMs,
+    readGraceMs: (12 * heartbeatMs) / 5,
+    staggerMs: Math.min(heartbeatMs / 10, 50),
   };
 }

@@ -30,7 +30,7 @@ import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
 
 /** The membership that a node requests in a ring. */
-export interface RingWish {
+export interface MemberSettings {
   /** Whether it wants to be a member. Others only follow the view. */
   readonly isEligible: boolean;
   readonly weight: number;
@@ -90,16 +90,16 @@ export interface RingStatus extends OfTerm<"status"> {
   /** It has promised this term to the candidate. */
   readonly isVote: boolean;
   readonly position: LedgerPosition;
-  /** If the ring is not open: 0, or the seat of a stored ledger that is not ahead of the candidate's. */
-  readonly seat: number;
-  /** The seat whose ledger it has given up. */
-  readonly formerSeat: number;
+  /** If the ring is not open: 0, or the voter id of a stored ledger that is not ahead of the candidate's. */
+  readonly voterId: number;
+  /** The voter id whose ledger it has given up. */
+  readonly formerVoterId: number;
   readonly run: number;
-  readonly wish: RingWish;
+  readonly settings: MemberSettings;
   /** Within this time, all leases end that it has helped to grant. */
   readonly leasesMs: number;
   /** The one that it follows; if the ring is not open, the last one that it knows of. */
-  readonly coordinator: string;
+  readonly leaderName: string;
   /** Some voters of the last view that it knows of. */
   readonly witnesses: readonly string[];
   /** Its process is so young that it may yet open the ring, with its votes on a disk. */
@@ -126,10 +126,10 @@ export interface Witnesses {
 
 export const NO_WITNESSES: Witnesses = { witnesses: [], processes: [], wantsVoters: false };
 
-/** Goes to all members, itself or as a notice, so that none founds the ring again. */
+/** Goes to all members, itself or as a notice, so that none bootstraps the ring again. */
 export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly rule: string;
-  readonly lineage: number;
+  readonly historyId: number;
   /** The last member has left the ring. */
   readonly isOver: boolean;
   /** For the ring that follows it, also under another policy. */
@@ -143,10 +143,10 @@ export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly ticks: readonly Grant[];
 }
 
-export interface Enrol extends OfTerm<"enrol"> {
-  readonly seat: number;
+export interface Registration extends OfTerm<"enrol"> {
+  readonly voterId: number;
   readonly run: number;
-  readonly wish: RingWish;
+  readonly settings: MemberSettings;
   /** The id of its ledger. */
   readonly id: number;
   /** See `RingState.floor` and `RingState.strangersFloor`. */
@@ -173,7 +173,7 @@ export interface LeaseRequest {
   readonly holder: LeaseHolder;
 }
 
-export interface Beat extends OfTerm<"beat"> {
+export interface Heartbeat extends OfTerm<"beat"> {
   readonly round: number;
   /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
   readonly stamp: number | undefined;
@@ -206,7 +206,7 @@ export interface Publish extends OfTerm<"publish"> {
   readonly completesQuorum?: boolean | undefined;
 }
 
-type WishMessage = OfTerm<"wish"> & { readonly wish: RingWish };
+type SettingsMessage = OfTerm<"wish"> & { readonly settings: MemberSettings };
 type ClaimMessage = OfTerm<"claim"> & { readonly claim: ReportedClaim };
 type Release = OfTerm<"release"> & { readonly id: number };
 
@@ -214,12 +214,12 @@ type Release = OfTerm<"release"> & { readonly id: number };
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
 /** What a follower sends its leader. */
-export type FollowerMessage = Enrol | WishMessage | ClaimMessage | Release | Accepted;
+export type FollowerMessage = Registration | SettingsMessage | ClaimMessage | Release | Accepted;
 /** What a leader sends its followers. */
 export type LeaderMessage =
   | Publish
   | LedgerCommit
-  | Beat
+  | Heartbeat
   | Refusal
   | OfTerm<"takeOver">
   | OfTerm<"farewell">;
@@ -247,8 +247,8 @@ interface Dismissed {
 export interface Notice extends Witnesses {
   readonly ring: string;
   readonly term: number;
-  readonly lineage: number;
-  readonly coordinator: string;
+  readonly historyId: number;
+  readonly leaderName: string;
   /** Orders the notices of one leader, which can overtake each other. */
   readonly serial: number;
   readonly rule: string;
@@ -273,8 +273,8 @@ export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeWave | 
 /** What a voter keeps on its disk. */
 export interface VoterState extends OfTerm<"voterState"> {
   readonly rule: string;
-  readonly seat: number;
-  readonly formerSeat: number;
+  readonly voterId: number;
+  readonly formerVoterId: number;
   readonly floor: number;
   readonly ledger: LedgerChange | undefined;
   readonly ticks: readonly Grant[];
@@ -321,7 +321,7 @@ const head = { ring, term: count };
 const process = optional(
   record<MemberProcess>({ id: name, hasDisk: bool(), hasExternalWork: bool() }),
 );
-const wish = record<RingWish>(
+const settings = record<MemberSettings>(
   {
     isEligible: bool(),
     weight,
@@ -332,7 +332,12 @@ const wish = record<RingWish>(
   },
   3,
 );
-const position = record<LedgerPosition>({ lineage: count, term: count, version: count, id: count });
+const position = record<LedgerPosition>({
+  historyId: count,
+  term: count,
+  version: count,
+  id: count,
+});
 const claim = record<ReportedClaim>(
   {
     id: count,
@@ -348,7 +353,7 @@ const claim = record<ReportedClaim>(
   2,
 );
 const member = record<ViewMember>(
-  { name, seat: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },
+  { name, voterId: count, run: count, weight, settledWeight: weight, isVoter: bool(), process },
   1,
 );
 const grant = record<Grant>(
@@ -385,8 +390,8 @@ const change = record<LedgerChange>(
 
 const notice = record<Notice>({
   ...head,
-  lineage: count,
-  coordinator: name,
+  historyId: count,
+  leaderName: name,
   serial: count,
   rule,
   witnesses: names,
@@ -406,12 +411,12 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     rule,
     isVote: bool(),
     position,
-    seat: count,
-    formerSeat: count,
+    voterId: count,
+    formerVoterId: count,
     run: count,
-    wish,
+    settings,
     leasesMs: count,
-    coordinator: name,
+    leaderName: name,
     witnesses: names,
     isStarting: bool(),
     ticks: list(grant, MAX_GRANTS),
@@ -422,7 +427,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
     rule,
-    lineage: count,
+    historyId: count,
     witnesses: names,
     isOver: bool(),
     lastToken: count,
@@ -431,11 +436,11 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ticks: list(grant, MAX_GRANTS),
     wantsVoters: bool(),
   }),
-  channelMessage<Enrol>(channel, 35, "enrol", {
+  channelMessage<Registration>(channel, 35, "enrol", {
     ...head,
-    seat: count,
+    voterId: count,
     run: count,
-    wish,
+    settings,
     id: count,
     floor: count,
     strangersFloor: count,
@@ -443,7 +448,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     claims: list(claim, MAX_CLAIMS),
     ticks: list(grant, MAX_GRANTS),
   }),
-  channelMessage<WishMessage>(channel, 36, "wish", { ...head, wish }),
+  channelMessage<SettingsMessage>(channel, 36, "wish", { ...head, settings }),
   channelMessage<ClaimMessage>(channel, 37, "claim", { ...head, claim }),
   channelMessage<Release>(channel, 38, "release", { ...head, id: count }),
   channelMessage<Publish>(channel, 39, "publish", {
@@ -456,7 +461,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     version: count,
     isPriorOnly: bool(),
   }),
-  channelMessage<Beat>(channel, 41, "beat", {
+  channelMessage<Heartbeat>(channel, 41, "beat", {
     ...head,
     round: count,
     stamp: optional(float64()),
@@ -490,8 +495,8 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
   {
     ...head,
     rule,
-    seat: count,
-    formerSeat: count,
+    voterId: count,
+    formerVoterId: count,
     floor: count,
     ledger: optional(change),
     ticks: list(grant, MAX_GRANTS),

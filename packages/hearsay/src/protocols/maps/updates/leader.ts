@@ -11,7 +11,7 @@
  */
 import { describeThrown, later } from "../../../core/kernel/index.ts";
 import type { Thrown } from "../../../core/kernel/index.ts";
-import { isLedgerFull, READ_BEATS } from "../../locks/agreement/index.ts";
+import { isLedgerFull, READ_HEARTBEATS } from "../../locks/agreement/index.ts";
 import type { LedgerEpoch, LedgerRecord } from "../../locks/agreement/index.ts";
 import type { Row } from "../crdt/index.ts";
 import { MANY_WRITES, writeAgreedRows } from "../replication/index.ts";
@@ -52,7 +52,7 @@ export function addCall(step: MapStep, call: UpdateCall): void {
   } else if (map.rule === "all" || !("before" in asked) || asked.turn === undefined)
     map.turns.add(call);
   else {
-    const isRenewed = asked.turn === "none" && ring.role.lead?.readBeats !== READ_BEATS;
+    const isRenewed = asked.turn === "none" && ring.role.lead?.readHeartbeats !== READ_HEARTBEATS;
     if (isRenewed) effects.command(parts.agreement.name, { type: "read", ring: ring.name });
     // A read does not overtake earlier calls for its key.
     const isFirst = !map.turns.has(asked.key) && map.batch?.keys.has(asked.key) !== true;

@@ -13,9 +13,9 @@ export function crash(model: ModelState, victims: readonly number[]): void {
   const { network, around, nodes } = model;
   const processes = victims.map((i) => nodes[i]!.protocol.cluster.process);
   for (const i of victims) {
-    const seat = nodes[i]!.ring?.seat;
-    if (seat !== undefined && model.setting.hasDisks !== true)
-      around.forgotten = [...around.forgotten, seat];
+    const voterId = nodes[i]!.ring?.voterId;
+    if (voterId !== undefined && model.setting.hasDisks !== true)
+      around.forgotten = [...around.forgotten, voterId];
     for (const other of [...nodes.keys(), DISK, ARBITER]) network.clear(i, other);
     model.start(i);
     model.updateHost(i, { state: "dead" });

@@ -285,7 +285,7 @@ function call(model: ModelState, kind: CallKind): Fault[] {
 }
 
 function forget({ around, nodes }: ModelState, i: number): void {
-  around.forgotten = [...around.forgotten, nodes[i]!.ring!.seat];
+  around.forgotten = [...around.forgotten, nodes[i]!.ring!.voterId];
 }
 
 function fault(name: string, inject: () => void): Fault {

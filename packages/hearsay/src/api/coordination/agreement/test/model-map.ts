@@ -241,10 +241,11 @@ export class ModelMap implements ReplicaOutputs {
   #checkCopy(i: number): void {
     const { nodes, around, properties, isPromised } = this.#model;
     const { name, ring } = nodes[i]!;
-    const { ledger, seat } = ring!;
+    const { ledger, voterId } = ring!;
     if (!isPromised || ledger?.position.id !== around.history.tip) return;
     if (checkpointsOf(ledger).base !== "") properties.reached.add("checkpoint");
-    if (ledger.members.every((member) => member.seat !== seat || isPlaceholder(member))) return;
+    if (ledger.members.every((member) => member.voterId !== voterId || isPlaceholder(member)))
+      return;
     const { store } = this.replicas[i]!;
     for (const key of this.#answers.keys) {
       if (ledger.records.has(`=${key}`)) continue;

@@ -47,7 +47,7 @@ export class Ids {
     return this.#drawn.get(key) as number;
   }
 
-  /** The ledger that its coordinator had when it drew the id of this one. */
+  /** The ledger that its leader had when it drew the id of this one. */
   baseOf(id: number): number {
     return this.#bases[id] ?? 0;
   }
@@ -80,8 +80,8 @@ export class ModelNode {
       // `drawId` asks for these two. All else is the jitter of waits.
       if (bound === 0x1_0000) return 0;
       if (bound !== 0xffff_ffff) return index % bound;
-      const { seat, term, ledger } = this.ring ?? {};
-      const circumstances = `${name} ${this.openings} ${seat} ${term} ${this.#draws++}`;
+      const { voterId, term, ledger } = this.ring ?? {};
+      const circumstances = `${name} ${this.openings} ${voterId} ${term} ${this.#draws++}`;
       return ids.draw(circumstances, ledger?.position.id ?? 0) - 1;
     };
     this.#rng = { below } as Rng;

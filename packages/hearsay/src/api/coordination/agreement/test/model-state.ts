@@ -16,7 +16,7 @@ import {
   viewsOf,
 } from "../../../../protocols/locks/agreement/consensus/ledger.ts";
 import { isLeased, isQuorum } from "../../../../protocols/locks/agreement/consensus/quorums.ts";
-import { votersOf } from "../../../../protocols/locks/agreement/consensus/tally.ts";
+import { votersOf } from "../../../../protocols/locks/agreement/consensus/vote-count.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../../core/kernel/index.ts";
 import { isMapInput, ModelMap } from "./model-map.ts";
 import type { SavedMap } from "./model-map.ts";
@@ -42,7 +42,7 @@ export interface Setting {
   /** Whether no commit may be lost, even if a quorum is. */
   readonly losesNothing?: boolean;
   /** The first one. @default "a", the oldest */
-  readonly coordinator?: string;
+  readonly leaderName?: string;
   /** The node whose clock is slow: all others are a fifth faster. */
   readonly slow?: string;
   /** Whether the ring is that of a map with updates. */
@@ -76,7 +76,7 @@ interface Surroundings {
   record: ArbiterRecord | undefined;
   /** A swap that has failed for its caller, and arrives after the next call. */
   lateSwap: ArbiterCall | undefined;
-  /** Seats whose nodes have left, or have restarted without a disk. */
+  /** Voters whose nodes have left, or have restarted without a disk. */
   forgotten: readonly number[];
   /** A quorum has lost its memory, which ends all promises. */
   isVoid: boolean;
@@ -202,7 +202,7 @@ export class ModelState implements NodeOutputs {
     const { rule, hasDisks = false } = this.setting;
     this.updateHost(i, { isUnopened: false });
     const openings = ++this.nodes[i]!.openings;
-    // Wall clocks are hours apart, so tokens cannot grow by them. A restart takes no time, but must not repeat a lineage.
+    // Wall clocks are hours apart, so tokens cannot grow by them. A restart takes no time, but must not repeat a history id.
     const wallMs = (NAMES.length - i) * HOUR_MS + openings * 1000 + this.around.time;
     const memory = { wallMs, hasDisk: hasDisks, saved: this.around.hosts[i]!.file };
     this.command(i, {
@@ -253,7 +253,7 @@ export class ModelState implements NodeOutputs {
     if (this.map !== undefined) this.properties.checkReadLeases(this.nodes, time);
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
-      ring.role.lead !== undefined && ring.ledger?.position.lineage !== history.lineage;
+      ring.role.lead !== undefined && ring.ledger?.position.historyId !== history.historyId;
     if (isRefounded && !this.#remembers(history.view)) this.#loseQuorum();
     if (!this.around.isVoid) this.properties.checkLedger(history, ring);
     if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
@@ -409,7 +409,7 @@ export class ModelState implements NodeOutputs {
       );
     });
     // The dead voters may have used terms that no living node has seen.
-    history.coordinators.clear();
+    history.leaders.clear();
     if (around.isVoid || isKept || setting.losesNothing === true) return;
     // All calls of the tick began before the loss, so the next ring must not grant them.
     const grants = new Map([...history.grants].filter(([key]) => key.startsWith("tick:")));
@@ -428,7 +428,7 @@ export class ModelState implements NodeOutputs {
   }
 
   #remembers(view: readonly ViewMember[]): boolean {
-    const present = votersOf(view, ({ seat }) => !this.around.forgotten.includes(seat));
+    const present = votersOf(view, ({ voterId }) => !this.around.forgotten.includes(voterId));
     return isQuorum(this.setting.rule, present);
   }
 
@@ -445,6 +445,6 @@ export class ModelState implements NodeOutputs {
 
 function copyOf(around: Surroundings): Surroundings {
   const { hosts, history } = around;
-  const maps = { coordinators: new Map(history.coordinators), grants: new Map(history.grants) };
+  const maps = { leaders: new Map(history.leaders), grants: new Map(history.grants) };
   return { ...around, hosts: [...hosts], history: { ...history, ...maps } };
 }

@@ -41,10 +41,10 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "no commit is lost",
   },
   {
-    name: "a voter that has forgotten keeps its seat",
+    name: "a voter that has forgotten keeps its voter id",
     file: "agreement/ring-state.ts",
-    right: "seat: drawId(rng),",
-    wrong: "seat: 1000 + rng.below(1024),",
+    right: "voterId: drawId(rng),",
+    wrong: "voterId: 1000 + rng.below(1024),",
     scope: { ...THREE, faults: [["delay ac"], ["release a"], ["restart b"], ["cut a"]] },
     breaks: "no commit is lost",
   },
@@ -83,13 +83,13 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the grace does not allow for drift",
     file: "agreement/timing.ts",
-    right: "graceMs: 12 * beatMs",
-    wrong: "graceMs: 11 * beatMs",
+    right: "graceMs: 12 * heartbeatMs",
+    wrong: "graceMs: 11 * heartbeatMs",
     scope: { ...THREE, slow: "c", faults: [["cut"]] },
     breaks: "one holder of a grant",
   },
   {
-    name: "a new coordinator ignores inherited leases",
+    name: "a new leader ignores inherited leases",
     file: "consensus/leadership.ts",
     right: "later(now, leasesMs)",
     wrong: "now",
@@ -127,7 +127,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "evidence alone recovers a ring, although a listed instance has not answered",
-    file: "recovery/roll-call.ts",
+    file: "recovery/discovery-check.ts",
     right: `since) return { type: "staleList" };`,
     wrong: `since) return { type: "staleList" }; return undefined;`,
     scope: { ...LISTED, nodes: 4, spares: 1, faults: [["split c"], ["join"], ["crash ab"]] },
@@ -135,7 +135,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a ring is bootstrapped although a listed instance has not answered",
-    file: "recovery/roll-call.ts",
+    file: "recovery/discovery-check.ts",
     right: "if (!isExpected) return undefined;",
     wrong: "return undefined;",
     scope: { ...LISTED, isCold: true, faults: [["estrange"]] },
@@ -143,7 +143,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "evidence removes a voter whose votes are on a disk",
-    file: "recovery/roll-call.ts",
+    file: "recovery/discovery-check.ts",
     right: "(isVoter && process.hasDisk)",
     wrong: "false",
     scope: { ...LISTED, hasDisks: true, faults: [["crash ab"]] },
@@ -198,7 +198,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "a tick runs once",
   },
   {
-    name: "a seat that the arbiter does not list takes over as early as a listed one",
+    name: "a voter that the arbiter does not list takes over as early as a listed one",
     file: "arbiter/arbitration.ts",
     right: "const waitMs = isListed ?",
     wrong: "const waitMs = true ?",
@@ -206,7 +206,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "one holder of a grant",
   },
   {
-    name: "a commit does not wait for the seats that the arbiter lists",
+    name: "a commit does not wait for the voters that the arbiter lists",
     file: "consensus/leader.ts",
     right: "return missing.size === 0;",
     wrong: "return true;",
@@ -232,8 +232,8 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "a promise does not allow for drift",
     file: "agreement/timing.ts",
-    right: "(12 * beatMs) / 5",
-    wrong: "(11 * beatMs) / 5",
+    right: "(12 * heartbeatMs) / 5",
+    wrong: "(11 * heartbeatMs) / 5",
     scope: { ...SHUNNED, slow: "a" },
     breaks: "no leader beside a read lease",
   },
@@ -292,7 +292,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "no leader beside a read lease",
   },
   {
-    name: "a read lease lasts until a seat may take over the arbiter's record",
+    name: "a read lease lasts until a voter may take over the arbiter's record",
     file: "grants/read-lease.ts",
     right: "isFresh(ring.arbitration.wroteAt)",
     wrong: "now < ring.arbitration.wroteAt + timing.leaseMs",

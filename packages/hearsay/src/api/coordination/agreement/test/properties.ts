@@ -13,7 +13,7 @@ import type { Group } from "../group.ts";
 import type { Ids, Machine, ModelNode } from "./model-node.ts";
 
 export type Property =
-  | "one coordinator in a term"
+  | "one leader in a term"
   | "no commit is lost"
   | "one holder of a grant"
   | "one owner of a key"
@@ -31,7 +31,7 @@ export type Property =
 export type Milestone =
   | "commit"
   | "commit by the prior view alone"
-  | "new coordinator"
+  | "new leader"
   | "grant moves"
   | "view grows"
   | "view shrinks"
@@ -56,14 +56,14 @@ export class Violation extends Error {
 
 /** What the properties remember of a path. It is part of the state. */
 export interface History {
-  /** The id of the latest committed ledger, its lineage, and its view. */
+  /** The id of the latest committed ledger, its history id, and its view. */
   tip: number;
-  lineage: number;
+  historyId: number;
   view: readonly ViewMember[];
   /** With an arbiter, a ring can begin anew. Ledgers of earlier terms may then be lost. */
   firstTerm: number;
-  /** Runs, by lineage and term. */
-  readonly coordinators: Map<string, number>;
+  /** Runs, by history id and term. */
+  readonly leaders: Map<string, number>;
   readonly grants: Map<string, { readonly name: string; readonly token: number }>;
 }
 
@@ -84,9 +84,9 @@ export class Properties {
 
   checkLedger(history: History, { role, ledger, isCommitted, run }: Readonly<RingState>): void {
     if (ledger === undefined) return;
-    const { id, lineage, term, version } = ledger.position;
-    if (role.type === "leader") this.#checkLeadership(history, `${lineage} ${term}`, run);
-    // A coordinator can commit one ledger and publish the next in one step.
+    const { id, historyId, term, version } = ledger.position;
+    if (role.type === "leader") this.#checkLeadership(history, `${historyId} ${term}`, run);
+    // A leader can commit one ledger and publish the next in one step.
     if (!isCommitted && (role.lead?.committedVersion ?? 0) === 0) return;
     const committed = isCommitted ? id : this.#ids.baseOf(id);
     if (term < history.firstTerm || this.#ids.descends(history.tip, committed)) return;
@@ -98,7 +98,7 @@ export class Properties {
     if (view.some(isPlaceholder)) this.reached.add("evicted member votes");
     if (growth !== 0) this.reached.add(growth > 0 ? "view grows" : "view shrinks");
     history.tip = committed;
-    history.lineage = lineage;
+    history.historyId = historyId;
     history.view = view;
   }
 
@@ -155,12 +155,12 @@ export class Properties {
     return bits;
   }
 
-  #checkLeadership({ coordinators }: History, term: string, run: number): void {
-    const holder = coordinators.get(term);
+  #checkLeadership({ leaders }: History, term: string, run: number): void {
+    const holder = leaders.get(term);
     if (holder === run) return;
-    if (holder !== undefined) throw new Violation("one coordinator in a term", term);
-    coordinators.set(term, run);
-    this.reached.add("new coordinator");
+    if (holder !== undefined) throw new Violation("one leader in a term", term);
+    leaders.set(term, run);
+    this.reached.add("new leader");
   }
 
   #textOf(view: readonly ViewMember[]): string {
@@ -186,11 +186,11 @@ export function heldBy({ ring }: ModelNode): string[] {
 }
 
 export function emptyHistory(): History {
-  return { tip: 0, lineage: 0, view: [], firstTerm: 0, coordinators: new Map(), grants: new Map() };
+  return { tip: 0, historyId: 0, view: [], firstTerm: 0, leaders: new Map(), grants: new Map() };
 }
 
 export function beginAnew(history: History): void {
-  const terms = Array.from(history.coordinators.keys(), (term) => Number(term.split(" ")[1]));
+  const terms = Array.from(history.leaders.keys(), (term) => Number(term.split(" ")[1]));
   history.firstTerm = Math.max(0, ...terms) + 1;
   history.tip = 0;
 }

@@ -20,10 +20,10 @@ const ANY: FaultKind[] = [...NETWORK, ...PROCESSES, ...MEMBERS, "release"];
 
 const ANY_LISTED: FaultKind[] = [...NETWORK, ...MEMBERS, "release", "crash", "respawn"];
 
-const FAILOVER: Milestone[] = ["commit", "new coordinator", "grant moves", "view shrinks"];
+const FAILOVER: Milestone[] = ["commit", "new leader", "grant moves", "view shrinks"];
 const REPLACEMENT: Milestone[] = [...FAILOVER, "view grows"];
 
-const UPDATES: Milestone[] = ["new coordinator", "number given"];
+const UPDATES: Milestone[] = ["new leader", "number given"];
 const CHECKPOINTS: Milestone[] = [...UPDATES, "checkpoint"];
 const FORCED: Milestone[] = ["memory lost", "continues after forceLeave"];
 const MERGED: Milestone[] = ["memory lost", "rings merge"];
@@ -33,23 +33,20 @@ const MAP = { ...MAJORITY, hasMap: true } as const;
 const STORED = { ...MAP, hasDisks: true, keepsLedgers: true } as const;
 const APART = { rule: "majority", isCold: true } as const;
 
-/** Each policy with each size, under each single fault. One node's clock is slow, and the coordinator is not the oldest. */
+/** Each policy with each size, under each single fault. One node's clock is slow, and the leader is not the oldest. */
 const SINGLE: Scope[] = [3, 4, 5].flatMap((nodes) =>
   (["majority", "oldest", "none", nodes === 3 ? 2 : 3, "arbiter"] as const).map((rule) => {
-    return { rule, nodes, coordinator: "b", slow: "b", faults: [ANY] };
+    return { rule, nodes, leaderName: "b", slow: "b", faults: [ANY] };
   }),
 );
 
 const LISTED = { ...MAJORITY, hasDiscovery: true } as const;
-const RECOVERY: Milestone[] = ["commit", "new coordinator", "view shrinks", "memory lost"];
+const RECOVERY: Milestone[] = ["commit", "new leader", "view shrinks", "memory lost"];
 
 /** The rule for bootstrapping and recovering a ring. */
 const WITH_DISCOVERY: NamedScope[] = [
   ...(["majority", "oldest", 2, "arbiter"] as const).map((rule) =>
-    named(
-      { ...LISTED, rule, nodes: 4, coordinator: "b", slow: "b", faults: [["crash"]] },
-      FAILOVER,
-    ),
+    named({ ...LISTED, rule, nodes: 4, leaderName: "b", slow: "b", faults: [["crash"]] }, FAILOVER),
   ),
   named({ ...LISTED, faults: [["crash"], ["crash", "respawn", "split"]] }, RECOVERY),
   named(
@@ -88,7 +85,7 @@ const WITH_READ_LEASE: NamedScope[] = [
 ];
 
 const SURVIVOR = { ...MAJORITY, survivesOneLoss: true } as const;
-const EVICTION: Milestone[] = ["new coordinator", "evicted member votes"];
+const EVICTION: Milestone[] = ["new leader", "evicted member votes"];
 
 /** After any silence, the loss of one node loses no commit, and the other nodes continue. */
 const WITH_SILENT_VOTERS: NamedScope[] = [
@@ -145,7 +142,7 @@ export const GATE_SCOPES: readonly NamedScope[] = [
   named(
     {
       ...MAJORITY,
-      coordinator: "b",
+      leaderName: "b",
       faults: [
         ["split", "pause", "reset"],
         ["heal", "kill", "retag", "reweigh", "release"],
@@ -183,7 +180,7 @@ export const GATE_SCOPES: readonly NamedScope[] = [
       rule: "oldest",
       nodes: 4,
       spares: 1,
-      coordinator: "c",
+      leaderName: "c",
       faults: [
         ["join", "leave"],
         ["cut", "restart"],
@@ -311,7 +308,7 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
   ...(["majority", "oldest", "none", 2, "arbiter"] as const).map((rule) =>
     named({ rule, nodes: 3, slow: "a", faults: [ANY, ANY] }, REPLACEMENT),
   ),
-  named({ ...MAJORITY, hasDisks: true, coordinator: "b", faults: [ANY, ANY] }, REPLACEMENT),
+  named({ ...MAJORITY, hasDisks: true, leaderName: "b", faults: [ANY, ANY] }, REPLACEMENT),
   named(
     {
       ...MAJORITY,

@@ -10,12 +10,12 @@ import { Violation } from "./properties.ts";
 /** It is replaced, never changed. */
 export interface SeparateRings {
   /** By node, the ring in which it has acted; 0 if there is none, or it has reported its loss. */
-  readonly lineages: readonly number[];
-  /** The greatest token of each lineage. */
-  readonly tokens: readonly (readonly [lineage: number, token: number])[];
+  readonly historyIds: readonly number[];
+  /** The greatest token of each history id. */
+  readonly tokens: readonly (readonly [historyId: number, token: number])[];
 }
 
-export const NO_RINGS: SeparateRings = { lineages: [], tokens: [] };
+export const NO_RINGS: SeparateRings = { historyIds: [], tokens: [] };
 
 export function afterEvent(
   rings: SeparateRings,
@@ -23,11 +23,11 @@ export function afterEvent(
   { ring }: ModelNode,
   event: AgreementEvent,
 ): SeparateRings {
-  if (event.type === "ringMemoryLost") return withLineage(rings, i, 0);
+  if (event.type === "ringMemoryLost") return withHistoryId(rings, i, 0);
   if (event.type !== "claimGranted") return rings;
-  const lineage = ring!.ledger!.position.lineage;
-  const token = Math.max(event.token, new Map(rings.tokens).get(lineage) ?? 0);
-  return { ...rings, tokens: [...new Map(rings.tokens).set(lineage, token)] };
+  const historyId = ring!.ledger!.position.historyId;
+  const token = Math.max(event.token, new Map(rings.tokens).get(historyId) ?? 0);
+  return { ...rings, tokens: [...new Map(rings.tokens).set(historyId, token)] };
 }
 
 export function afterStep(
@@ -36,10 +36,10 @@ export function afterStep(
   { name, ring }: ModelNode,
 ): SeparateRings {
   if (ring?.ledger === undefined || !ring.isCommitted) return rings;
-  const { lineage } = ring.ledger.position;
-  const before = rings.lineages[i] ?? 0;
-  if (before === 0) return withLineage(rings, i, lineage);
-  if (before === lineage) return rings;
+  const { historyId } = ring.ledger.position;
+  const before = rings.historyIds[i] ?? 0;
+  if (before === 0) return withHistoryId(rings, i, historyId);
+  if (before === historyId) return rings;
   throw new Violation("a split brain is reported", `${name} has changed rings silently`);
 }
 
@@ -48,7 +48,7 @@ export function checkMerged({ tokens }: SeparateRings, nodes: readonly ModelNode
   const { position, grants } = nodes.find(({ ring }) => ring?.role.lead !== undefined)!.ring!
     .ledger!;
   const foreign = tokens
-    .filter(([lineage]) => lineage !== position.lineage)
+    .filter(([historyId]) => historyId !== position.historyId)
     .map(([, token]) => token);
   for (const { key, token } of grants.values()) {
     if (token <= Math.max(0, ...foreign)) throw new Violation("tokens grow across rings", key);
@@ -57,13 +57,15 @@ export function checkMerged({ tokens }: SeparateRings, nodes: readonly ModelNode
 
 /** The node may have been the only one that knew the tokens of its ring, or of a ring that it has given up. */
 export function afterCrash(rings: SeparateRings, i: number): SeparateRings {
-  return withLineage({ ...rings, tokens: [] }, i, 0);
+  return withHistoryId({ ...rings, tokens: [] }, i, 0);
 }
 
-function withLineage(rings: SeparateRings, i: number, lineage: number): SeparateRings {
-  const length = Math.max(i + 1, rings.lineages.length);
+function withHistoryId(rings: SeparateRings, i: number, historyId: number): SeparateRings {
+  const length = Math.max(i + 1, rings.historyIds.length);
   return {
     ...rings,
-    lineages: Array.from({ length }, (_, k) => (k === i ? lineage : (rings.lineages[k] ?? 0))),
+    historyIds: Array.from({ length }, (_, k) =>
+      k === i ? historyId : (rings.historyIds[k] ?? 0),
+    ),
   };
 }

@@ -8,7 +8,7 @@ import { heldBy, memberCountOf } from "./properties.ts";
 import { ModelState } from "./model-state.ts";
 import type { Setting } from "./model-state.ts";
 
-/** The coordinator holds one lock, the youngest other member holds the second, and all members wait for both. */
+/** The leader holds one lock, the youngest other member holds the second, and all members wait for both. */
 export function settledState(setting: Setting, machine: Machine): ModelState {
   const model = new ModelState(setting, machine);
   const all = [...model.nodes.keys()].slice(0, setting.nodes - (setting.spares ?? 0));
@@ -17,14 +17,14 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
   };
   for (const i of all) model.open(i, []);
   settle();
-  const founder = all.find((i) => model.nodes[i]!.ring?.role.lead !== undefined)!;
-  const coordinator = NAMES.indexOf(setting.coordinator ?? "a");
-  if (founder !== coordinator) {
-    const { term } = model.nodes[founder]!.ring!;
-    model.post(founder, coordinator, { type: "takeOver", ring: model.ringName, term });
+  const firstLeader = all.find((i) => model.nodes[i]!.ring?.role.lead !== undefined)!;
+  const leaderName = NAMES.indexOf(setting.leaderName ?? "a");
+  if (firstLeader !== leaderName) {
+    const { term } = model.nodes[firstLeader]!.ring!;
+    model.post(firstLeader, leaderName, { type: "takeOver", ring: model.ringName, term });
     settle();
   }
-  const holders = [coordinator, all.findLast((i) => i !== coordinator) ?? coordinator];
+  const holders = [leaderName, all.findLast((i) => i !== leaderName) ?? leaderName];
   for (const [k, key] of model.locks.entries()) {
     const first = holders[k]!;
     for (const i of [first, ...all.filter((other) => other !== first)]) {
@@ -33,13 +33,13 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
     }
   }
   if (setting.isFilled === true) {
-    model.map?.handle(coordinator, { type: "mapCall", kind: "fill" });
+    model.map?.handle(leaderName, { type: "mapCall", kind: "fill" });
     settle();
   }
   if (setting.isIdle === true) {
     model.runUntil(() => false, 10_000);
     // The next write also takes the promises out of the voters' files.
-    model.map?.handle(coordinator, { type: "mapCall", kind: "add" });
+    model.map?.handle(leaderName, { type: "mapCall", kind: "add" });
     settle();
   }
   model.properties.reached.clear();

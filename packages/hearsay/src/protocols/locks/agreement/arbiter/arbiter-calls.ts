@@ -4,7 +4,7 @@
  */
 import type { RingStep, LeaderRecord } from "../ring-state.ts";
 
-/** Stands for a leader that this node does not know. No node has the seat 0. */
+/** Stands for a leader that this node does not know. No node has the voter id 0. */
 export const UNKNOWN_LEADER: LeaderRecord = {
   term: 0,
   round: 0,

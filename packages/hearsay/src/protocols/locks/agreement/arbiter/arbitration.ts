@@ -3,9 +3,9 @@
  *
  *     election   a compare-and-swap of the record, after it has not changed for a while
  *     leases     each round of heartbeats is confirmed by a swap, so a leader without the arbiter grants none
- *     commits    need all seats that the record lists. A silent one is first removed from the record
+ *     commits    need all voters that the record lists. A silent one is first removed from the record
  *
- * So each listed seat has all commits, like an in-sync replica of Kafka, and can continue alone. The
+ * So each listed voter has all commits, like an in-sync replica of Kafka, and can continue alone. The
  * arbiter sees one swap for each heartbeat, and one for each batch of ticks, whatever the number of
  * members and locks.
  * @module
@@ -52,7 +52,7 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
   if (call.leader !== undefined) arbitration.wroteAt = call.at;
   if (lead !== undefined) {
     const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
-    if (!isOwn) return becomeLeaderless(step, timing.beatMs);
+    if (!isOwn) return becomeLeaderless(step, timing.heartbeatMs);
     // A failed swap may still reach the arbiter. Only a successful one rules that out.
     if (call.leader === undefined) return renew(step, lead);
     arbitration.inDoubt = undefined;
@@ -67,16 +67,16 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
 }
 
 /**
- * As the leader: swaps the record if there is a new round or a new tick, or if the seats in sync
+ * As the leader: swaps the record if there is a new round or a new tick, or if the voters in sync
  * have changed.
  */
 export function keepLeaderRecord(step: RingStep, lead: LeaderState): void {
   const { call, leader, inDoubt, pausedUntil } = step.ring.arbitration;
   if (call !== undefined || leader === undefined || step.now < pausedUntil) return;
   if (inDoubt !== undefined) return callArbiter(step, undefined);
-  const seats = seatsInSync(step, lead);
+  const voterIds = votersInSync(step, lead);
   const isSame =
-    seats.length === leader.seats.length && seats.every((s) => leader.seats.includes(s));
+    voterIds.length === leader.seats.length && voterIds.every((s) => leader.seats.includes(s));
   if (leader.round < lead.round || !isSame || !areTicksRecorded(lead)) renew(step, lead);
 }
 
@@ -84,8 +84,8 @@ export function areTicksRecorded({ ticks }: LeaderState): boolean {
   return ticks.recorded >= ticks.granted;
 }
 
-/** The seats whose answers a commit needs: all that the record lists, or may list by now. */
-export function listedSeats({ ring: { arbitration } }: RingStep): Set<number> {
+/** The voters whose answers a commit needs: all that the record lists, or may list by now. */
+export function listedVoters({ ring: { arbitration } }: RingStep): Set<number> {
   const { leader, call, inDoubt } = arbitration;
   return new Set([leader, call?.leader, inDoubt].flatMap((one) => one?.seats ?? []));
 }
@@ -93,33 +93,33 @@ export function listedSeats({ ring: { arbitration } }: RingStep): Set<number> {
 function renew(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
   const { leader, inDoubt } = ring.arbitration;
-  // While a swap is in doubt, the seats do not change: this node remembers only two lists.
-  const seats = inDoubt?.seats ?? seatsInSync(step, lead);
+  // While a swap is in doubt, the voters do not change: this node remembers only two lists.
+  const voterIds = inDoubt?.seats ?? votersInSync(step, lead);
   const lastToken = Math.max(ring.ledger?.lastToken ?? 0, lead.floor);
   const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
   const own = { term: ring.term, coordinator: step.self, run: ring.run };
-  const memory = recordTicks(step, seats.length);
+  const memory = recordTicks(step, voterIds.length);
   lead.ticks.recording = ledgerPositionOf(ring).version;
   callArbiter(step, {
     ...own,
     round: Math.max(1, lead.round),
-    seats,
+    seats: voterIds,
     ceiling,
     memory,
     ...recordSharing(step),
   });
 }
 
-function seatsInSync(step: RingStep, lead: LeaderState): number[] {
-  const { ledger, isCommitted, seat: own, arbitration } = step.ring;
+function votersInSync(step: RingStep, lead: LeaderState): number[] {
+  const { ledger, isCommitted, voterId: own, arbitration } = step.ring;
   if (ledger === undefined || (isCommitted && ledger.members.length === 0)) return [];
   const listed = new Set(arbitration.leader?.seats);
   const inSync = ledger.members.filter((member) => {
     if (isSilent(step, lead, member)) return false;
     const version = lead.followers.get(member.name)?.version ?? 0;
-    return listed.has(member.seat) || version >= Math.max(1, lead.committedVersion);
+    return listed.has(member.voterId) || version >= Math.max(1, lead.committedVersion);
   });
-  return [...new Set([own, ...inSync.map(({ seat }) => seat)])];
+  return [...new Set([own, ...inSync.map(({ voterId }) => voterId)])];
 }
 
 /** As a candidate that has read the record: takes it, if its leader has stopped renewing it. */
@@ -128,24 +128,24 @@ function tryTakeOver(step: RingStep): void {
   const { leader, seenAt, handedOver } = ring.arbitration;
   if (ring.role.leader !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
     return;
-  const seats = leader?.seats ?? [];
-  const isListed = seats.includes(ring.seat) && ring.ledger !== undefined;
-  // A seat that may lack commits waits until all leases have ended. That lets listed seats go
+  const voterIds = leader?.seats ?? [];
+  const isListed = voterIds.includes(ring.voterId) && ring.ledger !== undefined;
+  // A voter that may lack commits waits until all leases have ended. That lets listed voters go
   // first.
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
   // The leader's read lease rests on this wait, so it follows the leader's timing if that is slower.
   const waitMs = isListed ? (timing.silenceMs * graceMs) / timing.graceMs : graceMs;
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
-  if (seats.length > 0 && !isListed && defersTakeOver(step)) return;
+  if (voterIds.length > 0 && !isListed && defersTakeOver(step)) return;
   const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
   const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
-  if (seats.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
-  const isGone = (seat: number): boolean => {
-    const member = ring.ledger?.members.find((one) => one.seat === seat);
+  if (voterIds.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
+  const isGone = (voterId: number): boolean => {
+    const member = ring.ledger?.members.find((one) => one.voterId === voterId);
     if (member === undefined) return true;
     return cluster.isGone(member.name) || (member.run === leader?.run && !isInvited);
   };
-  const others = seats.filter((seat) => seat !== ring.seat && !isGone(seat));
+  const others = voterIds.filter((voterId) => voterId !== ring.voterId && !isGone(voterId));
   const floor = Math.max(
     leader?.ceiling ?? 0,
     ring.ledger?.lastToken ?? 0,
@@ -154,9 +154,9 @@ function tryTakeOver(step: RingStep): void {
   );
   const term = Math.max(ring.term, ring.highestTerm, leader?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
-  // An unlisted seat adds itself only as the leader. Otherwise, after a swap in doubt, it
+  // An unlisted voter adds itself only as the leader. Otherwise, after a swap in doubt, it
   // could take its stale ledger for the latest.
-  const next = isListed ? [ring.seat, ...others] : seats;
+  const next = isListed ? [ring.voterId, ...others] : voterIds;
   const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
   callArbiter(step, {
     ...own,
@@ -175,9 +175,10 @@ function completeTakeOver(
   seenAt: RingStep["now"],
 ): void {
   const { ring, now, timing } = step;
-  const { lastBeat } = ring;
-  const isListed = before?.seats.includes(ring.seat) === true && ring.ledger !== undefined;
-  const hasSeenLastRound = lastBeat.term === before?.term && lastBeat.round >= before.round;
+  const { lastHeartbeat } = ring;
+  const isListed = before?.seats.includes(ring.voterId) === true && ring.ledger !== undefined;
+  const hasSeenLastRound =
+    lastHeartbeat.term === before?.term && lastHeartbeat.round >= before.round;
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
   const leasesEndAt = hasSeenLastRound ? ring.leasesEndAt : later(seenAt, graceMs);
   becomeLeaderless(step);
@@ -195,8 +196,15 @@ function completeTakeOver(
   // not run again.
   for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
     if (ttlMs === 0) ring.ledger?.grants.delete(key);
-  const { seat, run, told } = ring;
-  const own = { name: step.self, seat, run, weight: told.weight, settledWeight: 0, isVoter: true };
+  const { voterId, run, told } = ring;
+  const own = {
+    name: step.self,
+    voterId,
+    run,
+    weight: told.weight,
+    settledWeight: 0,
+    isVoter: true,
+  };
   startLeadership(step, {
     leasesEndAt: now,
     members: [own],

@@ -5,7 +5,7 @@
  * So after a failed call, or if a member with a later ledger answers, a candidate first *touches*
  * the record: it writes the same value again, and then gives the others time to take over.
  *
- * A record that has vanished was held. A placeholder that lists no real seat takes its place, so
+ * A record that has vanished was held. A placeholder that lists no real voter takes its place, so
  * that every candidate waits until the leases have ended.
  * @module
  */
@@ -20,7 +20,7 @@ import type { RingStatus } from "../wire.ts";
 
 export function onArbiterFailure(step: RingStep): void {
   const { arbitration } = step.ring;
-  arbitration.pausedUntil = later(step.now, step.timing.beatMs / 2);
+  arbitration.pausedUntil = later(step.now, step.timing.heartbeatMs / 2);
   arbitration.isDoubted = true;
   arbitration.touchedAt = undefined;
   noteHolder(step, "arbiter");

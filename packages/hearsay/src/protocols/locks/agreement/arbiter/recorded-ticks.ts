@@ -14,17 +14,17 @@ import { keepTicks, limitMemory, memoryMsOf, takenTick } from "../grants/tick-me
 import { TICK_MEMORY_FACTOR, ticksOf } from "../grants/tick-memory.ts";
 
 const PREFIX = "tick:";
-/** The most that one seat, or the brackets of one `ttlMs`, add to a record. */
+/** The most that one voter, or the brackets of one `ttlMs`, add to a record. */
 const ENTRY_BYTES = 16;
 
-/** The newest ticks of the ledger that fit into a record with this many seats. */
-export function recordTicks(step: RingStep, seats: number): RecordedTicks {
+/** The newest ticks of the ledger that fit into a record with this many voters. */
+export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   const { ring, now } = step;
   const all = ticksOf(ring.ledger);
   if (all.length === 0) return { memoryMs: memoryMsOf(step) };
   const wallMs = Math.floor(ring.wallOrigin + now);
   const ticks: Record<string, string[]> = {};
-  let room = MAX_RECORDED_TICK_BYTES - seats * ENTRY_BYTES;
+  let room = MAX_RECORDED_TICK_BYTES - voters * ENTRY_BYTES;
   for (const { key, ttlMs } of all.toReversed()) {
     const name = key.slice(PREFIX.length);
     room -= toAsciiJson(name).length + (ttlMs in ticks ? 1 : ENTRY_BYTES);

@@ -71,15 +71,15 @@ export function discardLedger(state: AcceptorState): void {
 }
 
 /** A voter that has discarded its ledger must not count as the same voter. */
-export function replaceSeat(state: AcceptorState, seat: number): void {
-  state.formerSeat = state.seat;
-  state.seat = seat;
+export function replaceVoterId(state: AcceptorState, voterId: number): void {
+  state.formerVoterId = state.voterId;
+  state.voterId = voterId;
 }
 
 /** Becomes the voter of an earlier process. */
 export function restoreAcceptor(state: AcceptorState, stored: VoterState): void {
-  state.seat = stored.seat;
-  state.formerSeat = stored.formerSeat;
+  state.voterId = stored.voterId;
+  state.formerVoterId = stored.formerVoterId;
   state.term = stored.term;
   state.ledger = stored.ledger && applyChange(emptyLedger(), stored.ledger);
 }

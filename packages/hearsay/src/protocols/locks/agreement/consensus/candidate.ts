@@ -24,7 +24,7 @@ import { awaitElection, awaitMembers, noteFindings, noteSighting } from "../reco
 import { recoveryTerm } from "../recovery/later-ledger.ts";
 import { decideRecovery, rivalsOf } from "../recovery/recovery.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
-import { awaitsDrop } from "../recovery/roll-call.ts";
+import { awaitsDrop } from "../recovery/discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
@@ -50,7 +50,7 @@ import {
   staggerOf,
 } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { tally } from "./tally.ts";
+import { countVotes } from "./vote-count.ts";
 
 /** Members that a node asks for the leader. One may be down. */
 const FIRST_CONTACTS = 2;
@@ -77,7 +77,7 @@ export function campaign(step: RingStep): void {
   // Members that start together must know each other before they bootstrap a ring.
   const settledAt = later(
     Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
-    2 * timing.beatMs,
+    2 * timing.heartbeatMs,
   );
   const hasQuorums = isLeased(ring.rule) && ring.rule !== "arbiter";
   if (ring.ledger === undefined && isWide && hasQuorums && now < settledAt) {
@@ -103,7 +103,7 @@ export function onVoteRequest(step: RingStep, from: string, message: VoteRequest
   const { ring, self, timing } = step;
   const { attempt, term, position } = message;
   const own = ledgerPositionOf(ring);
-  const isForeign = own.lineage !== 0 && own.lineage !== position.lineage;
+  const isForeign = own.historyId !== 0 && own.historyId !== position.historyId;
   const isFit = message.rule === String(ring.rule) && !isAhead(own, position);
   // A candidate of an older ring has won its pre-vote, so this ring yields.
   const isVote = isFit && term > ring.term;
@@ -128,14 +128,14 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   if (election === undefined || status.attempt !== ring.attempts) return;
   if (!election.pending.delete(from)) return;
   election.answers.set(from, status);
-  const { coordinator } = status;
-  if (ring.ledger === undefined && status.position.lineage !== 0 && coordinator === "") {
+  const { leaderName } = status;
+  if (ring.ledger === undefined && status.position.historyId !== 0 && leaderName === "") {
     awaitElection(ring);
-    if (status.rule === String(ring.rule)) noteSighting(ring, from, status.position.lineage);
+    if (status.rule === String(ring.rule)) noteSighting(ring, from, status.position.historyId);
   }
   // A leader answers with its announcement.
-  const isNews = !election.asked.has(coordinator) && cluster.participates(coordinator);
-  if (isNews && election.term === 0) ask(step, election, coordinator);
+  const isNews = !election.asked.has(leaderName) && cluster.participates(leaderName);
+  if (isNews && election.term === 0) ask(step, election, leaderName);
 }
 
 /** Advances the election if its answers allow that. Returns the result if this node has won. */
@@ -162,7 +162,7 @@ export function countAnswers(step: RingStep): ElectionResult | undefined {
 }
 
 function resultOf(step: RingStep, election: Election): ElectionResult | undefined {
-  const votes = tally(step, election);
+  const votes = countVotes(step, election);
   if (votes === undefined) return undefined;
   const { row, result, findings = {} } = decideRecovery(step, election, votes);
   noteFindings(step.ring, findings);
@@ -217,7 +217,7 @@ function requestVotes(
   countAttempt(ring);
   setElectionTimer(
     ring,
-    later(now, Math.min((ring.failures + 2) * timing.beatMs, timing.leaseMs / 2)),
+    later(now, Math.min((ring.failures + 2) * timing.heartbeatMs, timing.leaseMs / 2)),
   );
   for (const name of new Set([step.self, ...names])) ask(step, election, name);
 }
@@ -249,7 +249,7 @@ function nearest(step: RingStep): string[] {
 
 /** The leader that the node last heard of, or a few members that may know a later one. */
 function informants({ ring, cluster, rng }: RingStep, asked: readonly string[] = []): string[] {
-  const hinted = cluster.hintOf(ring.name)?.coordinator;
+  const hinted = cluster.hintOf(ring.name)?.leaderName;
   if (hinted !== undefined && cluster.participates(hinted) && !asked.includes(hinted))
     return [hinted];
   const others = cluster.participants;
@@ -265,7 +265,7 @@ function fail(step: RingStep, election: Election): void {
   const { ring, now, timing } = step;
   // Exponential backoff. The cap of 10 only keeps the shift small.
   const pauseMs = timing.staggerMs * ((1 << Math.min(ring.failures, 10)) - 1);
-  const longestMs = ring.rule === "arbiter" ? timing.beatMs : timing.leaseMs / 3;
+  const longestMs = ring.rule === "arbiter" ? timing.heartbeatMs : timing.leaseMs / 3;
   countFailedAttempt(ring);
   // The arbiter cannot tell whether the same ring runs under another policy.
   if (ring.rule === "arbiter" && ring.ledger === undefined && election.isWide) {
@@ -317,13 +317,13 @@ function yieldToCandidate(step: RingStep, from: string, { position }: VoteReques
   if (ring.role.election !== undefined && !isBetter && from > step.self) return;
   if (!isBetter && isAboutToTakeOver(step)) return;
   // A node without a ledger may only be looking for the leader, and is then no rival.
-  if (position.lineage === 0 && ring.failures === 0) return;
+  if (position.historyId === 0 && ring.failures === 0) return;
   if (now >= later(ring.campaignedAt, (rankOf(step) + 1) * timing.leaseMs)) return;
   const waitMs = isLongLeaderless(step)
     ? timing.leaseMs
-    : position.lineage === 0
+    : position.historyId === 0
       ? timing.staggerMs
-      : timing.beatMs;
+      : timing.heartbeatMs;
   if (ring.role.election !== undefined) countFailedAttempt(ring);
   endCandidacy(ring);
   setElectionTimer(ring, later(now, waitMs + staggerOf(step)));

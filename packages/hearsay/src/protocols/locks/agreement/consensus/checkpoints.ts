@@ -15,7 +15,7 @@ import { isPlaceholder } from "./ledger.ts";
 import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
 import { exceeds } from "../limits.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
-import type { RingWish } from "../wire.ts";
+import type { MemberSettings } from "../wire.ts";
 
 /** The key of the record that has the checkpoints. */
 export const CHECKPOINTS_KEY = "";
@@ -40,13 +40,13 @@ export function checkpointsOf({ records }: Ledger): Checkpoints {
 }
 
 /** Whether a node's store has all records that have left the ledger. */
-export function hasKeptBase(ledger: Ledger, { kept }: RingWish): boolean {
+export function hasKeptBase(ledger: Ledger, { kept }: MemberSettings): boolean {
   const { base, next } = checkpointsOf(ledger);
   return base === "" || kept === base || kept === next;
 }
 
 /** Whether records have left the ledger, and this node has reported no checkpoint. */
-export function lacksStore(ledger: Ledger, { kept }: RingWish): boolean {
+export function lacksStore(ledger: Ledger, { kept }: MemberSettings): boolean {
   return kept === undefined && checkpointsOf(ledger).base !== "";
 }
 
@@ -64,7 +64,7 @@ export function nextRecords(
   if (checkpoint.covered !== undefined) {
     const isKept = ({ name, run }: ViewMember): boolean => {
       const follower = lead.followers.get(name);
-      return follower?.run === run && follower.wish.kept === next;
+      return follower?.run === run && follower.settings.kept === next;
     };
     const replicas = view.filter((member) => !isPlaceholder(member));
     // A placeholder blocks no checkpoint, but the records must remain with a majority.
@@ -74,7 +74,7 @@ export function nextRecords(
       for (const key of checkpoint.covered) records.push({ key, value: undefined });
       checkpoint.covered = undefined;
       // A pause, so that a distant node that waits for admission can catch up.
-      checkpoint.dueAt = later(now, timing.beatMs);
+      checkpoint.dueAt = later(now, timing.heartbeatMs);
     }
   } else if (now >= checkpoint.dueAt && exceeds(ledger, FEW_RECORDS, FEW_BYTES)) {
     checkpoint.series ||= ledger.position.id.toString(36);

@@ -40,7 +40,7 @@ export function earlyCommitTest(
   const voters: (Follower | undefined)[] = [];
   for (const member of members) {
     const follower = followerOf(lead, member);
-    if (member.isVoter) voters.push(follower?.seat === member.seat ? follower : undefined);
+    if (member.isVoter) voters.push(follower?.voterId === member.voterId ? follower : undefined);
   }
   const leader = lead.followers.get(self);
   if (leader === undefined || !voters.includes(leader)) return undefined;
@@ -48,7 +48,7 @@ export function earlyCommitTest(
   if (2 * PAIR === voters.length) return undefined;
   return (follower) => {
     // A follower of 0.3 reports no process. One with a disk has not accepted before its write ends.
-    if (follower === leader || follower.wish.process?.hasDisk !== false) return false;
+    if (follower === leader || follower.settings.process?.hasDisk !== false) return false;
     const hasOldest = voters[0] === leader || voters[0] === follower;
     return isQuorumOf(rule, PAIR, voters.length, hasOldest) && voters.includes(follower);
   };

@@ -17,7 +17,7 @@ import { isKeptOnDisks } from "../recovery/kept-ledgers.ts";
 import { noteChange } from "../recovery/later-ledger.ts";
 import { ledgerPositionOf, persist, sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
-import type { Beat, LeaderMessage, LedgerCommit, Publish, RingAnnouncement } from "../wire.ts";
+import type { Heartbeat, LeaderMessage, LedgerCommit, Publish, RingAnnouncement } from "../wire.ts";
 import {
   dropPrior,
   enterTerm,
@@ -42,17 +42,17 @@ import { announceTo, sendStatus } from "./status-messages.ts";
 
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
-  const { term, lineage } = announce;
-  const own = ledgerPositionOf(ring).lineage;
+  const { term, historyId } = announce;
+  const own = ledgerPositionOf(ring).historyId;
   if (announce.isOver)
-    return own === lineage && term >= ring.term ? onRingEnd(step, from) : undefined;
-  const isForeign = own !== 0 && own !== lineage;
+    return own === historyId && term >= ring.term ? onRingEnd(step, from) : undefined;
+  const isForeign = own !== 0 && own !== historyId;
   const isOutranked = isForeign
-    ? lineage > own && !isLongLeaderless(step)
+    ? historyId > own && !isLongLeaderless(step)
     : term === ring.term && ring.role.leader !== undefined && ring.role.leader < from;
   if (isOutranked) return ring.role.lead === undefined ? undefined : announceTo(step, [from]);
   if (isForeign) abandonHistory(step, from);
-  reportLostPredecessor(step, lineage);
+  reportLostPredecessor(step, historyId);
   if (term >= ring.term) follow(step, from, announce);
   else if (ring.role.lead === undefined) sendStatus(step, from);
   else announceTo(step, [from]);
@@ -81,7 +81,7 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
     case "takeOver":
       return campaignNow(step);
     case "farewell":
-      return ring.told.isClosing ? endRing(step) : enrol(step, from);
+      return ring.told.isClosing ? endRing(step) : register(step, from);
     default:
       assertNever(message);
   }
@@ -120,19 +120,19 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
   forgetAttempts(ring);
   step.relink(leader);
   step.notify({ type: "ringChanged" });
-  enrol(step, leader);
+  register(step, leader);
 }
 
-function enrol(step: RingStep, leader: string): void {
-  const { seat, run, told: wish, floor, strangersFloor, ticks } = step.ring;
+function register(step: RingStep, leader: string): void {
+  const { voterId, run, told: settings, floor, strangersFloor, ticks } = step.ring;
   const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
   const { id } = ledgerPositionOf(step.ring);
   const floors = { floor, strangersFloor };
   sendTo(step, leader, {
     type: "enrol",
-    seat,
+    voterId,
     run,
-    wish,
+    settings,
     id,
     ...floors,
     stamp: step.now,
@@ -149,7 +149,7 @@ function accept(step: RingStep, from: string, { change, completesQuorum }: Publi
   const isOthers = change.baseId === 0 && change.position.id !== id && from !== step.self;
   // A leader has applied its own change already.
   if (isOthers || term !== ring.term || version < change.position.version) {
-    if (change.baseId !== 0 && change.baseId !== id) return enrol(step, from);
+    if (change.baseId !== 0 && change.baseId !== id) return register(step, from);
     takeChange(step, change);
   }
   answer(step, from);
@@ -217,20 +217,20 @@ export function reportRecords({ ring, notify }: RingStep): void {
   notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
-function onHeartbeat(step: RingStep, from: string, beat: Beat): void {
+function onHeartbeat(step: RingStep, from: string, heartbeat: Heartbeat): void {
   const { ring } = step;
-  const { read } = beat;
+  const { read } = heartbeat;
   if (ledgerPositionOf(ring).term !== ring.term) return;
-  noteHeartbeat(step, beat);
+  noteHeartbeat(step, heartbeat);
   // The leader resigns before it votes, so it needs no promise of its own.
   if (read !== undefined && from !== step.self) makePromise(step, read.holder, ring.term);
   answer(step, from, read?.stamp);
-  renewOwnLease(step, beat);
+  renewOwnLease(step, heartbeat);
 }
 
 function answer(step: RingStep, leader: string, readStamp?: number): void {
-  const { lastBeat, term } = step.ring;
+  const { lastHeartbeat, term } = step.ring;
   const { version } = ledgerPositionOf(step.ring);
-  const round = lastBeat.term === term ? lastBeat.round : 0;
+  const round = lastHeartbeat.term === term ? lastHeartbeat.round : 0;
   sendTo(step, leader, { type: "accepted", version, round, stamp: step.now, readStamp });
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
-import { areTicksRecorded, keepLeaderRecord, listedSeats } from "../arbiter/arbitration.ts";
+import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../grants/claim-table.ts";
 import {
   countRound,
@@ -22,7 +22,13 @@ import { refuseTries } from "../grants/try-claims.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
-import type { Accepted, Enrol, FollowerMessage, ReportedClaim, RingStatus } from "../wire.ts";
+import type {
+  Accepted,
+  Registration,
+  FollowerMessage,
+  ReportedClaim,
+  RingStatus,
+} from "../wire.ts";
 import { campaignNow } from "./candidate.ts";
 import { lacksStore, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
@@ -33,7 +39,7 @@ import { followerOf, nextView, viewChange } from "./next-view.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
-import { votersOf } from "./tally.ts";
+import { votersOf } from "./vote-count.ts";
 
 export function onFollowerMessage(
   step: RingStep,
@@ -41,14 +47,14 @@ export function onFollowerMessage(
   from: string,
   message: FollowerMessage,
 ): void {
-  if (message.type === "enrol") return enrolFollower(step, lead, from, message);
+  if (message.type === "enrol") return registerFollower(step, lead, from, message);
   const follower = lead.followers.get(from);
   if (follower === undefined) return;
   switch (message.type) {
     case "accepted":
       return onAccepted(step, lead, follower, message);
     case "wish":
-      follower.wish = message.wish;
+      follower.settings = message.settings;
       break;
     case "claim":
       queueClaim(step, lead, follower, message.claim);
@@ -72,21 +78,21 @@ export function onOutsiderStatus(
   const { ring } = step;
   lead.isDue = true;
   if (status.rule !== "" && lead.finalPoll !== undefined) lead.ticks.heirs.add(from);
-  if (status.rule !== String(ring.rule) || !status.wish.isEligible)
+  if (status.rule !== String(ring.rule) || !status.settings.isEligible)
     lead.finalPoll?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
     dropFollower(step, lead, from);
     if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
   } else if (status.term <= ring.term) {
-    if (status.attempt === 0 && status.coordinator === "") announceTo(step, [from]);
-  } else if (status.coordinator !== "" && status.coordinator !== step.self) becomeLeaderless(step);
+    if (status.attempt === 0 && status.leaderName === "") announceTo(step, [from]);
+  } else if (status.leaderName !== "" && status.leaderName !== step.self) becomeLeaderless(step);
   else if (lead.committedVersion > 0) campaignNow(step);
   // Without a pause, two leaders that share a voter but cannot reach each other would raise
   // the term for ever.
   else becomeLeaderless(step, step.timing.staggerMs);
 }
 
-/** The follower's session has ended, so messages to it may be lost. It must enrol again. */
+/** The follower's session has ended, so messages to it may be lost. It must register again. */
 export function dropFollower(step: RingStep, lead: LeaderState, name: string): void {
   lead.isDue = true;
   if (!lead.followers.delete(name)) return;
@@ -117,32 +123,37 @@ function hasLostQuorum({ ring: { rule }, cluster }: RingStep, ledger: Ledger): b
   return viewsOf(ledger).some((view) => !isQuorum(rule, votersOf(view, remains)));
 }
 
-function enrolFollower(step: RingStep, lead: LeaderState, name: string, enrol: Enrol): void {
+function registerFollower(
+  step: RingStep,
+  lead: LeaderState,
+  name: string,
+  registration: Registration,
+): void {
   const { ring, now } = step;
-  const { seat, run, wish, id, floor, stamp } = enrol;
+  const { voterId, run, settings, id, floor, stamp } = registration;
   const ledger = ring.ledger as Ledger;
   const { version } = ledger.position;
   const follower: Follower = {
     name,
-    seat,
+    voterId,
     run,
-    wish,
+    settings,
     version: id === ledger.position.id ? version : 0,
     round: 0,
-    missedBeats: 0,
+    missedHeartbeats: 0,
     latest: { stamp, at: now },
     offer: undefined,
     granted: undefined,
     readStamp: -Infinity,
     claims: new ClaimTable(),
   };
-  for (const claim of enrol.claims) queueClaim(step, lead, follower, claim);
+  for (const claim of registration.claims) queueClaim(step, lead, follower, claim);
   lead.followers.set(name, follower);
   lead.finalPoll?.pending.delete(name);
   lead.closed.delete(name);
   lead.floor = Math.max(lead.floor, floor);
-  lead.ticks.offered = lead.ticks.offered.concat(enrol.ticks).slice(-MAX_GRANTS);
-  lead.strangersFloor = Math.max(lead.strangersFloor, enrol.strangersFloor);
+  lead.ticks.offered = lead.ticks.offered.concat(registration.ticks).slice(-MAX_GRANTS);
+  lead.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
   lead.isDue = true;
   step.relink(name);
   if (follower.version === 0) {
@@ -177,7 +188,7 @@ function onAccepted(
   if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
   follower.version = Math.max(follower.version, version);
   follower.round = Math.max(follower.round, Math.min(round, lead.round));
-  follower.missedBeats = 0;
+  follower.missedHeartbeats = 0;
   follower.latest = { stamp, at: step.now };
   if (readStamp !== undefined && readStamp <= step.now) follower.readStamp = readStamp;
   countRound(step, lead, follower.round);
@@ -235,16 +246,16 @@ function awaitsOtherHalf(
   return lacking.some((member) => lead.followers.has(member.name) && !isSilent(step, lead, member));
 }
 
-/** The leader's own lease proves that no unlisted seat has taken over the record. */
+/** The leader's own lease proves that no unlisted voter has taken over the record. */
 function isWithAllListed(
   step: RingStep,
   lead: LeaderState,
   passes: (one: Follower) => boolean,
 ): boolean {
   if (step.ring.leaseUntil === undefined || !areTicksRecorded(lead)) return false;
-  const missing = listedSeats(step);
+  const missing = listedVoters(step);
   for (const follower of lead.followers.values())
-    if (passes(follower)) missing.delete(follower.seat);
+    if (passes(follower)) missing.delete(follower.voterId);
   return missing.size === 0;
 }
 
@@ -256,11 +267,11 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   const { ring, cluster, self } = step;
   if (ledger.members.length === 0) return announceRingEnd(step, lead);
   lead.isDue = false;
-  for (const { name, run, seat, wish } of lead.followers.values()) {
-    if (!wish.isClosing || name === self || ledger.members.some((member) => member.run === run))
+  for (const { name, run, voterId, settings } of lead.followers.values()) {
+    if (!settings.isClosing || name === self || ledger.members.some((member) => member.run === run))
       continue;
     // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
-    if (ledger.members.some((member) => member.isVoter && member.seat === seat)) continue;
+    if (ledger.members.some((member) => member.isVoter && member.voterId === voterId)) continue;
     sendTo(step, name, { type: "farewell" });
     dropFollower(step, lead, name);
   }
@@ -270,7 +281,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   // If only a minority accepted a change, its ledgers would be ahead of those of all electable
   // members.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
-    if (lead.beats > 1) return;
+    if (lead.heartbeats > 1) return;
   }
   const view = nextView(step, lead, ledger);
   if (view.length > 0) lead.finalPoll = undefined;
@@ -332,16 +343,18 @@ function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): 
   const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.leader?.seats : undefined;
   const successor = members.findLast((member) => {
     const follower = followerOf(lead, member);
-    if (follower === undefined || listed?.includes(member.seat) === false) return false;
+    if (follower === undefined || listed?.includes(member.voterId) === false) return false;
     if (!isAnswering(follower)) return false;
-    if (step.ring.told.isEligible && lacksStore(ledger, follower.wish)) return false;
+    if (step.ring.told.isEligible && lacksStore(ledger, follower.settings)) return false;
     return (
-      member.name !== step.self && follower.wish.isEligible && follower.version >= position.version
+      member.name !== step.self &&
+      follower.settings.isEligible &&
+      follower.version >= position.version
     );
   });
   if (successor === undefined) return false;
   sendTo(step, successor.name, { type: "takeOver" });
-  becomeLeaderless(step, step.timing.beatMs);
+  becomeLeaderless(step, step.timing.heartbeatMs);
   return true;
 }
 
@@ -354,7 +367,7 @@ function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): bool
   return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
 }
 
-/** Asks members that have not enrolled whether they still have the ring open. */
+/** Asks members that have not registered whether they still have the ring open. */
 function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): void {
   const { ring, cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
@@ -363,7 +376,9 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
   const isFirst = lead.reviewAt === lead.electedAt;
   lead.isDue = true;
   lead.reviewAt =
-    names.length === 0 ? NEVER : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.beatMs);
+    names.length === 0
+      ? NEVER
+      : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.heartbeatMs);
   const until = unlistedUntil(lead, timing);
   if (!isLeased(ring.rule) && !ring.isCommitted && now < until) {
     lead.reviewAt = earlier(lead.reviewAt, until);
@@ -386,11 +401,11 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
   if (lead.finalPoll === undefined) {
     const asked = cluster.participants.filter((name) => !lead.followers.has(name));
     askStatus(step, asked);
-    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.beatMs) };
+    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.heartbeatMs) };
   }
   const { pending, endsAt } = lead.finalPoll;
   const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
-  const hasCandidate = [...lead.followers.values()].some(({ wish }) => wish.isEligible);
+  const hasCandidate = [...lead.followers.values()].some(({ settings }) => settings.isEligible);
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
   lead.reviewAt = earlier(lead.reviewAt, endsAt);
   return true;
@@ -399,7 +414,7 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
 /** The view without members is committed. The next node that opens the ring bootstraps it again. */
 function announceRingEnd(step: RingStep, lead: LeaderState): void {
   const { ring, cluster } = step;
-  if (ring.rule === "arbiter" && listedSeats(step).size > 0) return;
+  if (ring.rule === "arbiter" && listedVoters(step).size > 0) return;
   const others = new Set([...cluster.participants, ...lead.followers.keys()]);
   others.delete(step.self);
   announceTo(step, others, true);

@@ -23,7 +23,7 @@ import { isLeased } from "./quorums.ts";
 import { becomeLeader } from "./roles.ts";
 import { wantsVoters } from "./standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
-import { supportersOf } from "./tally.ts";
+import { supportersOf } from "./vote-count.ts";
 
 /** What a publication changes. */
 export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
@@ -50,7 +50,7 @@ interface TermStart {
 const MAX_WITNESSES = 5;
 
 /** With an arbiter there is only one history. */
-const ARBITRATED_LINEAGE = 1;
+const ARBITRATED_HISTORY_ID = 1;
 
 export function winElection(step: RingStep, election: Election, result: ElectionResult): void {
   const { ring, now, timing } = step;
@@ -60,32 +60,32 @@ export function winElection(step: RingStep, election: Election, result: Election
   const inherited = { leasesEndAt: later(now, leasesMs) };
   if (result.type === "elected") {
     // A supporter that has given up another ring may still be ending that ring's jobs and locks.
-    const strangers = supporters.filter(([, { position }]) => position.lineage === 0);
+    const strangers = supporters.filter(([, { position }]) => position.historyId === 0);
     const grantsAt = later(now, Math.max(0, ...strangers.map(([, status]) => status.leasesMs)));
     return startLeadership(step, { ...inherited, grantsAt });
   }
   const before = ring.ledger?.members ?? [];
-  // A process that has given up its ledger votes with a new seat.
-  const seats = new Map(supporters.map(([, { run, seat }]) => [run, seat]));
+  // A process that has given up its ledger votes with a new voter id.
+  const voterIds = new Map(supporters.map(([, { run, voterId }]) => [run, voterId]));
   const remaining = before.map((member) => {
     return {
       ...member,
-      seat: seats.get(member.run) ?? member.seat,
-      isVoter: seats.has(member.run),
+      voterId: voterIds.get(member.run) ?? member.voterId,
+      isVoter: voterIds.has(member.run),
     };
   });
   const hasRemaining = remaining.some(({ isVoter }) => isVoter);
   const newcomers = supporters
     .filter(
-      ([name, { wish }]) =>
-        wish.isEligible || (name === step.self && !hasRemaining && before.length > 0),
+      ([name, { settings }]) =>
+        settings.isEligible || (name === step.self && !hasRemaining && before.length > 0),
     )
     .filter(([, { run }]) => before.every((member) => member.run !== run))
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, { seat, run, wish }]) => {
-      const settledWeight = before.length === 0 ? wish.weight : 0;
-      const { weight, process } = wish;
-      return { name, seat, run, weight, settledWeight, isVoter: true, process };
+    .map(([name, { voterId, run, settings }]) => {
+      const settledWeight = before.length === 0 ? settings.weight : 0;
+      const { weight, process } = settings;
+      return { name, voterId, run, weight, settledWeight, isVoter: true, process };
     });
   if (result.type === "resumed")
     return startLeadership(step, { ...inherited, members: newcomers, prior: ring.ledger?.prior });
@@ -144,10 +144,10 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     const none = { members: [], removed: [], grants: [], released: [], records: [] };
     publish(step, lead, { ...none, lastToken, elders }, prior);
   } else {
-    const newLineage = ring.rule === "arbiter" ? ARBITRATED_LINEAGE : drawTimed(step);
-    const { lineage, version } = ledger.position;
+    const newHistoryId = ring.rule === "arbiter" ? ARBITRATED_HISTORY_ID : drawTimed(step);
+    const { historyId, version } = ledger.position;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
-    const position = { lineage: lineage === 0 ? newLineage : lineage, ...next };
+    const position = { historyId: historyId === 0 ? newHistoryId : historyId, ...next };
     for (const tick of ring.ticks) {
       if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
       else limitMemory(step, now);
@@ -176,9 +176,9 @@ function epochOfTerm(
 ): LedgerEpoch | undefined {
   if (!isLeased(ring.rule)) return undefined;
   if (start.mayLackCommits === true) return { id, adopts: "none" };
-  const { ledger, formerSeat } = ring;
-  // A node with a former seat was part of an earlier ring.
-  if (ledger === undefined) return { id, adopts: formerSeat === 0 ? "undecided" : "none" };
+  const { ledger, formerVoterId } = ring;
+  // A node with a former voter id was part of an earlier ring.
+  if (ledger === undefined) return { id, adopts: formerVoterId === 0 ? "undecided" : "none" };
   if (!lacksRecords) return ledger.epoch;
   return { ...(ledger.epoch ?? { id, adopts: "all" }), checkpoint: checkpointsOf(ledger).base };
 }
@@ -192,8 +192,8 @@ export function publish(
   const { ring } = step;
   invariant(ring.role.lead === lead, "only the leader publishes");
   invariant(ring.isCommitted || lead.committedVersion === 0, "one change is in flight at a time");
-  const { lineage, version, id: baseId } = ledgerPositionOf(ring);
-  const position = { lineage, term: ring.term, version: version + 1, id: drawId(step.rng) };
+  const { historyId, version, id: baseId } = ledgerPositionOf(ring);
+  const position = { historyId, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
   const isContended = passesLock(ring.ledger, change);
   takeChange(step, change);
@@ -261,11 +261,11 @@ function newLead(
     round: 0,
     confirmedRound: 0,
     leasedRound: 0,
-    beats: 0,
-    unconfirmedBeats: 0,
-    beatAt: hasHeartbeats ? now : NEVER,
+    heartbeats: 0,
+    unconfirmedHeartbeats: 0,
+    heartbeatAt: hasHeartbeats ? now : NEVER,
     extraRoundAt: NEVER,
-    readBeats: 0,
+    readHeartbeats: 0,
     promisesEndAt: now,
     finalPoll: undefined,
     admitsAt: -Infinity as Instant,

@@ -23,7 +23,7 @@ export interface ViewMember {
    * The voter's id. It lasts as long as its votes are remembered: with a disk, beyond the process
    * and its name.
    */
-  readonly seat: number;
+  readonly voterId: number;
   /** Identifies the holder of leases and grants: one opening of the ring in one process. */
   readonly run: number;
   readonly weight: number;
@@ -70,7 +70,7 @@ export interface LedgerPosition {
    * When the ring was bootstrapped, with some random bits. If a split brain has bootstrapped a ring twice,
    * the older one continues.
    */
-  readonly lineage: number;
+  readonly historyId: number;
   readonly term: number;
   readonly version: number;
   /**
@@ -136,7 +136,7 @@ export interface LedgerChange {
 /** The name of a map's ring is this prefix and the name of its store. */
 export const MAP_RING_PREFIX = "hearsay.maps/";
 
-export const NO_POSITION: LedgerPosition = { lineage: 0, term: 0, version: 0, id: 0 };
+export const NO_POSITION: LedgerPosition = { historyId: 0, term: 0, version: 0, id: 0 };
 
 export function emptyLedger(): Ledger {
   return {
@@ -192,11 +192,13 @@ export function snapshotOf(ledger: Ledger): LedgerChange {
  * has its run, so nodes of all versions count its vote and give it no keys or grants.
  */
 export function placeholderOf(voter: ViewMember): ViewMember {
-  return isPlaceholder(voter) ? voter : { ...voter, run: voter.seat, weight: 0, settledWeight: 0 };
+  return isPlaceholder(voter)
+    ? voter
+    : { ...voter, run: voter.voterId, weight: 0, settledWeight: 0 };
 }
 
-export function isPlaceholder({ run, seat }: ViewMember): boolean {
-  return run === seat;
+export function isPlaceholder({ run, voterId }: ViewMember): boolean {
+  return run === voterId;
 }
 
 /** The views that must each give a quorum. */
@@ -206,11 +208,11 @@ export function viewsOf({ members, prior }: Ledger): (readonly ViewMember[])[] {
 
 /** Whether a node at `one` must not lose its ledger to a node at `other`. */
 export function isAhead(one: LedgerPosition, other: LedgerPosition): boolean {
-  if (one.lineage === 0 || other.lineage === 0) return one.lineage !== 0;
-  if (one.lineage !== other.lineage) return one.lineage < other.lineage;
+  if (one.historyId === 0 || other.historyId === 0) return one.historyId !== 0;
+  if (one.historyId !== other.historyId) return one.historyId < other.historyId;
   return one.term === other.term ? one.version > other.version : one.term > other.term;
 }
 
 export function isOfLaterTerm(one: LedgerPosition, other: LedgerPosition): boolean {
-  return one.lineage === other.lineage && one.term > other.term;
+  return one.historyId === other.historyId && one.term > other.term;
 }

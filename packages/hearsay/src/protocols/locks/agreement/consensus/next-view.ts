@@ -37,23 +37,23 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
   const remaining = ledger.members.filter((member) => {
     if (isPlaceholder(member)) return false;
     const follower = followerOf(lead, member);
-    if (follower !== undefined && !follower.wish.isEligible) return false;
+    if (follower !== undefined && !follower.settings.isEligible) return false;
     return !(mayShrink && mayEvict(step, lead, member));
   });
   const accepted = remaining.map((member) => followerOf(lead, member)?.version ?? 0);
   const settledVersion = Math.min(...accepted);
   const proposed = remaining.map((member) => {
     const isKept = !isLeased(step.ring.rule) || (!mayShrink && !lead.followers.has(member.name));
-    // A new leader gives members time to enrol. That must not bring back the vote of one that is cut off.
+    // A new leader gives members time to register. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
     const next = withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
-    // A process that has given up its ledger votes with a new seat.
+    // A process that has given up its ledger votes with a new voter id.
     const follower = followerOf(lead, member);
     if (follower === undefined) return next;
-    const { seat, wish } = follower;
-    const isSame = seat === member.seat && wish.process?.id === member.process?.id;
-    return isSame ? next : { ...next, seat, process: wish.process };
+    const { voterId, settings } = follower;
+    const isSame = voterId === member.voterId && settings.process?.id === member.process?.id;
+    return isSame ? next : { ...next, voterId, process: settings.process };
   });
   admit(step, lead, ledger, proposed);
   const view = keepSilentVoters(step, lead, members, proposed);
@@ -69,10 +69,13 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
 function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boolean {
   const follower = followerOf(lead, member);
   if (follower === undefined || !member.isVoter || isSilent(step, lead, member)) return false;
-  const { isEligible, weight, process } = follower.wish;
+  const { isEligible, weight, process } = follower.settings;
   const hasWeight = weight === member.weight && weight === member.settledWeight;
   return (
-    isEligible && hasWeight && follower.seat === member.seat && process?.id === member.process?.id
+    isEligible &&
+    hasWeight &&
+    follower.voterId === member.voterId &&
+    process?.id === member.process?.id
   );
 }
 
@@ -136,8 +139,8 @@ function reweigh(
     lead.reweighedIn.delete(run);
     return { ...member, settledWeight: weight };
   }
-  const wished = followerOf(lead, member)?.wish.weight ?? weight;
-  return wished === weight || !(wished >= 0) ? member : { ...member, weight: wished };
+  const requested = followerOf(lead, member)?.settings.weight ?? weight;
+  return requested === weight || !(requested >= 0) ? member : { ...member, weight: requested };
 }
 
 function admit(
@@ -149,14 +152,14 @@ function admit(
   const runs = new Set(ledger.members.map(({ run }) => run));
   const before = view.length;
   for (const follower of lead.followers.values()) {
-    const { name, seat, run, wish } = follower;
-    if (runs.has(run) || !wish.isEligible || !isAnswering(follower) || !(wish.weight >= 0))
+    const { name, voterId, run, settings } = follower;
+    if (runs.has(run) || !settings.isEligible || !isAnswering(follower) || !(settings.weight >= 0))
       continue;
-    if (cluster.hasExited(wish)) continue;
-    // A process with the seat of a member runs on its disk, and so has its store, too.
-    const hasStore = (one: ViewMember): boolean => one.seat === seat && !isPlaceholder(one);
-    if (!hasKeptBase(ledger, wish) && !ledger.members.some(hasStore)) continue;
-    const former = view.findIndex((member) => member.seat === seat && member.isVoter);
+    if (cluster.hasExited(settings)) continue;
+    // A process with the voter id of a member runs on its disk, and so has its store, too.
+    const hasStore = (one: ViewMember): boolean => one.voterId === voterId && !isPlaceholder(one);
+    if (!hasKeptBase(ledger, settings) && !ledger.members.some(hasStore)) continue;
+    const former = view.findIndex((member) => member.voterId === voterId && member.isVoter);
     const holder = view[former];
     // Two processes with copies of one disk must not vote twice.
     if (holder !== undefined && followerOf(lead, holder) !== undefined) continue;
@@ -165,8 +168,8 @@ function admit(
       return;
     }
     if (holder !== undefined) view[former] = { ...holder, isVoter: false };
-    const { weight, process } = wish;
-    view.push({ name, seat, run, weight, settledWeight: 0, isVoter: true, process });
+    const { weight, process } = settings;
+    view.push({ name, voterId, run, weight, settledWeight: 0, isVoter: true, process });
   }
   // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
   if (view.length > before && lead.followers.size > FEW_FOLLOWERS)

@@ -92,7 +92,7 @@ export class Notices {
   /** A node that does not know the leader cannot ask it, so it does not count itself. */
   passOn(peer: PeerId, { id, reach, notice }: NoticeWave, context: Context): void {
     const { self, cluster } = this.#parts;
-    const own = cluster.living.has(notice.coordinator) ? [ringPlaceOf(self)] : [];
+    const own = cluster.living.has(notice.leaderName) ? [ringPlaceOf(self)] : [];
     this.waves.finish(this.waves.begin({ peer, id, reach }, notice, context), own, context);
   }
 

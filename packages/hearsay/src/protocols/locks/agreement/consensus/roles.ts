@@ -19,7 +19,7 @@ import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
 import { keepsLedger } from "../recovery/kept-ledgers.ts";
 import { drawId, persist } from "../ring-state.ts";
 import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
-import { discardLedger, replaceSeat } from "./acceptor.ts";
+import { discardLedger, replaceVoterId } from "./acceptor.ts";
 import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.ts";
 import { isLeased } from "./quorums.ts";
 import { sendStatus } from "./status-messages.ts";
@@ -89,7 +89,7 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
 }
 
 /**
- * Gives up the ledger, and with it the seat: a voter that has forgotten must not count as the same
+ * Gives up the ledger, and with it the voter id: a voter that has forgotten must not count as the same
  * one. The node keeps the ticks and the last token for the next ring.
  */
 function endLedger(step: RingStep): void {
@@ -99,7 +99,7 @@ function endLedger(step: RingStep): void {
   if (ring.ledger === undefined) return;
   raiseTokenFloor(ring, ring.ledger.lastToken);
   keepOwnTicks(step);
-  replaceSeat(ring, drawId(step.rng));
+  replaceVoterId(ring, drawId(step.rng));
   discardLedger(ring);
   endRetirement(ring);
   dropLeases(ring);
@@ -170,7 +170,7 @@ export function rankOf({ ring, cluster, self }: RingStep): number {
     return rank === -1 ? MAX_RANKS : rank;
   }
   const line = ring.ledger.members.filter(({ name, isVoter }) => isVoter && !cluster.isGone(name));
-  const rank = line.findIndex(({ seat }) => seat === ring.seat);
+  const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
   return rank === -1 ? line.length : rank;
 }
 

@@ -10,7 +10,7 @@
  * @module
  */
 import { isAnswering } from "../grants/leases.ts";
-import { isLongUnlisted } from "../recovery/roll-call.ts";
+import { isLongUnlisted } from "../recovery/discovery-check.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { placeholderOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
@@ -28,8 +28,8 @@ export function keepSilentVoters(
 ): readonly ViewMember[] {
   const voters = current.filter(({ isVoter }) => isVoter);
   if (step.ring.rule !== "majority" || voters.length < ENOUGH_VOTERS) return proposed;
-  const active = new Set(proposed.filter(({ isVoter }) => isVoter).map(({ seat }) => seat));
-  const silent = voters.filter((one) => !active.has(one.seat) && !hasDeparted(step, lead, one));
+  const active = new Set(proposed.filter(({ isVoter }) => isVoter).map(({ voterId }) => voterId));
+  const silent = voters.filter((one) => !active.has(one.voterId) && !hasDeparted(step, lead, one));
   // If departures leave only two voters, the rules for two instances apply.
   if (silent.length === 0 || active.size + silent.length < ENOUGH_VOTERS) return proposed;
 
@@ -37,7 +37,7 @@ export function keepSilentVoters(
   const isBrieflySilent = ({ name, run }: ViewMember): boolean =>
     runs.has(run) && !step.cluster.isGone(name);
   const isBack = (voter: ViewMember): boolean => {
-    const follower = followerAtSeat(lead, voter);
+    const follower = followerOfVoter(lead, voter);
     return follower !== undefined && isAnswering(follower);
   };
   const brief = silent.filter(isBrieflySilent);
@@ -48,7 +48,7 @@ export function keepSilentVoters(
   const most = Math.min(brief.length, voters.length - active.size);
   for (let count = most; count > fewest; count--) {
     const view = withVotes(proposed, ranked.slice(0, count));
-    const present = view.filter(({ isVoter }) => isVoter).map(({ seat }) => active.has(seat));
+    const present = view.filter(({ isVoter }) => isVoter).map(({ voterId }) => active.has(voterId));
     // After a departure, the active voters may be too few for that many silent voters.
     if (isQuorum("majority", present)) return view;
   }
@@ -68,14 +68,17 @@ function withVotes(view: readonly ViewMember[], voters: readonly ViewMember[]): 
 function hasDeparted(step: RingStep, lead: LeaderState, voter: ViewMember): boolean {
   const { cluster } = step;
   const { name } = voter;
-  const wish = followerAtSeat(lead, voter)?.wish;
-  if (wish !== undefined) return !wish.isEligible || cluster.hasExited(wish);
-  const answersWithoutSeat = lead.followers.has(name) || lead.closed.has(name);
-  if (answersWithoutSeat || cluster.hasExited(voter)) return true;
+  const settings = followerOfVoter(lead, voter)?.settings;
+  if (settings !== undefined) return !settings.isEligible || cluster.hasExited(settings);
+  const answersAsAnotherVoter = lead.followers.has(name) || lead.closed.has(name);
+  if (answersAsAnotherVoter || cluster.hasExited(voter)) return true;
   return cluster.hasEnded(name) || isLongUnlisted(step, name);
 }
 
-/** A process that restarts from a disk can have the same seat under another name. */
-function followerAtSeat({ followers }: LeaderState, { seat }: ViewMember): Follower | undefined {
-  return [...followers.values()].findLast((follower) => follower.seat === seat);
+/** A process that restarts from a disk can have the same voter id under another name. */
+function followerOfVoter(
+  { followers }: LeaderState,
+  { voterId }: ViewMember,
+): Follower | undefined {
+  return [...followers.values()].findLast((follower) => follower.voterId === voterId);
 }

@@ -20,7 +20,7 @@ export function wantsVoters(ring: Readonly<RingState>, voters: readonly ViewMemb
 /** Whether this node should join a ring that it does not have open. */
 export function isInvited(cluster: ClusterState, ring: string, self: string): boolean {
   const hint = cluster.hintOf(ring);
-  if (hint?.wantsVoters !== true || !cluster.participates(hint.coordinator)) return false;
+  if (hint?.wantsVoters !== true || !cluster.participates(hint.leaderName)) return false;
   const names = [self, ...cluster.participants].filter((name) => !hint.witnesses.includes(name));
   const line = new Rendezvous(names.map((name) => ({ name, weight: 1 })));
   return line.owners(ring, ENOUGH_VOTERS - hint.witnesses.length).includes(self);
@@ -29,7 +29,7 @@ export function isInvited(cluster: ClusterState, ring: string, self: string): bo
 /** Whether a new ring holds back its first grant, for one heartbeat at most, until the standbys have joined. */
 export function awaitsStandbys(step: RingStep, view: readonly ViewMember[]): boolean {
   const { ring, cluster, now, timing } = step;
-  if (!ring.takesStandbys || now >= (ring.role.lead?.electedAt ?? -Infinity) + timing.beatMs)
+  if (!ring.takesStandbys || now >= (ring.role.lead?.electedAt ?? -Infinity) + timing.heartbeatMs)
     return false;
   const possible = Math.min(ENOUGH_VOTERS, cluster.participants.length + 1);
   return ring.ledger?.lastToken === 0 && view.length < possible;

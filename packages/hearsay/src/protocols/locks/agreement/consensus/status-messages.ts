@@ -24,19 +24,19 @@ const STARTING_LEASES = 2;
 /** @param attempt of the vote request that it answers; 0 if it answers none */
 export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = false): void {
   const { ring, cluster, now } = step;
-  const { seat, formerSeat, run, told: wish } = ring;
+  const { voterId, formerVoterId, run, told: settings } = ring;
   sendTo(step, to, {
     type: "status",
     attempt,
     rule: String(ring.rule),
     isVote,
     position: ledgerPositionOf(ring),
-    seat,
-    formerSeat,
+    voterId,
+    formerVoterId,
     run,
-    wish,
+    settings,
     leasesMs: Math.max(0, Math.ceil(ring.leasesEndAt - now)),
-    coordinator: ring.role.lead === undefined ? (ring.role.leader ?? "") : step.self,
+    leaderName: ring.role.lead === undefined ? (ring.role.leader ?? "") : step.self,
     ...knownWitnesses(cluster, ring.name),
     isStarting: false,
     // With an arbiter there are no votes.
@@ -74,12 +74,12 @@ export function closedStatus(
     rule: "",
     isVote: false,
     position: NO_POSITION,
-    seat: 0,
-    formerSeat: 0,
+    voterId: 0,
+    formerVoterId: 0,
     run: 0,
-    wish: { isEligible: false, weight: 0, isClosing: false },
+    settings: { isEligible: false, weight: 0, isClosing: false },
     leasesMs: 0,
-    coordinator: cluster.hintOf(ring)?.coordinator ?? "",
+    leaderName: cluster.hintOf(ring)?.leaderName ?? "",
     ...knownWitnesses(cluster, ring),
     isStarting: now - cluster.startedAt < STARTING_LEASES * timing.leaseMs,
     ticks: [],
@@ -90,11 +90,11 @@ export function closedStatus(
 
 export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
   const { ring } = step;
-  const { lineage } = ledgerPositionOf(ring);
+  const { historyId } = ledgerPositionOf(ring);
   const witnesses = ring.role.lead?.witnesses ?? NO_WITNESSES;
   const rule = String(ring.rule);
   const lastToken = ring.ledger?.lastToken ?? 0;
-  const head = { type: "announce", rule, lineage, ...witnesses, isOver, lastToken } as const;
+  const head = { type: "announce", rule, historyId, ...witnesses, isOver, lastToken } as const;
   const ticks = isOver ? ticksOf(ring.ledger) : [];
   const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
   const { followers, ticks: { heirs } = {} } = ring.role.lead ?? {};
@@ -121,7 +121,7 @@ export function noticeOf(ring: RingState, self: string, serial: number): Notice 
   const { lead } = ring.role;
   if (lead === undefined) return undefined;
   const { name, term } = ring;
-  const { lineage } = ledgerPositionOf(ring);
+  const { historyId } = ledgerPositionOf(ring);
   const rule = String(ring.rule);
-  return { ring: name, term, lineage, coordinator: self, serial, rule, ...lead.witnesses };
+  return { ring: name, term, historyId, leaderName: self, serial, rule, ...lead.witnesses };
 }

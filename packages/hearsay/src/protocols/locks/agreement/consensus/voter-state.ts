@@ -1,5 +1,5 @@
 /**
- * What a voter keeps on a disk: its seat, its term and its ledger. With them, a restarted process is the same voter.
+ * What a voter keeps on a disk: its voter id, its term and its ledger. With them, a restarted process is the same voter.
  * @module
  */
 import { DecodeError } from "../../../../core/kernel/index.ts";
@@ -18,11 +18,11 @@ import type { ViewMember } from "./ledger.ts";
 import { isQuorum } from "./quorums.ts";
 import type { QuorumRule } from "./quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
-import { votersOf } from "./tally.ts";
+import { votersOf } from "./vote-count.ts";
 
 /** Asks for a write, if something has changed and none is in flight. */
 export function saveVoter({ ring, notify }: RingStep): void {
-  const { disk, name, term, seat, formerSeat, floor, ticks, recordedAtMs } = ring;
+  const { disk, name, term, voterId, formerVoterId, floor, ticks, recordedAtMs } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
   const ledger = ring.ledger && snapshotOf(ring.ledger);
   const rule = String(ring.rule);
@@ -31,8 +31,8 @@ export function saveVoter({ ring, notify }: RingStep): void {
     ring: name,
     term,
     rule,
-    seat,
-    formerSeat,
+    voterId,
+    formerVoterId,
     floor,
     ledger,
     ticks,
@@ -105,7 +105,7 @@ export function storedRingOf(
 ): { readonly rule: string; readonly foundedMs: number } | undefined {
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
-  return { rule: state.rule, foundedMs: state.ledger.position.lineage / DRAWS_PER_MS };
+  return { rule: state.rule, foundedMs: state.ledger.position.historyId / DRAWS_PER_MS };
 }
 
 /** Whether a file has a ledger of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
@@ -118,8 +118,8 @@ export function needsOtherVoters(
   const state = decodeVoterState(bytes);
   if (state?.ring !== ring || state.rule !== String(rule) || state.ledger === undefined)
     return false;
-  const isOwn = ({ name, seat }: ViewMember): boolean =>
-    name === self || seat === state.seat || seat === state.formerSeat;
+  const isOwn = ({ name, voterId }: ViewMember): boolean =>
+    name === self || voterId === state.voterId || voterId === state.formerVoterId;
   const views = viewsOf(applyChange(emptyLedger(), state.ledger));
   return views.some((view) => !isQuorum(rule, votersOf(view, isOwn)));
 }

@@ -10,18 +10,18 @@ import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { ledgerPositionOf, persist } from "../ring-state.ts";
 import type { FollowerLeases, RingStep } from "../ring-state.ts";
-import type { Beat, LeaseHolder } from "../wire.ts";
+import type { Heartbeat, LeaseHolder } from "../wire.ts";
 import { reviewClaims } from "./own-claims.ts";
 
-export function noteHeartbeat(step: RingStep, { round, graceMs }: Beat): void {
+export function noteHeartbeat(step: RingStep, { round, graceMs }: Heartbeat): void {
   const state: FollowerLeases = step.ring;
-  state.lastBeat = { term: step.ring.term, round };
+  state.lastHeartbeat = { term: step.ring.term, round };
   state.graceMs = Math.max(state.graceMs, graceMs);
   extendLeaseBound(step);
 }
 
 /** Takes the lease that a heartbeat grants, if any. */
-export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: Beat): void {
+export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: Heartbeat): void {
   const { ring, now } = step;
   const state: FollowerLeases = ring;
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;

@@ -11,7 +11,7 @@ import { isLeased, isQuorum } from "../consensus/quorums.ts";
 import type { QuorumRule } from "../consensus/quorums.ts";
 import type { ListObstacle, RingState } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { votersOf } from "../consensus/tally.ts";
+import { votersOf } from "../consensus/vote-count.ts";
 
 /** Why a node does not act. */
 export interface Halt extends Refused<SideRefusal | "notReady"> {
@@ -59,8 +59,8 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
   if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
-  const isHere = ({ name, seat }: ViewMember): boolean => {
-    if (name === self) return seat === ring.seat;
+  const isHere = ({ name, voterId }: ViewMember): boolean => {
+    if (name === self) return voterId === ring.voterId;
     return cluster.living.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
   };
   const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
@@ -71,7 +71,7 @@ export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: s
   // In the middle of a change both views count, and an operator must learn of all that are missing at once.
   const waiting = (short.length === 0 && isStuck ? views : short).flat();
   const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
-  const voters = [...new Map(needed.map((one) => [one.seat, one])).values()];
+  const voters = [...new Map(needed.map((one) => [one.voterId, one])).values()];
   // An earlier process of this node cannot vote, but an operator can neither bring it back nor
   // remove it.
   const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);

@@ -16,23 +16,25 @@ import { isLeased, isQuorumOf, minMembers } from "../consensus/quorums.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { Follower, LeaderState, RingStep, RingFacts } from "../ring-state.ts";
 import { becomeLeaderless } from "../consensus/roles.ts";
-import { FEW_FOLLOWERS, SILENT_BEATS } from "../timing.ts";
+import { FEW_FOLLOWERS, SILENT_HEARTBEATS } from "../timing.ts";
 import type { AgreementTiming } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";
 
 /** Sends a round if one is due. A leader whose rounds get no quorum resigns, so that its followers are free to vote. */
 export function sendHeartbeats(step: RingStep, lead: LeaderState): void {
   const { now, timing } = step;
-  if (now < earlier(lead.beatAt, lead.extraRoundAt)) return;
-  if (now >= lead.beatAt) {
-    if (lead.unconfirmedBeats++ > SILENT_BEATS) return becomeLeaderless(step, timing.beatMs);
-    lead.beatAt = later(now, timing.beatMs);
-    lead.beats++;
-    if (lead.readBeats > 0) lead.readBeats--;
+  if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return;
+  if (now >= lead.heartbeatAt) {
+    if (lead.unconfirmedHeartbeats++ > SILENT_HEARTBEATS)
+      return becomeLeaderless(step, timing.heartbeatMs);
+    lead.heartbeatAt = later(now, timing.heartbeatMs);
+    lead.heartbeats++;
+    if (lead.readHeartbeats > 0) lead.readHeartbeats--;
     lead.isDue = true;
     for (const follower of lead.followers.values()) {
-      const { name, wish } = follower;
-      if (follower.missedBeats++ > 0 && wish.process) step.inquire(name, wish.process.id);
+      const { name, settings } = follower;
+      if (follower.missedHeartbeats++ > 0 && settings.process)
+        step.inquire(name, settings.process.id);
     }
   }
   lead.extraRoundAt = NEVER;
@@ -59,7 +61,7 @@ export function countRound(step: RingStep, lead: LeaderState, round: number): vo
 
 /** No later leader had been elected when this round began. */
 export function confirmRound(step: RingStep, lead: LeaderState, round: number): void {
-  if (round > lead.confirmedRound) lead.unconfirmedBeats = 0;
+  if (round > lead.confirmedRound) lead.unconfirmedHeartbeats = 0;
   lead.confirmedRound = Math.max(lead.confirmedRound, round);
   if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
   lead.leasedRound = Math.max(lead.leasedRound, round);
@@ -70,7 +72,7 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
     follower.offer = undefined;
     follower.granted = offer.stamp;
     lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
-    if (isUrgent && follower.missedBeats <= 1) sendHeartbeat(step, lead, follower);
+    if (isUrgent && follower.missedHeartbeats <= 1) sendHeartbeat(step, lead, follower);
   }
 }
 
@@ -81,12 +83,13 @@ export function hasQuorum(
   passes: (follower: Follower) => boolean,
   views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
 ): boolean {
-  const seats = new Set<number>();
-  for (const follower of lead.followers.values()) if (passes(follower)) seats.add(follower.seat);
+  const voterIds = new Set<number>();
+  for (const follower of lead.followers.values())
+    if (passes(follower)) voterIds.add(follower.voterId);
   // Without leases, each side is its own quorum.
-  const isHere = ({ name, seat }: ViewMember): boolean => {
+  const isHere = ({ name, voterId }: ViewMember): boolean => {
     const follower = lead.followers.get(name);
-    if (follower !== undefined) return follower.seat === seat;
+    if (follower !== undefined) return follower.voterId === voterId;
     if (cluster.isGone(name) || lead.closed.has(name)) return false;
     return cluster.living.has(name) || now < unlistedUntil(lead, timing);
   };
@@ -97,7 +100,7 @@ export function hasQuorum(
     for (const member of view) {
       if (!member.isVoter || !(isLeased(rule) || isHere(member))) continue;
       all++;
-      if (!seats.has(member.seat)) continue;
+      if (!voterIds.has(member.voterId)) continue;
       count++;
       hasOldest ||= all === 1;
     }
@@ -119,21 +122,22 @@ export function meetsFixedQuorum(
   const min = minMembers(ring.rule);
   if (min === 0) return true;
   return (
-    [...lead.followers.values()].filter((one) => one.wish.isEligible && passes(one)).length >= min
+    [...lead.followers.values()].filter((one) => one.settings.isEligible && passes(one)).length >=
+    min
   );
 }
 
-export function isAnswering({ missedBeats }: Follower): boolean {
-  return missedBeats <= SILENT_BEATS;
+export function isAnswering({ missedHeartbeats }: Follower): boolean {
+  return missedHeartbeats <= SILENT_HEARTBEATS;
 }
 
-/** Whether a member has stopped answering. One that has not enrolled gets as much time as any other. */
+/** Whether a member has stopped answering. One that has not registered gets as much time as any other. */
 export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewMember): boolean {
   const { name, run } = member;
   if (cluster.hasExited(member)) return true;
   const follower = lead.followers.get(name);
   if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
-  return cluster.isGone(name) || lead.closed.has(name) || lead.beats > SILENT_BEATS;
+  return cluster.isGone(name) || lead.closed.has(name) || lead.heartbeats > SILENT_HEARTBEATS;
 }
 
 /** When the lease of a run has surely ended. */
@@ -148,7 +152,7 @@ function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Fol
 /** What a heartbeat asks for the read lease (`read-lease.ts`); `undefined` while no reads come. */
 function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefined {
   const { ring, cluster, now, timing } = step;
-  if (lead.readBeats === 0 || ring.rule === "arbiter") return undefined;
+  if (lead.readHeartbeats === 0 || ring.rule === "arbiter") return undefined;
   const graceMs = Math.ceil(timing.readGraceMs);
   lead.promisesEndAt = later(now, graceMs);
   return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };

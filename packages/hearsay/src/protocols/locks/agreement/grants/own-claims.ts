@@ -76,7 +76,7 @@ export function reviewClaims(step: RingStep): void {
  * Sends the leader what this node wants now. It asks to be removed only when the work of its
  * grants has ended.
  */
-export function sendWish(step: RingStep): void {
+export function sendSettings(step: RingStep): void {
   const { ring } = step;
   const { wanted, told } = ring;
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
@@ -95,7 +95,7 @@ export function sendWish(step: RingStep): void {
   state.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
   const { leader } = ring.role;
   if (leader === undefined) return;
-  sendTo(step, leader, { type: "wish", wish: ring.told });
+  sendTo(step, leader, { type: "wish", settings: ring.told });
 }
 
 function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {

@@ -15,10 +15,10 @@ import { MAP_RING_PREFIX, viewsOf } from "../consensus/ledger.ts";
 import { isLeased } from "../consensus/quorums.ts";
 import { staggerOf } from "../consensus/roles.ts";
 import { sendStatus } from "../consensus/status-messages.ts";
-import { supportersOf } from "../consensus/tally.ts";
+import { supportersOf } from "../consensus/vote-count.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import type { Election, RingFacts, RingState, RingStep } from "../ring-state.ts";
-import { READ_BEATS } from "../timing.ts";
+import { READ_HEARTBEATS } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
 import { endPromise } from "./follower-leases.ts";
 import { hasQuorum } from "./leases.ts";
@@ -38,15 +38,15 @@ export function hasReadLease(view: RingFacts): boolean {
 export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
   const { lead } = role;
   if (lead === undefined || !isLeased(rule)) return;
-  if (lead.readBeats === 0 && rule !== "arbiter") lead.extraRoundAt = now;
-  lead.readBeats = READ_BEATS;
+  if (lead.readHeartbeats === 0 && rule !== "arbiter") lead.extraRoundAt = now;
+  lead.readHeartbeats = READ_HEARTBEATS;
 }
 
 /** A leader resigns for good, and has a ledger of its term only after its election. */
 export function onLeaseHolderStatus(step: RingStep, from: string, status: RingStatus): void {
   const { promise } = step.ring;
   if (promise?.holder.run !== status.run || status.position.term < promise.term) return;
-  if (status.coordinator !== from) promise.endsAt = step.now;
+  if (status.leaderName !== from) promise.endsAt = step.now;
 }
 
 /** Ends a promise that binds no longer, and does what has waited for that. */

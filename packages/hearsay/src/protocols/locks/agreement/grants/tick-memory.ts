@@ -99,7 +99,7 @@ export function watchHolder(step: RingStep): void {
   const { ring, cluster } = step;
   if (ring.ledger !== undefined) return;
   const hint = cluster.hintOf(ring.name);
-  if (hint !== undefined && !cluster.isGone(hint.coordinator)) noteHolder(step, hint.rule);
+  if (hint !== undefined && !cluster.isGone(hint.leaderName)) noteHolder(step, hint.rule);
   for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
 }
 
@@ -107,9 +107,9 @@ export function watchHolder(step: RingStep): void {
 export function onHolderStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
   const { ring, now } = step;
   const { memory } = ring;
-  const { lineage, term } = position;
-  if (ring.ledger !== undefined || lineage === 0) return;
-  if (lineage === memory.ended.lineage && term <= memory.ended.term) return;
+  const { historyId, term } = position;
+  if (ring.ledger !== undefined || historyId === 0) return;
+  if (historyId === memory.ended.historyId && term <= memory.ended.term) return;
   noteHolder(step, rule);
   // If that ring crashes, its last token is unknown, but cannot have outrun its wall clocks.
   memory.tokenOrigin = Math.max(memory.tokenOrigin, floor - now * DRAWS_PER_MS);
@@ -118,13 +118,13 @@ export function onHolderStatus(step: RingStep, { rule, position, floor }: RingSt
 /** The last member has left a ring. Version 0.3 announces no ticks, and no `memoryMs`. */
 export function inheritEnded(step: RingStep, announcement: RingAnnouncement): void {
   const { ring, now } = step;
-  const { rule, lineage, term, memoryMs, ticks, lastToken } = announcement;
+  const { rule, historyId, term, memoryMs, ticks, lastToken } = announcement;
   raiseTokenFloor(ring, lastToken);
   keepTicks(step, ticks);
   if (ring.ledger !== undefined) return;
   noteOtherPolicy(step, rule);
   if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
-  ring.memory.ended = { lineage, term };
+  ring.memory.ended = { historyId, term };
   ring.memory.endedAt = now;
   forgetHolder(step);
 }
@@ -135,7 +135,8 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
  */
 export function mayPredateEnd({ ring, timing }: RingStep, election: Election): boolean {
   const { endedAt } = ring.memory;
-  if (endedAt === undefined || election.startedAt >= later(endedAt, timing.beatMs)) return false;
+  if (endedAt === undefined || election.startedAt >= later(endedAt, timing.heartbeatMs))
+    return false;
   return [...election.answers.values()].some(({ memoryMs }) => memoryMs === 1);
 }
 
@@ -146,9 +147,9 @@ export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): v
     if (rule !== String(ring.rule)) continue;
     keepTicks(step, ticks);
     // A member without a ledger reports a gap because it has missed what this node's ledger has.
-    const isOutsider = position.lineage === 0 && ring.ledger !== undefined;
+    const isOutsider = position.historyId === 0 && ring.ledger !== undefined;
     if (memoryMs > 0 && !isOutsider) limitMemory(step, later(now, -memoryMs));
-    if (position.lineage === 0) raiseTokenFloor(ring, floor);
+    if (position.historyId === 0) raiseTokenFloor(ring, floor);
   }
 }
 

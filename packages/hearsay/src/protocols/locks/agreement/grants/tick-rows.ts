@@ -67,7 +67,8 @@ function lastSharedAt(
   wallMs: number,
 ): number {
   const followers = [...(role.lead?.followers.values() ?? [])];
-  if (followers.some(({ wish }) => wish.isEligible && wish.claimsRows !== true)) return wallMs;
+  if (followers.some(({ settings }) => settings.isEligible && settings.claimsRows !== true))
+    return wallMs;
   // Such a member may open the ring only when its tick is due.
   if (cluster.hasMemberWithoutDatabase) return wallMs;
   const recorded = record === undefined ? 0 : record.sharedAt;

@@ -1,7 +1,7 @@
 /**
  * How the fencing tokens of a ring with quorums follow the wall clock.
  *
- *     bootstrap      tokens start at the clock, which is the lineage
+ *     bootstrap      tokens start at the clock, which is the history id
  *     steady state   each token adds 1, but tokens lag the clock by at most the allowed skew
  *     recovery       tokens jump to the clock
  *
@@ -24,7 +24,7 @@ export function lowestToken(step: RingStep): number {
   const { ring } = step;
   const clock = drawTimed(step);
   if (!isLeased(ring.rule)) return clock;
-  return Math.max(ledgerPositionOf(ring).lineage, clock - MAX_SKEW_MS * DRAWS_PER_MS);
+  return Math.max(ledgerPositionOf(ring).historyId, clock - MAX_SKEW_MS * DRAWS_PER_MS);
 }
 
 /** An upper bound of the tokens that lost voters can have granted after this ledger. */
@@ -35,7 +35,7 @@ export function lostTokenBound(step: RingStep, { lastToken, position }: Ledger):
   const recovered = ring.term * DRAWS_PER_MS;
   const known = Math.max(
     lastToken,
-    position.lineage,
+    position.historyId,
     ring.floor,
     recovered > clock ? recovered : 0,
   );

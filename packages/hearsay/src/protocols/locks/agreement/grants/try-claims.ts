@@ -30,11 +30,11 @@ export function refuseTries(
   }
 }
 
-/** A holder that does not answer within a beat keeps the lock until its lease ends. */
+/** A holder that does not answer within a heartbeat keeps the lock until its lease ends. */
 function isHeld(step: RingStep, lead: LeaderState, grant: Grant, claim: QueuedClaim): boolean {
   const { now, timing } = step;
   if (claim.check === undefined) {
-    claim.check = { round: lead.round + 1, endsAt: later(now, timing.beatMs) };
+    claim.check = { round: lead.round + 1, endsAt: later(now, timing.heartbeatMs) };
     lead.extraRoundAt = earlier(lead.extraRoundAt, now);
   }
   const { round, endsAt } = claim.check;

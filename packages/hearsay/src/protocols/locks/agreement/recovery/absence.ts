@@ -8,10 +8,10 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { viewsOf } from "../consensus/ledger.ts";
 import type { Ledger, ViewMember } from "../consensus/ledger.ts";
 import { isLeased, isQuorum } from "../consensus/quorums.ts";
-import { hasObjection, supportersOf, votersOf } from "../consensus/tally.ts";
+import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
-import { exitOf, isOutOfRollCall, isUnlisted } from "./roll-call.ts";
+import { exitOf, isExemptFromCheck, isUnlisted } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 /** Voters that are gone with their state, and may have been the only ones with some commit. */
@@ -44,13 +44,17 @@ export function explainAbsence(
   const { ring, cluster } = step;
   const { rule } = ring;
   const { answers } = election;
-  const seats = new Set(Array.from(supportersOf(step, election).values(), ({ seat }) => seat));
-  const formerSeats = new Set(Array.from(answers.values(), ({ formerSeat }) => formerSeat));
-  const isPresent = ({ seat }: ViewMember): boolean => seats.has(seat);
+  const voterIds = new Set(
+    Array.from(supportersOf(step, election).values(), ({ voterId }) => voterId),
+  );
+  const formerVoterIds = new Set(
+    Array.from(answers.values(), ({ formerVoterId }) => formerVoterId),
+  );
+  const isPresent = ({ voterId }: ViewMember): boolean => voterIds.has(voterId);
   const isDismissed = (one: ViewMember): boolean =>
     !isPresent(one) && cluster.isDismissed(one.name);
   const isRestarted = (one: ViewMember): boolean => {
-    const isBack = answers.get(one.name)?.isStarting === false || formerSeats.has(one.seat);
+    const isBack = answers.get(one.name)?.isStarting === false || formerVoterIds.has(one.voterId);
     return isBack && !isPresent(one);
   };
   const mayBringUpdates = (one: ViewMember): boolean => {
@@ -85,8 +89,8 @@ export function explainAbsence(
   const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
-  const intact = intactSeats(election, ledger);
-  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.seat);
+  const intact = intactVoters(election, ledger);
+  const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.voterId);
   const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
   const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
   const cause =
@@ -99,11 +103,11 @@ export function explainAbsence(
   };
 }
 
-/** Seats that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
-function intactSeats({ answers }: Election, { members }: Ledger): Set<number> {
-  const seatOf = ({ rule, seat, formerSeat }: RingStatus): number | never[] =>
-    rule === "" ? seat : members.length === 0 ? formerSeat : [];
-  return new Set([...answers.values()].flatMap(seatOf));
+/** Voters that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
+function intactVoters({ answers }: Election, { members }: Ledger): Set<number> {
+  const voterIdOf = ({ rule, voterId, formerVoterId }: RingStatus): number | never[] =>
+    rule === "" ? voterId : members.length === 0 ? formerVoterId : [];
+  return new Set([...answers.values()].flatMap(voterIdOf));
 }
 
 /** Whether the ring may continue at a voter that an announcement has named. */
@@ -138,7 +142,7 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
   const living = [...cluster.living.keys()].filter((name) => !cluster.isExitedMember(name));
-  const others = [...living, ...failed].filter((name) => !isOutOfRollCall(step, election, name));
+  const others = [...living, ...failed].filter((name) => !isExemptFromCheck(step, election, name));
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
   const known = [...new Set(all)].toSorted();
@@ -178,9 +182,9 @@ export function mayRunOtherwise(step: CandidateFacts, election: Election): boole
   const { ring, cluster } = step;
   const own = String(ring.rule);
   const hint = cluster.hintOf(ring.name);
-  const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.coordinator);
+  const isHinted = hint !== undefined && hint.rule !== own && pending.has(hint.leaderName);
   // As in `hasObjection`. Otherwise both policies could bootstrap the ring at the same moment.
   const isOther = ({ rule, position }: RingStatus): boolean =>
-    rule !== "" && rule !== own && (position.lineage !== 0 || rule < own);
+    rule !== "" && rule !== own && (position.historyId !== 0 || rule < own);
   return isHinted || [...answers.values()].some(isOther);
 }

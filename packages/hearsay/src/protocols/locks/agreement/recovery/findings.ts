@@ -27,8 +27,8 @@ export function stopAwaiting(state: RecoveryFindings): void {
   state.obstacle = undefined;
 }
 
-export function noteSighting(state: RecoveryFindings, name: string, lineage: number): void {
-  state.sighted = { name, lineage };
+export function noteSighting(state: RecoveryFindings, name: string, historyId: number): void {
+  state.sighted = { name, historyId };
 }
 
 export function forgetSighting(state: RecoveryFindings): void {
@@ -36,10 +36,13 @@ export function forgetSighting(state: RecoveryFindings): void {
 }
 
 /** A newcomer has seen a ring without a leader, whose last member crashed before it could be admitted. */
-export function reportLostPredecessor({ ring, cluster, notify }: RingStep, lineage: number): void {
+export function reportLostPredecessor(
+  { ring, cluster, notify }: RingStep,
+  historyId: number,
+): void {
   const { sighted, rule } = ring;
   forgetSighting(ring);
-  if (sighted === undefined || sighted.lineage === lineage || !isLeased(rule)) return;
+  if (sighted === undefined || sighted.historyId === historyId || !isLeased(rule)) return;
   if (cluster.isGone(sighted.name) && !cluster.hasEnded(sighted.name))
     notify({ type: "ringMemoryLost", cause: "restarted", names: [sighted.name] });
 }

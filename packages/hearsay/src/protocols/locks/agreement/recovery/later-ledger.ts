@@ -43,11 +43,11 @@ export function noteChange({ ring, now, timing, notify }: RingStep, change: Ledg
       noteRecordTime(ring, Math.max(0, Math.floor(ring.wallOrigin + now)));
     return;
   }
-  const { lineage, term } = change.position;
+  const { historyId, term } = change.position;
   const own = ledgerPositionOf(ring);
-  const isRecovered = term >= Math.max(own.term + SKIPPED_TERMS, lineage / DRAWS_PER_MS);
+  const isRecovered = term >= Math.max(own.term + SKIPPED_TERMS, historyId / DRAWS_PER_MS);
   // The margin covers clocks that differ, and the last records before the recovery.
-  if (lineage === own.lineage && isRecovered && ring.recordedAtMs > term + timing.graceMs)
+  if (historyId === own.historyId && isRecovered && ring.recordedAtMs > term + timing.graceMs)
     notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.role.leader ?? ""] });
 }
 

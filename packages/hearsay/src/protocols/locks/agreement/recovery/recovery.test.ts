@@ -14,7 +14,7 @@ import { ClusterState } from "../cluster-state.ts";
 import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
 import { closedStatus } from "../consensus/status-messages.ts";
-import { tally } from "../consensus/tally.ts";
+import { countVotes } from "../consensus/vote-count.ts";
 import { rememberAwaited } from "../grants/tick-memory.ts";
 import { ledgerPositionOf, newRingState } from "../ring-state.ts";
 import type { CandidateFacts, Election, RingState } from "../ring-state.ts";
@@ -39,12 +39,20 @@ interface Situation {
 
 const NAMES = ["a", "b", "c"];
 const [START, EXIT, NOW] = [0, 1000, 30_000] as [Instant, Instant, Instant];
-const POSITION = { lineage: 5, term: 1, version: 1, id: 1 };
+const POSITION = { historyId: 5, term: 1, version: 1, id: 1 };
 
 function ledgerOf(hasDisk: boolean): Ledger {
   const members = NAMES.map((name, i) => {
     const process = { id: name, hasDisk, hasExternalWork: false };
-    return { name, seat: i + 1, run: i + 11, weight: 1, settledWeight: 1, isVoter: true, process };
+    return {
+      name,
+      voterId: i + 1,
+      run: i + 11,
+      weight: 1,
+      settledWeight: 1,
+      isVoter: true,
+      process,
+    };
   });
   return { ...emptyLedger(), position: POSITION, members };
 }
@@ -62,14 +70,14 @@ const EVICTED = {
     members: ledgerOf(true).members.map((one) => (one.name === "b" ? placeholderOf(one) : one)),
   },
 };
-const EVICTED_WISH = {
+const EVICTED_SETTINGS = {
   isEligible: true,
   weight: 1,
   isClosing: false,
   process: EVICTED.ledger.members[1]!.process,
 };
 const WITNESS = { witnesses: ["c"], processes: ["c"] };
-const AMNESIACS = { b: { seat: 8 }, c: { seat: 9 } };
+const AMNESIACS = { b: { voterId: 8 }, c: { voterId: 9 } };
 
 const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "later ledger": [
@@ -79,12 +87,15 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
     },
   ],
   quorum: [
-    { ring: EVICTED, answers: { b: { wish: EVICTED_WISH } } },
+    { ring: EVICTED, answers: { b: { settings: EVICTED_SETTINGS } } },
     { answers: { b: {} } },
     { ring: RESTARTED, answers: { b: { run: 22 } }, election: { isUnrivaled: true } },
   ],
   "rival ring": [
-    { ring: RESTARTED, answers: { b: { run: 22 }, c: { position: { ...POSITION, lineage: 4 } } } },
+    {
+      ring: RESTARTED,
+      answers: { b: { run: 22 }, c: { position: { ...POSITION, historyId: 4 } } },
+    },
   ],
   restart: [{ ring: RESTARTED, answers: { b: { run: 22 } } }],
   "not unanimous": [{ ring: ENDED, answers: { b: {} }, election: { pending: new Set(["c"]) } }],
@@ -141,18 +152,18 @@ function clusterOf({
 }
 
 function electionOf(situation: Situation): [CandidateFacts, Election] {
-  const wish = { isEligible: true, weight: 1, isDormant: false };
+  const settings = { isEligible: true, weight: 1, isDormant: false };
   const disk = { wallMs: 0, hasDisk: true, saved: undefined };
   const open = {
     type: "open",
     ring: `${MAP_RING_PREFIX}map`,
     rule: "majority",
-    ...wish,
+    ...settings,
     ...disk,
   } as const;
   const ring = {
     ...newRingState(open, START, new Sfc32(1)),
-    seat: 1,
+    voterId: 1,
     run: 11,
     ledger: ledgerOf(false),
     ...situation.ring,
@@ -169,7 +180,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
     ...closedStatus(ring.name, 1, facts.cluster, facts.timing, NOW),
     rule: String(ring.rule),
     position: ledgerPositionOf(ring),
-    wish: ring.told,
+    settings: ring.told,
   };
   const answers = new Map<string, RingStatus>();
   for (const [name, answer] of Object.entries<Partial<RingStatus>>({
@@ -177,7 +188,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
     ...situation.answers,
   })) {
     const i = NAMES.indexOf(name);
-    answers.set(name, { ...status, seat: i + 1, run: i + 11, ...answer });
+    answers.set(name, { ...status, voterId: i + 1, run: i + 11, ...answer });
   }
   const members = { asked: new Set(NAMES), pending: new Set<string>(), answers };
   return [
@@ -196,7 +207,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
 function decide(situation: Situation): { row: string; result: string; loss: string | undefined } {
   const [facts, election] = electionOf(situation);
   const before = structuredClone([facts, election]);
-  const { row, result } = decideRecovery(facts, election, tally(facts, election)!);
+  const { row, result } = decideRecovery(facts, election, countVotes(facts, election)!);
   expect(structuredClone([facts, election]), "the decision changes no state").toEqual(before);
   return {
     row,
@@ -212,29 +223,35 @@ const TABLE = readFileSync(SPECIFICATION, "utf8")
   .slice(2)
   .map((line) => {
     const cells = line.split("|").map((cell) => cell.trim());
-    return { row: cells[1]!, rollCall: cells[4]!, result: cells[5]! };
+    return { row: cells[1]!, discoveryCheck: cells[4]!, result: cells[5]! };
   });
 
 test("every row of the table has examples", () => {
   expect(TABLE.map(({ row }) => row)).toEqual(Object.keys(EXAMPLES));
 });
 
-describe.each(TABLE)("the row $row", ({ row, rollCall, result }) => {
-  test.each(EXAMPLES[row] ?? [])("has its result and its roll call in example %#", (example) => {
-    expect(decide(example)).toEqual({ row, result, loss: example.loss });
-    const unanswered = { ...example, list: { ...example.list, addresses: ["unknown" as Address] } };
-    expect(decide(unanswered).result).toBe(rollCall === "" ? result : "wait");
-    const early = { ...example, election: { ...example.election, startedAt: START } };
-    expect(decide(early).result).toBe(rollCall === "fresh" ? "wait" : result);
-    const stale = { ...example, list: { ...example.list, asOf: START } };
-    expect(decide(stale).result).toBe(
-      rollCall === "fresh" || example.list?.isExact ? "wait" : result,
-    );
-  });
+describe.each(TABLE)("the row $row", ({ row, discoveryCheck, result }) => {
+  test.each(EXAMPLES[row] ?? [])(
+    "has its result and its discovery check in example %#",
+    (example) => {
+      expect(decide(example)).toEqual({ row, result, loss: example.loss });
+      const unanswered = {
+        ...example,
+        list: { ...example.list, addresses: ["unknown" as Address] },
+      };
+      expect(decide(unanswered).result).toBe(discoveryCheck === "" ? result : "wait");
+      const early = { ...example, election: { ...example.election, startedAt: START } };
+      expect(decide(early).result).toBe(discoveryCheck === "fresh" ? "wait" : result);
+      const stale = { ...example, list: { ...example.list, asOf: START } };
+      expect(decide(stale).result).toBe(
+        discoveryCheck === "fresh" || example.list?.isExact ? "wait" : result,
+      );
+    },
+  );
 });
 
 test("a candidate asks the whole cluster if voters have restarted, but not if they follow another leader", () => {
-  const elsewhere = { coordinator: "d" };
+  const elsewhere = { leaderName: "d" };
   expect(mayRecover(...electionOf({ answers: AMNESIACS }))).toBe(true);
   expect(mayRecover(...electionOf({ answers: { b: elsewhere, c: elsewhere } }))).toBe(false);
   expect(mayRecover(...electionOf({}))).toBe(false);

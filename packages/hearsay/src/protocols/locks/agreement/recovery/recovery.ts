@@ -10,7 +10,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { isAhead, isPlaceholder, viewsOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
 import { isLeased, minMembers } from "../consensus/quorums.ts";
-import type { VoteCount } from "../consensus/tally.ts";
+import type { VoteCount } from "../consensus/vote-count.ts";
 import { ledgerPositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election, ListObstacle } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
@@ -25,7 +25,7 @@ import type { MemoryLoss } from "./absence.ts";
 import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-ledgers.ts";
 import { laterLedgerHolder } from "./later-ledger.ts";
-import { bootstrapObstacle, recoveryObstacle } from "./roll-call.ts";
+import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult =
@@ -86,9 +86,9 @@ export function decideRecovery(
 
 /** The answers that show a ledger of a ring that was bootstrapped separately. */
 export function rivalsOf({ ring }: CandidateFacts, { answers }: Election): RingStatus[] {
-  const { lineage } = ledgerPositionOf(ring);
+  const { historyId } = ledgerPositionOf(ring);
   return [...answers.values()].filter(
-    ({ position }) => position.lineage !== 0 && position.lineage !== lineage,
+    ({ position }) => position.historyId !== 0 && position.historyId !== historyId,
   );
 }
 
@@ -106,7 +106,7 @@ function continuation(
   const runs = new Set(members.map(({ run }) => run));
   const evicted = new Set(members.filter(isPlaceholder).map(({ process }) => process?.id));
   const hasSurvivor = [...supporters.values()].some(
-    ({ run, wish: { process } }) =>
+    ({ run, settings: { process } }) =>
       runs.has(run) || (process !== undefined && evicted.has(process.id)),
   );
   if (hasSurvivor || !facts.cluster.instances.isExpected || election.isUnrivaled)
@@ -137,13 +137,15 @@ function recovery(facts: CandidateFacts, election: Election, ledger: Ledger): Re
   if (absence === undefined) return wait("voter missing");
   const result = { type: "recovered", loss: absence.loss } as const;
   if (absence.isByOperator) return proceed("operator", result);
-  return afterFreshRollCall(facts, election, absence.since, "voters lost", result);
+  return afterFreshCheck(facts, election, absence.since, "voters lost", result);
 }
 
 function bootstrap(facts: CandidateFacts, election: Election, votes: VoteCount): RecoveryDecision {
   const { ring, cluster } = facts;
   const type = "bootstrapped";
-  const eligible = [...votes.supporters.values()].filter(({ wish }) => wish.isEligible).length;
+  const eligible = [...votes.supporters.values()].filter(
+    ({ settings }) => settings.isEligible,
+  ).length;
   if (!isLeased(ring.rule))
     return eligible > 0
       ? { row: "new without policy", result: { type, loss: undefined } }
@@ -165,11 +167,11 @@ function bootstrap(facts: CandidateFacts, election: Election, votes: VoteCount):
   const exits = processes.map((process) => cluster.exitedAt(process));
   const since = Math.max(...exits.map((at) => at ?? ring.leaderlessSince)) as Instant;
   const cause = exits.includes(undefined) ? "unlisted" : "restarted";
-  return afterFreshRollCall(facts, election, since, "ring lost", { type, loss: { cause, names } });
+  return afterFreshCheck(facts, election, since, "ring lost", { type, loss: { cause, names } });
 }
 
 /** @param since when the lost voters could last have admitted a member. Both the list and the answers must be newer. */
-function afterFreshRollCall(
+function afterFreshCheck(
   facts: CandidateFacts,
   election: Election,
   since: Instant,
@@ -182,7 +184,7 @@ function afterFreshRollCall(
   return proceed(row, result, obstacle);
 }
 
-/** Gives the result, unless the roll call has found an obstacle. */
+/** Gives the result, unless the discovery check has found an obstacle. */
 function proceed(row: Row, result: ElectionResult, obstacle?: ListObstacle): RecoveryDecision {
   return { row, findings: { awaited: undefined, obstacle }, ...(!obstacle && { result }) };
 }

@@ -18,7 +18,7 @@ import type { RingStatus, VoteRequest } from "../wire.ts";
 
 export interface StoredLedger {
   readonly rule: string;
-  readonly seat: number;
+  readonly voterId: number;
   readonly position: LedgerPosition;
   /** The voters that remained when its process left; `undefined` if it crashed. */
   readonly successors: readonly string[] | undefined;
@@ -27,11 +27,11 @@ export interface StoredLedger {
 
 /** What the disk keeps of a ring that this process has left. */
 export function keptLedgerOf(ring: RingState): StoredLedger | undefined {
-  const { ledger, seat, rule } = ring;
+  const { ledger, voterId, rule } = ring;
   if (ledger === undefined || !keepsLedger(ring)) return undefined;
   return {
     rule: String(rule),
-    seat,
+    voterId,
     position: ledger.position,
     successors: [],
     isOfThisProcess: true,
@@ -44,7 +44,7 @@ export function unreadStatus(
   closed: RingStatus,
 ): RingStatus | undefined {
   if (!ring.startsWith(MAP_RING_PREFIX) || rule === "all" || rule === "arbiter") return closed;
-  return position.lineage === 0 ? undefined : { ...closed, isStarting: true };
+  return position.historyId === 0 ? undefined : { ...closed, isStarting: true };
 }
 
 /** `undefined` if the file has no ledger. */
@@ -52,11 +52,11 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
   const { members, position } = applyChange(emptyLedger(), state.ledger);
-  const hasCrashed = members.some(({ seat }) => seat === state.seat);
+  const hasCrashed = members.some(({ voterId }) => voterId === state.voterId);
   const voters = members.filter(({ isVoter }) => isVoter).map((voter) => voter.name);
   return {
     rule: state.rule,
-    seat: state.seat,
+    voterId: state.voterId,
     position,
     successors: hasCrashed ? undefined : voters,
   };
@@ -64,7 +64,7 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { seat, position, successors, isOfThisProcess }: StoredLedger,
+  { voterId, position, successors, isOfThisProcess }: StoredLedger,
   isLent: boolean,
   candidate: LedgerPosition,
   closed: RingStatus,
@@ -72,8 +72,8 @@ export function storedStatus(
   if (!isAhead(position, candidate)) {
     // A node that is starting does not count as restarted without its votes.
     if (successors === undefined) return { ...closed, isStarting: true };
-    // The seat shows that this voter has accepted nothing that the candidate lacks.
-    return { ...closed, seat };
+    // The voter id shows that this voter has accepted nothing that the candidate lacks.
+    return { ...closed, voterId };
   }
   if (successors === undefined || !(isLent || isOfThisProcess)) return undefined;
   // The candidate takes a later term, so that this ledger cannot replace its successor.

@@ -123,14 +123,14 @@ class Voters {
     const voter = { name, protocol, now, file, isStalled: false };
     this.#voters.set(name, voter);
     for (const other of NAMES) this.#signal(voter, "peerUp", other);
-    const wish = { isEligible: true, weight: 1, isDormant: name !== "a" };
+    const settings = { isEligible: true, weight: 1, isDormant: name !== "a" };
     const disk = { hasDisk: true, saved: file };
     this.#command(voter, {
       type: "open",
       ring: RING,
       rule: "majority",
       wallMs: now,
-      ...wish,
+      ...settings,
       ...disk,
     });
   }
@@ -224,7 +224,7 @@ function textOf(message: AgreementMessage): string {
   if (message.type === "canvass")
     return `request ${message.term === 0 ? "pre-vote" : `vote in term ${message.term}`}, ${positionOf(message)}`;
   if (message.type === "status") {
-    const leader = message.coordinator === "" ? "no leader" : `leader ${message.coordinator}`;
+    const leader = message.leaderName === "" ? "no leader" : `leader ${message.leaderName}`;
     return message.isVote
       ? `VOTE in term ${message.term}`
       : `status term ${message.term}, ${positionOf(message)}, ${leader}`;

@@ -18,17 +18,17 @@ export interface VoteCount {
 }
 
 /** Returns `undefined` unless the candidate has its own vote, and either a quorum or unanimity. */
-export function tally(step: CandidateFacts, election: Election): VoteCount | undefined {
+export function countVotes(step: CandidateFacts, election: Election): VoteCount | undefined {
   const { ledger, rule } = step.ring;
   const isAnswered = election.pending.size === 0;
   if (!isAnswered && (ledger === undefined || !isLeased(rule))) return undefined;
   const supporters = supportersOf(step, election);
   if (!supporters.has(step.self)) return undefined;
-  const seats = new Set(Array.from(supporters.values(), ({ seat }) => seat));
+  const voterIds = new Set(Array.from(supporters.values(), ({ voterId }) => voterId));
   const decides = (view: readonly ViewMember[]): boolean => {
     return isQuorum(
       rule,
-      votersOf(view, ({ seat }) => seats.has(seat)),
+      votersOf(view, ({ voterId }) => voterIds.has(voterId)),
     );
   };
   const hasQuorum = ledger !== undefined && isLeased(rule) && viewsOf(ledger).every(decides);
@@ -49,13 +49,13 @@ function supports(
   if (status.rule !== String(ring.rule)) return false;
   // Attempts are counted again after a restart, so an answer that a slow disk has held back can name the same one.
   if (term !== 0) return status.isVote && status.term === term;
-  const { coordinator, position } = status;
-  const hasResigned = (answers.get(coordinator)?.coordinator ?? coordinator) !== coordinator;
-  const isFree = coordinator === "" || coordinator === self || hasResigned;
+  const { leaderName, position } = status;
+  const hasResigned = (answers.get(leaderName)?.leaderName ?? leaderName) !== leaderName;
+  const isFree = leaderName === "" || leaderName === self || hasResigned;
   // Without leases there are no heartbeats, so only the failure detector shows that a leader is gone.
   const isAbandoned = isLeased(ring.rule)
-    ? cluster.isExitedMember(coordinator)
-    : cluster.isGone(coordinator);
+    ? cluster.isExitedMember(leaderName)
+    : cluster.isGone(leaderName);
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
 }
 
@@ -68,7 +68,7 @@ export function hasObjection(
   const own = String(ring.rule);
   return [...answers].some(([name, { rule, position }]) => {
     if (rule === "" || rule === own) return rule === own && !supporters.has(name);
-    return ring.ledger === undefined && (position.lineage !== 0 || rule < own);
+    return ring.ledger === undefined && (position.historyId !== 0 || rule < own);
   });
 }
 

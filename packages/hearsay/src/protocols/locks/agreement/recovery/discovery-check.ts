@@ -77,7 +77,7 @@ export function isUnlisted(step: CandidateFacts, election: Election, name: strin
  * node has no evidence of its exit. An exact list has dropped the member. Even if the member were
  * running, it would read the same list, and wait for this node.
  */
-export function isOutOfRollCall(step: CandidateFacts, election: Election, name: string): boolean {
+export function isExemptFromCheck(step: CandidateFacts, election: Election, name: string): boolean {
   const { cluster, now } = step;
   const { isExact, hasSelf } = cluster.instances.latest ?? {};
   if (!isExact || !hasSelf || election.answers.has(name)) return false;
