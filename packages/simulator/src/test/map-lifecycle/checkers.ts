@@ -1,0 +1,140 @@
+/**
+ * The guarantees of docs/maps.md, as functions of a lifecycle history.
+ * @module
+ */
+import { firstIllegalCall, secondTake } from "../agreement/linearizability.ts";
+import type { Call } from "../agreement/linearizability.ts";
+import type { LifecycleHistory, MapContents, PublicCall, SeenError, SeenWrite } from "./history.ts";
+import { describeSeenError } from "./instance.ts";
+
+/** The documented timeouts. */
+const LIMITS_MS: Record<string, number> = {
+  close: 8000,
+  add: 10_000,
+  update: 10_000,
+  take: 10_000,
+  latest: 10_000,
+  "set with a copy": 10_000,
+};
+const TIMER_SLACK_MS = 100;
+/** The documented errors of valid calls while other instances come and go. */
+const CALL_ERRORS = new Set(["ERR_TIMEOUT", "ERR_UNANSWERED", "ERR_NO_OWNER", "ERR_JOIN"]);
+
+/** Each checker yields its violations. */
+const CHECKERS = {
+  *"no internal error"({ troubles, calls }) {
+    for (const error of [...troubles, ...calls.flatMap((call) => call.error ?? [])]) {
+      if (isInternal(error)) yield describeSeenError(error);
+    }
+  },
+
+  *"calls settle"({ calls }) {
+    for (const call of calls) {
+      const ms = (call.settledMs ?? 0) - call.calledMs;
+      if (call.outcome === "pending") yield `${nameOf(call)} never settled`;
+      if (ms > (LIMITS_MS[call.method] ?? Infinity) + TIMER_SLACK_MS)
+        yield `${nameOf(call)} took ${ms} ms`;
+    }
+  },
+
+  *"failures have causes"({ calls, plan, steadyMs }) {
+    for (const call of calls) {
+      const { error, method, wasOpen, calledMs } = call;
+      if (error === undefined || (!wasOpen && !method.endsWith("close"))) continue;
+      const needsOthers = plan.level !== "database" || method === "join";
+      if (needsOthers && calledMs < steadyMs && CALL_ERRORS.has(error.code ?? "")) continue;
+      yield `${nameOf(call)} failed with ${describeSeenError(error)}`;
+    }
+  },
+
+  *"complete copy"({ readyCopies, writes, plan }) {
+    for (const { call, contents, available } of readyCopies) {
+      for (const write of lastWrites(writes)) {
+        const isDue =
+          plan.level === "database"
+            ? (write.call.settledMs as number) < call.calledMs
+            : write.value !== undefined && available.includes(write.key);
+        if (isDue && contents.get(write.key) !== write.value)
+          yield `${nameOf(call)} resolved without ${nameOf(write.call)}`;
+      }
+    }
+  },
+
+  *"replicas converge"({ finalCopies: [first, ...others] }) {
+    for (const { instance, contents } of others) {
+      const keys = differences(contents, first?.contents as MapContents);
+      if (keys !== "") yield `${first?.instance} and ${instance} differ in ${keys}`;
+    }
+  },
+
+  *"watchers agree"({ finalCopies }) {
+    for (const { instance, contents, watched } of finalCopies) {
+      const keys = differences(contents, watched);
+      if (keys !== "") yield `the map and the watcher of ${instance} differ in ${keys}`;
+    }
+  },
+
+  *"kept writes"({ finalCopies, writes, plan }) {
+    for (const { key, value, call, isOrphaned } of lastWrites(writes)) {
+      if (isOrphaned && plan.level !== "database") continue;
+      const copy = finalCopies.find(({ contents }) => contents.get(key) !== value);
+      if (copy !== undefined) yield `${copy.instance} lacks ${nameOf(call)}, of the key ${key}`;
+    }
+  },
+
+  *"linearizable updates"(history) {
+    const { level, isCareful } = history.plan;
+    if (level !== "database" && !(isCareful && (level === "quorum" || !history.hasCrash))) return;
+    const illegal = firstIllegalCall(updatesOf(history));
+    if (illegal !== undefined) yield `no order explains ${JSON.stringify(illegal)}`;
+  },
+
+  *"one taker"(history) {
+    const second = secondTake(updatesOf(history));
+    if (second !== undefined) yield `a value was taken again by ${JSON.stringify(second)}`;
+  },
+} satisfies Record<string, (history: LifecycleHistory) => Iterable<string>>;
+
+/** The first violation of each guarantee, by the name of its checker. */
+export function checkLifecycle(history: LifecycleHistory): Record<string, string> {
+  const violations: Record<string, string> = {};
+  for (const [name, check] of Object.entries(CHECKERS)) {
+    const [first] = check(history);
+    if (first !== undefined) violations[name] = first;
+  }
+  return violations;
+}
+
+function isInternal({ code, message }: SeenError): boolean {
+  return code === undefined || code === "ERR_INTERNAL" || message.includes("BUG:");
+}
+
+/** The acknowledged writes that no deletion can have replaced. */
+function lastWrites(writes: readonly SeenWrite[]): SeenWrite[] {
+  const deleted = new Set(writes.filter(({ value }) => value === undefined).map(({ key }) => key));
+  return writes.filter(
+    ({ key, value, call }) =>
+      call.outcome === "resolved" && (value === undefined || !deleted.has(key)),
+  );
+}
+
+function updatesOf({ updates }: LifecycleHistory): Call[] {
+  return updates.flatMap(
+    ({ call: { instance, calledMs, settledMs, outcome, error }, ...update }) => {
+      const returnedMs = outcome === "resolved" ? (settledMs as number) : null;
+      return error?.mayHaveRun === false
+        ? []
+        : { ...update, process: instance, calledMs, returnedMs };
+    },
+  );
+}
+
+function differences(a: MapContents, b: MapContents): string {
+  return [...new Set([...a.keys(), ...b.keys()])]
+    .filter((key) => a.get(key) !== b.get(key))
+    .join(", ");
+}
+
+function nameOf({ method, instance, calledMs }: PublicCall): string {
+  return `${method}() on ${instance} at ${calledMs.toFixed(0)} ms`;
+}

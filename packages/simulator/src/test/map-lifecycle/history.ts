@@ -1,0 +1,66 @@
+/**
+ * The record of what the instances of a lifecycle history called and saw. The checkers read nothing else.
+ * @module
+ */
+import type { Call } from "../agreement/linearizability.ts";
+import type { LifecyclePlan } from "./plan.ts";
+
+export type MapContents = ReadonlyMap<string, number | undefined>;
+export type SeenError = Error & { readonly code?: string; readonly mayHaveRun?: boolean };
+
+export interface PublicCall {
+  readonly instance: string;
+  readonly method: string;
+  readonly calledMs: number;
+  settledMs?: number;
+  /** `"killed"` if the process was killed during the call. */
+  outcome: "pending" | "resolved" | "rejected" | "killed";
+  error?: SeenError;
+  /** Whether the program had closed neither the map nor the node when the call settled. */
+  wasOpen?: boolean;
+}
+
+/** Each key is set once, and may then be deleted. */
+export interface SeenWrite {
+  readonly key: string;
+  /** `undefined` for a deletion. */
+  readonly value: number | undefined;
+  readonly call: PublicCall;
+  /** Whether the operator has removed every replica that was known to have the write. */
+  isOrphaned: boolean;
+}
+
+/** The contents of a replica when `ready()` resolved. */
+interface ReadyCopy {
+  readonly call: PublicCall;
+  readonly contents: MapContents;
+  /** The keys that all ready replicas had at the call, if one of those replicas is still open. */
+  readonly available: readonly string[];
+}
+
+interface FinalCopy {
+  readonly instance: string;
+  readonly contents: MapContents;
+  readonly watched: MapContents;
+}
+
+export class LifecycleHistory {
+  readonly plan: LifecyclePlan;
+  readonly calls: PublicCall[] = [];
+  readonly writes: SeenWrite[] = [];
+  readonly updates: (Pick<Call, "key" | "f" | "value" | "seen"> & { call: PublicCall })[] = [];
+  readonly readyCopies: ReadyCopy[] = [];
+  readonly finalCopies: FinalCopy[] = [];
+  /** `trouble` events, and exceptions that would end a process. */
+  readonly troubles: SeenError[] = [];
+  /** The verbs of the steps that the operator did not skip. */
+  readonly performed: Set<string> = new Set();
+  readonly log: string[] = [];
+  hasCrash = false;
+  /** From this time, all instances run and have had time to recover. */
+  steadyMs: number = Infinity;
+
+  constructor(plan: LifecyclePlan) {
+    this.plan = plan;
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * One process of a lifecycle history. It makes public calls, and records their outcomes.
+ * @module
+ */
+import type { HearsayNode, ReplicatedMap } from "../../../../hearsay/src/api/index.ts";
+import type { VirtualCluster } from "../../programs/index.ts";
+import type { LifecycleHistory, PublicCall, SeenError, SeenWrite } from "./history.ts";
+import type { UpdateVerb, WriteVerb } from "./plan.ts";
+
+const MAP_OPTIONS = {
+  memory: {},
+  quorum: { policy: "majority" },
+  database: { durable: true },
+} as const;
+const COPIES = {
+  set: {},
+  "set with a copy": { copies: 1 },
+  "set everywhere": { copies: "all" },
+} as const;
+
+/** A map between `node.map()` and `map.close()`. */
+interface Handle {
+  readonly map: ReplicatedMap<number>;
+  /** What the watcher was told, including deletions. */
+  readonly watched: Map<string, number | undefined>;
+  isReady: boolean;
+  isClosed: boolean;
+}
+
+export class LifecycleInstance {
+  readonly node: HearsayNode;
+  state: "starting" | "running" | "left" | "closing" | "exited" = "starting";
+  isObserved = true;
+  /** Remains after `map.close()`, because programs also call closed maps. */
+  #handle: Handle | undefined;
+  #hasLeft = false;
+  #mapClose: PublicCall | undefined;
+  readonly #calls: PublicCall[] = [];
+  readonly #cluster: VirtualCluster;
+  readonly #history: LifecycleHistory;
+
+  constructor(node: HearsayNode, cluster: VirtualCluster, history: LifecycleHistory) {
+    this.node = node;
+    this.#cluster = cluster;
+    this.#history = history;
+    node.on("trouble", ({ error }) => {
+      if (this.state === "exited" || !this.isObserved) return;
+      history.troubles.push(error);
+      this.#log(`trouble ${describeSeenError(error)}`);
+    });
+  }
+
+  /** The open map of an instance that is not shutting down. */
+  get replica(): Handle | undefined {
+    return this.state === "running" && this.#handle?.isClosed === false ? this.#handle : undefined;
+  }
+
+  async start(): Promise<void> {
+    await this.#call("start", "", () => this.node.start()).settled;
+    if (this.state === "starting") this.state = "running";
+  }
+
+  join(machine: string): void {
+    this.#call("join", machine, async () => void (await this.node.join(machine)));
+  }
+
+  /** @param sources the instances with a ready replica */
+  open(sources: readonly LifecycleInstance[]): void {
+    const map = this.node.map<number>("data", MAP_OPTIONS[this.#history.plan.level]);
+    const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
+    this.#handle = handle;
+    map.watch(({ key, value }) => void handle.watched.set(key, value));
+    const replicas = sources.map(({ replica }) => replica as Handle);
+    const keys = this.#history.writes.map(({ key }) => key);
+    const common = keys.filter((key) => replicas.every((replica) => replica.map.has(key)));
+    // Opening a map that is still closing keeps the replica, so nothing is copied.
+    const isCopied = this.#mapClose?.outcome !== "pending";
+    const { call } = this.#call("ready", "", async () => {
+      await map.ready();
+      handle.isReady = true;
+      if (!isCopied || this.replica !== handle) return;
+      const available = sources.some(({ replica }, i) => replica === replicas[i]) ? common : [];
+      this.#history.readyCopies.push({ call, contents: new Map(map), available });
+    });
+  }
+
+  closeMap(): void {
+    const handle = this.#handle as Handle;
+    handle.isClosed = true;
+    this.#mapClose = this.#call("map.close", "", () => handle.map.close()).call;
+  }
+
+  /** Returns whether there was a map, and a key to delete. */
+  write(verb: WriteVerb, id: number): boolean {
+    if (this.#handle === undefined) return false;
+    const { map, watched } = this.#handle;
+    const { writes } = this.#history;
+    const visible = writes.filter(({ key }) => watched.get(key) !== undefined);
+    const key = verb === "delete" ? visible[id % visible.length]?.key : `k${id}`;
+    if (key === undefined) return false;
+    const { call } = this.#call(verb, key, () => {
+      return verb === "delete" ? map.delete(key) : map.set(key, id, COPIES[verb]);
+    });
+    writes.push({
+      key,
+      value: verb === "delete" ? undefined : id,
+      call,
+      isOrphaned: this.#hasLeft,
+    });
+    return true;
+  }
+
+  /** Returns whether there was a map that has this method. */
+  update(f: UpdateVerb, id: number): boolean {
+    const map = this.#handle?.map;
+    if (map === undefined || (f === "take" && this.#history.plan.level === "memory")) return false;
+    const [key, value] = f === "add" ? ["sum", 1] : ["token", id];
+    const update = { key, f, value, seen: null as number | null };
+    const { call } = this.#call(f, key, async () => {
+      if (f !== "update") return (update.seen = (await map[f](key)) ?? 0);
+      await map.update(key, (old = 0) => ((update.seen = old), value));
+      return { from: update.seen, to: value };
+    });
+    this.#history.updates.push(Object.assign(update, { call }));
+    return true;
+  }
+
+  has({ key, value }: SeenWrite): boolean {
+    const watched = this.replica?.watched;
+    return watched?.has(key) === true && watched.get(key) === value;
+  }
+
+  leave(): void {
+    this.state = "left";
+    this.#hasLeft = true;
+    this.#call("leave", "", () => this.node.leave());
+  }
+
+  async shutDown(method: "close" | "stop"): Promise<void> {
+    this.state = "closing";
+    await this.#call(method, "", () => this.node[method]()).settled;
+    await this.#cluster.sleep(1);
+    this.#exit();
+  }
+
+  kill(): void {
+    this.#log("is killed");
+    for (const call of this.#calls) if (call.outcome === "pending") call.outcome = "killed";
+    this.#exit();
+  }
+
+  #exit(): void {
+    if (this.state === "exited") return;
+    this.state = "exited";
+    void this.#cluster.kill(this.node.name);
+  }
+
+  #call(
+    method: string,
+    argument: string,
+    perform: () => Promise<unknown>,
+  ): { call: PublicCall; settled: Promise<void> } {
+    const calledMs = this.#cluster.now();
+    const call: PublicCall = { instance: this.node.name, method, calledMs, outcome: "pending" };
+    const label = `#${this.#history.calls.push(call)} ${method}(${argument})`;
+    const handle = this.#handle;
+    this.#calls.push(call);
+    this.#log(label);
+    const settle = (result: string, error?: SeenError): void => {
+      if (call.outcome === "killed" || !this.isObserved) return;
+      call.outcome = error === undefined ? "resolved" : "rejected";
+      call.settledMs = this.#cluster.now();
+      call.wasOpen = handle !== undefined && this.replica === handle;
+      if (error !== undefined) call.error = error;
+      this.#log(`  ${label} -> ${result}`);
+    };
+    const settled = perform().then(
+      (result) => settle(JSON.stringify(result) ?? "ok"),
+      (error: SeenError) => settle(describeSeenError(error), error),
+    );
+    return { call, settled };
+  }
+
+  #log(text: string): void {
+    this.#history.log.push(
+      `${this.#cluster.now().toFixed(0).padStart(6)} ${this.node.name} ${text}`,
+    );
+  }
+}
+
+export function describeSeenError({ code, name, message, mayHaveRun }: SeenError): string {
+  return `${code ?? name}${mayHaveRun === undefined ? "" : ` (mayHaveRun: ${mayHaveRun})`}: ${message}`;
+}

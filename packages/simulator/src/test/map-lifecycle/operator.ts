@@ -1,0 +1,278 @@
+/**
+ * Performs the steps of a lifecycle plan on a virtual cluster.
+ *
+ * The manual guarantees updates only under conditions, such as a surviving majority. A careful
+ * operator skips the steps that would break those conditions, so the checkers need no exceptions.
+ * @module
+ */
+import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { VirtualCluster, VirtualDatabase } from "../../programs/index.ts";
+import { LifecycleHistory } from "./history.ts";
+import { LifecycleInstance } from "./instance.ts";
+import type { LifecyclePlan, LifecycleStep, WriteVerb } from "./plan.ts";
+
+/** The manual: a leader that stops answering is replaced within about 6 s. */
+const FAILOVER_MS = 7000;
+/** Longer than every timeout of a call, and than the detection of a crash. */
+const PATIENCE_MS = 90_000;
+const POLL_MS = 250;
+const FRESHNESS_MS = 3000;
+
+/** Changes each node before it starts. */
+type Plant = (node: HearsayNode) => void;
+
+export function runLifecycle(plan: LifecyclePlan, plant?: Plant): Promise<LifecycleHistory> {
+  return new Operator(plan, plant).run();
+}
+
+class Operator {
+  readonly #plan: LifecyclePlan;
+  readonly #plant: Plant | undefined;
+  readonly #cluster: VirtualCluster;
+  readonly #database: VirtualDatabase | undefined;
+  readonly #history: LifecycleHistory;
+  /** The latest instance on each machine. */
+  readonly #instances = new Map<string, LifecycleInstance>();
+  /** When a replica was last opened or removed. */
+  #changedMs = 0;
+  #crashedMs = -Infinity;
+
+  constructor(plan: LifecyclePlan, plant: Plant | undefined) {
+    this.#plan = plan;
+    this.#plant = plant;
+    this.#history = new LifecycleHistory(plan);
+    this.#cluster = new VirtualCluster({ seed: plan.seed, network: { latencyMs: plan.latencyMs } });
+    if (plan.level !== "database") return;
+    this.#database = new VirtualDatabase(this.#cluster);
+    this.#database.delayMs = plan.databaseMs;
+  }
+
+  async run(): Promise<LifecycleHistory> {
+    const play = async (): Promise<void> => {
+      await this.#start(this.#plan.machines);
+      for (const step of this.#plan.steps) {
+        if (step.afterMs > 0) await this.#cluster.sleep(step.afterMs);
+        const result = this.#perform(step);
+        // Steps without a delay share one synchronous block, as consecutive calls of a program do.
+        if (typeof result === "boolean" ? result : await result)
+          this.#history.performed.add(step.verb);
+      }
+      await this.#finish();
+    };
+    await this.#cluster.run(play, { within: "30m" }).catch((cause: unknown) => {
+      this.#history.troubles.push(new Error(`uncaught ${String(cause)}`, { cause }));
+    });
+    // Closing the cluster rejects the calls that never settled.
+    for (const instance of this.#all) instance.isObserved = false;
+    await this.#cluster.close();
+    return this.#history;
+  }
+
+  get #all(): LifecycleInstance[] {
+    return [...this.#instances.values()];
+  }
+
+  get #ready(): LifecycleInstance[] {
+    return this.#all.filter(({ replica }) => replica?.isReady);
+  }
+
+  get #hasDisks(): boolean {
+    return this.#plan.diskMs !== undefined;
+  }
+
+  get #areAllRunning(): boolean {
+    return this.#all.every(({ state }) => state === "running");
+  }
+
+  /** Returns whether the step was possible. */
+  #perform({ id, machine, verb }: LifecycleStep): boolean | Promise<boolean> {
+    const instance = this.#instances.get(machine) as LifecycleInstance;
+    const { machines } = this.#plan;
+    if (instance.state === "exited") {
+      if (verb === "start" || verb === "open") void this.#start([machine]);
+      return verb === "start";
+    }
+    switch (verb) {
+      case "start":
+        return instance.state === "left" && this.#shutDown(instance, "restart");
+      case "open":
+        return this.#open(instance);
+      case "close map":
+        return this.#closeMap(instance);
+      case "reopen":
+        return this.#closeMap(instance) && this.#open(instance);
+      case "join":
+        instance.join(machines[id % machines.length] as string);
+        return true;
+      case "leave":
+      case "close":
+      case "restart":
+        return this.#shutDown(instance, verb);
+      case "stop":
+      case "kill":
+      case "kill and restart":
+        return this.#crash(instance, verb);
+      case "restart all":
+      case "kill all":
+        return this.#restartAll(verb === "kill all");
+      case "add":
+      case "update":
+      case "take":
+      case "latest":
+        return instance.update(verb, id);
+      default:
+        return this.#write(instance, verb, id);
+    }
+  }
+
+  #write(instance: LifecycleInstance, verb: WriteVerb, id: number): boolean {
+    if (!instance.write(verb, id)) return false;
+    // An instance that is shutting down may have no successor.
+    if (instance.replica === undefined) this.#noteOrphans(false);
+    return true;
+  }
+
+  async #start(machines: readonly string[]): Promise<void> {
+    const { diskMs, hasDiscovery, opensAtStart, machines: all } = this.#plan;
+    const idle = machines.filter(
+      (name) => (this.#instances.get(name)?.state ?? "exited") === "exited",
+    );
+    const started = idle.map((name) => {
+      const node = this.#cluster.createNode({
+        name,
+        ...(hasDiscovery ? { discovery: "auto" } : { seeds: all }),
+        ...(diskMs && { maps: { snapshots: "data" } }),
+        ...(this.#database && { database: this.#database }),
+      });
+      this.#cluster.disk(name).delayMs = diskMs?.[all.indexOf(name)] ?? 1;
+      this.#plant?.(node);
+      const instance = new LifecycleInstance(node, this.#cluster, this.#history);
+      this.#instances.set(name, instance);
+      return instance;
+    });
+    await Promise.all(started.map((instance) => instance.start()));
+    if (opensAtStart) for (const instance of started) this.#open(instance);
+  }
+
+  #open(instance: LifecycleInstance): boolean {
+    if (instance.state !== "running" || instance.replica !== undefined) return false;
+    // The data may be only on the disk of a machine that is down.
+    if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
+    instance.open(this.#ready);
+    this.#changedMs = this.#cluster.now();
+    return true;
+  }
+
+  /** Whether the data stays available to every open replica without this instance. */
+  #canRemove(instance: LifecycleInstance): boolean {
+    if (!this.#plan.isCareful) return true;
+    if (this.#needsMajority && this.#cluster.now() < this.#crashedMs + FAILOVER_MS) return false;
+    if (this.#ready.some((other) => other !== instance)) return true;
+    return this.#hasDisks && this.#all.every((other) => other === instance || !other.replica);
+  }
+
+  get #needsMajority(): boolean {
+    return this.#plan.isCareful && this.#plan.level === "quorum" && !this.#hasDisks;
+  }
+
+  #closeMap(instance: LifecycleInstance): boolean {
+    if (instance.replica === undefined) return false;
+    if (!this.#canRemove(instance) && !(this.#hasDisks && this.#areAllRunning)) return false;
+    instance.closeMap();
+    this.#removed(false);
+    return true;
+  }
+
+  #shutDown(instance: LifecycleInstance, verb: "leave" | "close" | "restart"): boolean {
+    if (instance.state !== "left" && !this.#canRemove(instance)) return false;
+    if (verb === "leave" && instance.state !== "running") return false;
+    if (verb === "leave") instance.leave();
+    else
+      void instance
+        .shutDown("close")
+        .then(() => this.#start(verb === "restart" ? [instance.node.name] : []));
+    this.#removed(false);
+    return true;
+  }
+
+  async #crash(
+    instance: LifecycleInstance,
+    verb: "stop" | "kill" | "kill and restart",
+  ): Promise<boolean> {
+    if (this.#needsMajority) {
+      if (this.#ready.length < 3) return false;
+      await this.#wait(() => this.#cluster.now() >= this.#changedMs + FAILOVER_MS);
+    }
+    if (instance.state === "exited" || !this.#canRemove(instance)) return false;
+    if (verb === "stop") void instance.shutDown("stop");
+    else instance.kill();
+    this.#removed(true);
+    if (verb === "kill and restart") void this.#start([instance.node.name]);
+    return true;
+  }
+
+  async #restartAll(isCrash: boolean): Promise<boolean> {
+    const { isCareful, machines } = this.#plan;
+    if (isCareful && !this.#hasDisks) return false;
+    const exits = this.#all
+      .filter(({ state }) => state !== "exited")
+      .map(async (instance) => {
+        await (isCrash ? instance.kill() : instance.shutDown("close"));
+        if (!isCareful) await this.#start([instance.node.name]);
+      });
+    this.#removed(isCrash);
+    if (isCareful) await Promise.all(exits).then(() => this.#start(machines));
+    return true;
+  }
+
+  #removed(isCrash: boolean): void {
+    this.#changedMs = this.#cluster.now();
+    if (isCrash) this.#crashedMs = this.#changedMs;
+    this.#history.hasCrash ||= isCrash;
+    this.#noteOrphans(isCrash);
+  }
+
+  /** A graceful exit transfers the writes to any other replica, or saves them. A crash does neither. */
+  #noteOrphans(isCrash: boolean): void {
+    const all = this.#all;
+    if (!isCrash && (this.#hasDisks || all.some(({ replica }) => replica))) return;
+    for (const write of this.#history.writes)
+      write.isOrphaned ||= !all.some((one) => one.has(write));
+  }
+
+  /** Starts all machines, opens all replicas, and uses each replica once more. */
+  async #finish(): Promise<void> {
+    const history = this.#history;
+    const isSettled = (): boolean => history.calls.every(({ outcome }) => outcome !== "pending");
+    for (const instance of this.#all)
+      if (instance.state === "left") this.#shutDown(instance, "close");
+    await this.#wait(() =>
+      this.#all.every(({ state }) => state === "running" || state === "exited"),
+    );
+    await this.#start(this.#plan.machines);
+    for (const instance of this.#all) this.#open(instance);
+    await this.#wait(isSettled);
+    await this.#cluster.sleep(FAILOVER_MS);
+    history.steadyMs = this.#cluster.now();
+    for (const [i, instance] of this.#all.entries()) {
+      instance.write("set", 1000 + i);
+      instance.update("add", 0);
+      instance.update("latest", 0);
+    }
+    await this.#wait(isSettled);
+    await this.#cluster.sleep(FRESHNESS_MS);
+    for (const { node, replica } of this.#all) {
+      history.finalCopies.push({
+        instance: node.name,
+        contents: new Map(replica?.map),
+        watched: new Map(replica?.watched),
+      });
+    }
+  }
+
+  /** The checkers report what a wait that times out has left undone. */
+  async #wait(isDone: () => boolean): Promise<void> {
+    for (let ms = 0; ms < PATIENCE_MS && !isDone(); ms += POLL_MS)
+      await this.#cluster.sleep(POLL_MS);
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * What a seed decides about a history of the map lifecycle campaign: the deployment and the steps.
+ * @module
+ */
+import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+
+const LEVELS = ["memory", "quorum", "database", "quorum"] as const;
+const WRITES = ["set", "set with a copy", "set everywhere", "delete"] as const;
+const UPDATES = ["add", "add", "update", "take", "latest"] as const;
+const GRACEFUL = [
+  "close map",
+  "reopen",
+  "join",
+  "leave",
+  "close",
+  "restart",
+  "restart all",
+] as const;
+const CRASHES = ["stop", "kill", "kill and restart", "kill all"] as const;
+
+export type WriteVerb = (typeof WRITES)[number];
+export type UpdateVerb = (typeof UPDATES)[number];
+type LifecycleVerb = "open" | "start" | (typeof GRACEFUL | typeof CRASHES)[number];
+
+export interface LifecycleStep {
+  /** Unique in its plan. A write stores this number. */
+  readonly id: number;
+  /** The time since the previous step. No step waits for the result of a call. */
+  readonly afterMs: number;
+  readonly machine: string;
+  readonly verb: WriteVerb | UpdateVerb | LifecycleVerb;
+}
+
+export interface LifecyclePlan {
+  readonly seed: number;
+  readonly level: (typeof LEVELS)[number];
+  readonly machines: readonly string[];
+  /** The time of a disk access on each machine; `undefined` without snapshots. */
+  readonly diskMs: readonly number[] | undefined;
+  readonly databaseMs: number;
+  readonly latencyMs: readonly [number, number];
+  /** Whether discovery lists all instances and reports exits. Otherwise all machines are seeds. */
+  readonly hasDiscovery: boolean;
+  readonly opensAtStart: boolean;
+  /** Whether the operator meets the conditions under which the manual guarantees updates. */
+  readonly isCareful: boolean;
+  readonly steps: readonly LifecycleStep[];
+}
+
+export function planLifecycle(seed: number): LifecyclePlan {
+  const rng = new Sfc32(seed, 74);
+  const pick = <T>(items: readonly T[]): T => items[rng.below(items.length)] as T;
+  const level = LEVELS[seed % LEVELS.length] as LifecyclePlan["level"];
+  const machines = ["a", "b", "c", "d"].slice(0, pick([2, 2, 3, 3, 3, 4]));
+  const disks = pick([undefined, [1], [5, 20], [1, 20, 150]]);
+  // Omitting some verbs makes long sequences of the remaining verbs likely.
+  const enabled = [...GRACEFUL, ...pick([[], CRASHES, CRASHES])].filter(() => rng.below(2) === 0);
+  const verbs = [[...enabled, "reopen"], ["open", "open", "start"], WRITES, UPDATES] as const;
+  const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
+    id: i + 1,
+    afterMs: rng.below(pick([1, 1, 5, 5, 30, 30, 30, 200, 200, 2000])),
+    machine: pick(machines),
+    verb: pick<LifecycleStep["verb"]>(pick(verbs)),
+  }));
+  return {
+    seed,
+    level,
+    machines,
+    diskMs: disks && machines.map(() => pick(disks)),
+    databaseMs: pick([1, 10, 80]),
+    latencyMs: [1, pick([1, 5, 40])],
+    hasDiscovery: rng.below(3) > 0,
+    opensAtStart: rng.below(2) === 0,
+    isCareful: level !== "database" && rng.below(3) > 0,
+    steps,
+  };
+}
