@@ -273,7 +273,7 @@ function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
 
 function unconfirmed(cause: HearsayError): never {
   if (cause instanceof SessionGoneError) throw cause;
-  if (cause.code === "ERR_HANDLER") {
+  if (cause.code === "ERR_HANDLER" || cause.code === "ERR_MESSAGE_TOO_LARGE") {
     // The code of the leader's refusal says whether the session is too large, or the map is full.
     const { code = cause.code } = (cause.cause ?? {}) as Partial<HearsayError>;
     throw new HearsayError(code, `the session was not stored: ${cause.message}`, { cause });

@@ -47,6 +47,7 @@ export type {
   DatabaseRow,
   DatabaseServices,
   RowAnswer,
+  ChangedKey,
   DatabaseChanges,
   RowKey,
   RowStore,

@@ -3,10 +3,12 @@
  * @module
  */
 import type {
+  ChangedKey,
   Database,
   DatabaseRow,
   DatabaseServices,
   RowKey,
+  RowStore,
   RowWrite,
   WriteOutcome,
 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -115,7 +117,32 @@ export class Probe {
       expected.flatMap((row) => rows.get(idOf(row)) ?? []),
       expected,
     );
+    await this.#expectChangedKeys(from, expected, limit);
     return { cursor, rows: [...rows.values()] };
+  }
+
+  async #expectChangedKeys(
+    from: string,
+    expected: readonly DatabaseRow[],
+    limit: number,
+  ): Promise<void> {
+    if (this.services.rows.changedKeys === undefined) return;
+    const rows = this.services.rows as Required<RowStore>;
+    const keys = new Map<string, ChangedKey>();
+    let cursor = from;
+    await repeat("changedKeys to end", async () => {
+      const changes = await rows.changedKeys(cursor, limit);
+      expectEqual("isRestored of changedKeys", changes.isRestored, false);
+      expectAtMost("the keys of a page", changes.items.length, limit);
+      for (const key of changes.items) keys.set(idOf(key), key);
+      cursor = changes.cursor;
+      return !changes.hasMore;
+    });
+    for (const row of expected) {
+      const found = keys.get(idOf(row));
+      expectEqual(`changedKeys, the stamp of ${show(row.key)}`, found?.stamp, row.stamp);
+      expectAtMost("a value's length, by changedKeys", row.value?.length ?? 0, found?.bytes ?? 0);
+    }
   }
 
   async nowMs(): Promise<number> {

@@ -283,6 +283,8 @@ async function checkRestore(stage: DatabaseStage): Promise<void> {
   expectRows("load", await probe.load(MAP, 9), [kept]);
   const changes = await probe.services.rows.changes(cursor, 9);
   expectEqual("isRestored", changes.isRestored, true);
+  const keys = await probe.services.rows.changedKeys?.(cursor, 9);
+  if (keys !== undefined) expectEqual("isRestored of changedKeys", keys.isRestored, true);
   await probe.expectChanges(changes.cursor, [await probe.store(put("new", 3))]);
 }
 

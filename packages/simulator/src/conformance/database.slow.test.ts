@@ -131,6 +131,13 @@ const claimingInTwoSteps: Fault = ({ rows }) => ({
 });
 
 const FAULTS: readonly (readonly [fault: string, rule: string, Fault])[] = [
+  [
+    "lists no changed keys",
+    "rows of all maps",
+    inRows((sound) => ({
+      changedKeys: async (...args) => ({ ...(await sound.changes(...args)), items: [] }),
+    })),
+  ],
   ["caches reads", "latest write", caching],
   ["hides deletions from reads", "a deletion is a row", answering("read", withoutDeletions)],
   [

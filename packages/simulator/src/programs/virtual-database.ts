@@ -8,9 +8,15 @@
  * @see docs/testing.md
  * @module
  */
-import { abortable, HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  abortable,
+  HearsayError,
+  optionError,
+  withChangedKeys,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   AbortOptions,
+  ChangedKey,
   Database,
   DatabaseRow,
   DatabaseServices,
@@ -21,7 +27,7 @@ import type { EventLoop } from "../world/event-loop.ts";
 import type { VirtualCluster } from "./virtual-cluster.ts";
 import { VirtualTables } from "./virtual-tables.ts";
 
-/** The methods of a database, as `VirtualDatabase.calls` counts them. */
+/** The methods of a database, as `VirtualDatabase.calls` counts them. `rows.changes` includes `changedKeys`. */
 export type DatabaseCall =
   | "discovery.find"
   | "discovery.withdraw"
@@ -184,7 +190,7 @@ export class VirtualDatabase implements Database {
             return tables.swap(name, version, { version: String(++this.#versions), value });
           }),
       },
-      rows: {
+      rows: withChangedKeys({
         write: (writes, options) => {
           const sent = writes.map((write) => copyOf(write));
           return call("rows.write", options, (tables, beganMs) => {
@@ -202,9 +208,14 @@ export class VirtualDatabase implements Database {
           }),
         changes: (cursor, limit, options) =>
           call("rows.changes", options, (tables) => this.#changes(tables, cursor, limit)),
+        changedKeys: (cursor, limit, options) =>
+          call("rows.changes", options, (tables) => {
+            const changes = this.#changes(tables, cursor, limit);
+            return { ...changes, items: changes.items.map(withoutValue) };
+          }),
         cleanUp: (keepMs, options) =>
           call("rows.cleanUp", options, (tables) => tables.cleanUp(keepMs, nowMs())),
-      },
+      }),
       claimTick: (claim, options) =>
         call("claimTick", options, (tables) => tables.claimTick(claim, nowMs())),
     };
@@ -280,6 +291,10 @@ export class VirtualDatabase implements Database {
     this.#tables.set(cluster, tables);
     return tables;
   }
+}
+
+function withoutValue({ map, key, stamp, value }: DatabaseRow): ChangedKey {
+  return { map, key, stamp, bytes: key.length + (value?.length ?? 0) };
 }
 
 function failure(what: string, mayHaveRun: boolean): Outcome<never> {

@@ -2,15 +2,12 @@
  * The limits of maps, for writes to durable maps. Rows from the database are always accepted, because they are committed.
  * @module
  */
-import { utf8Size } from "../../core/codec/index.ts";
-import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { HearsayError } from "../../core/kernel/index.ts";
 import { resolveCrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { DurableProtocol, Operation } from "../../protocols/maps/durable/index.ts";
 import type { MapsConfig } from "../../protocols/maps/replication/index.ts";
 
-/** UTF-8 cannot encode half of a surrogate pair, so other nodes would get another key. */
-const LONE_SURROGATE = /\p{Surrogate}/u;
 const LARGEST_SUM = new Uint8Array(String(Number.MIN_SAFE_INTEGER).length);
 
 export class DurableLimits {
@@ -22,21 +19,13 @@ export class DurableLimits {
     this.#limits = resolveCrdtLimits(config.limits);
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL` */
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
   check(machine: DurableProtocol, map: string, key: string, operation: Operation): void {
-    const { maxKeyBytes, maxValueBytes, maxEntries } = this.#limits;
-    if (utf8Size(key) > maxKeyBytes || LONE_SURROGATE.test(key)) {
-      throw optionError("key", `a well-formed string of at most ${maxKeyBytes} bytes`, key);
-    }
+    const { maxEntries } = this.#limits;
     if (operation.type === "read") return;
     const value = operation.type === "add" ? LARGEST_SUM : operation.value;
     const table = machine.table(map);
     if (value === undefined || table === undefined) return;
-    if (operation.type !== "add" && value.length > maxValueBytes) {
-      const message = `the value has ${value.length} bytes, and maps.limits.maxValueBytes is ${maxValueBytes}: write a smaller value, or raise the limit`;
-      const details = { option: "limits.maxValueBytes", received: value.length };
-      throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
-    }
     if (table.size >= maxEntries && !table.hasValue(key)) {
       throw fullError(map, "limits.maxEntries", maxEntries);
     }

@@ -7,29 +7,34 @@ import { abortable, HearsayError, later, within } from "../../core/kernel/index.
 import type { Instant } from "../../core/kernel/index.ts";
 import type { DurableResult, Operation, Version } from "../../protocols/maps/durable/index.ts";
 import type { NodeMapHost } from "../../protocols/maps/replication/index.ts";
-import { noop } from "../noop.ts";
 import { deadlineAfter } from "./closing-maps.ts";
 import type { KeyUpdates } from "./own-updates.ts";
 import { callChange } from "./value-change.ts";
 import type { ChangeValues } from "./value-change.ts";
 import type { CheckedUpdateOptions } from "./write-options.ts";
 
-type Operate = (key: string, operation: Operation, timeoutMs: number) => Promise<DurableResult>;
+interface KeyPorts {
+  operate(key: string, operation: Operation, timeoutMs: number): Promise<DurableResult>;
+  /** `undefined` until the map is ready. */
+  cached(key: string): Version | undefined;
+  /** Ends the reservation that a lost swap has made for its retry. */
+  abandon(key: string): void;
+}
 
-/** `undefined` until the map is ready. */
-type Cached = (key: string) => Version | undefined;
+interface Progress {
+  /** The latest swap of an update, unless it has succeeded. */
+  swap: Promise<DurableResult> | undefined;
+}
 
 export class DurableUpdates implements KeyUpdates {
   readonly #host: NodeMapHost;
-  readonly #operate: Operate;
-  readonly #cached: Cached;
+  readonly #keys: KeyPorts;
   /** The end of the last update of each key. The next one waits for it instead of racing against it. */
   readonly #last = new Map<string, Promise<void>>();
 
-  constructor(host: NodeMapHost, operate: Operate, cached: Cached) {
-    this.#cached = cached;
+  constructor(host: NodeMapHost, keys: KeyPorts) {
     this.#host = host;
-    this.#operate = operate;
+    this.#keys = keys;
   }
 
   /** Resolves when the updates that have begun have ended; `undefined` if there are none. */
@@ -39,20 +44,27 @@ export class DurableUpdates implements KeyUpdates {
 
   async add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
     const operation = { type: "add", amount, ttlMs: options.ttlMs } as const;
-    const result = await abortable(() => this.#operate(key, operation, options.timeoutMs), options);
+    const result = await abortable(
+      () => this.#keys.operate(key, operation, options.timeoutMs),
+      options,
+    );
     return result.sum as number;
   }
 
   async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
     const read = (): Promise<DurableResult> =>
-      this.#operate(key, { type: "read" }, options.timeoutMs);
+      this.#keys.operate(key, { type: "read" }, options.timeoutMs);
     return valuesOf((await abortable(read, options)).version as Version);
   }
 
   update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
     const earlier = this.#last.get(key);
-    const own = this.#try(key, change, options, earlier);
-    const last = Promise.all([earlier, own.catch(noop)]).then(() => {
+    const progress: Progress = { swap: undefined };
+    const own = this.#try(key, change, options, earlier, progress);
+    const abandon = (): void => this.#keys.abandon(key);
+    // The swap of an aborted update is still in flight, and can lose later.
+    const end = (): void => void progress.swap?.then(abandon, abandon);
+    const last = Promise.all([earlier, own.then(end, end)]).then(() => {
       if (this.#last.get(key) === last) this.#last.delete(key);
     });
     this.#last.set(key, last);
@@ -64,12 +76,20 @@ export class DurableUpdates implements KeyUpdates {
     change: ChangeValues,
     { timeoutMs, signal, ttlMs }: CheckedUpdateOptions,
     earlier: Promise<void> | undefined,
+    progress: Progress,
   ): Promise<void> {
     const host = this.#host;
     const endsAt: Instant = later(host.now(), timeoutMs);
     const leftMs = (): number => Math.max(1, Math.ceil(endsAt - host.now()));
     const operate = (operation: Operation): Promise<DurableResult> =>
-      abortable(() => this.#operate(key, operation, leftMs()), { signal });
+      abortable(
+        () => {
+          const result = this.#keys.operate(key, operation, leftMs());
+          if (operation.type === "swap") progress.swap = result;
+          return result;
+        },
+        { signal },
+      );
     const tooLate = (code: "ERR_TIMEOUT" | "ERR_DATABASE", why: string): never => {
       const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
       throw Object.assign(new HearsayError(code, message), { mayHaveRun: false });
@@ -83,18 +103,20 @@ export class DurableUpdates implements KeyUpdates {
     }
     const read = async (): Promise<Version> => (await operate({ type: "read" })).version as Version;
     if (signal?.aborted === true) throw signal.reason;
-    const cached = this.#cached(key);
+    const cached = this.#keys.cached(key);
     let version = cached ?? (await read());
     for (let losses = 0; ; losses++) {
-      if (host.now() >= endsAt) tooLate("ERR_TIMEOUT", "other nodes kept changing the key");
+      const calledAt = host.now();
+      if (calledAt >= endsAt) tooLate("ERR_TIMEOUT", "other writes kept changing the key");
       const outcome = await callChange(change, valuesOf(version), (pending) =>
         inTime(pending, () => tooLate("ERR_TIMEOUT", "the function has not returned")),
       );
       let current: Version | undefined;
       if ("value" in outcome && (outcome.value ?? version.value) !== undefined) {
-        const swap = { ifStamp: version.stamp, value: outcome.value, ttlMs, losses };
+        const computeMs = Math.ceil(host.now() - calledAt);
+        const swap = { ifStamp: version.stamp, value: outcome.value, ttlMs, losses, computeMs };
         current = (await operate({ type: "swap", ...swap })).version;
-        if (current === undefined) return;
+        if (current === undefined) return void (progress.swap = undefined);
       } else {
         // No swap checks an outcome without a write, and the cached row may be stale.
         current = version === cached ? await read() : version;

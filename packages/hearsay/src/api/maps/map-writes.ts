@@ -18,7 +18,6 @@ import {
   LazyMap,
   LazySet,
   NEVER,
-  optionError,
 } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { MANY_WRITES, mutationOf } from "../../protocols/maps/replication/index.ts";
@@ -85,8 +84,6 @@ export class MapWrites {
   write(store: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     const { copies } = options;
     if (this.#isRefusing) throw new HearsayError("ERR_STATE", "the node is stopping");
-    if (options.strict === true && copies !== "all")
-      throw optionError("copies", '"all", because `strict` is set', copies);
     const pace = this.#paceOf(store);
     const isOnlyOne = pace !== "gathered" && this.#inTurn + this.#awaited.size === 0;
     const isDone =

@@ -126,7 +126,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     return this.ports.calls.run(async () => {
-      checkText("key", key);
+      this.ports.checkKey(key);
       const checked = READ_OPTIONS.resolve(options);
       const all = await this.#inOrder(checked, () => this.ports.updates().read(key, checked));
       const outcomes = valueOf(await this.#changes.inTime(this.#decodeAll(all)));
@@ -162,7 +162,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   set(key: string, value: Written<V, Input>, asked?: SetOptions): Promise<void>;
   set(key: string, value: unknown, asked?: SetOptions): Promise<WriteResult | void> {
     return this.ports.calls.run(() => {
-      checkText("key", key);
+      this.ports.checkKey(key);
       const options = SET_OPTIONS.resolve(asked);
       const { ttlMs } = options;
       const schema = this.#schema;
@@ -171,7 +171,10 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       }
       return abortable(async () => {
         const result = await this.#calls.add(schema.write(value), (outcome) =>
-          this.write({ type: "set", key, value: valueOf(outcome).bytes, ttlMs }, options),
+          this.write(
+            { type: "set", key, value: this.#checked(valueOf(outcome).bytes), ttlMs },
+            options,
+          ),
         );
         // As with a synchronous schema, the watchers have the change when the call resolves.
         await this.#changes.pending;
@@ -197,7 +200,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
   delete(key: string, options?: WriteOptions): Promise<void>;
   delete(key: string, options?: WriteOptions): Promise<WriteResult | void> {
     return this.ports.calls.run(async () => {
-      checkText("key", key);
+      this.ports.checkKey(key);
       const checked = WRITE_OPTIONS.resolve(options);
       return this.#inOrder(checked, () => this.write({ type: "delete", key }, checked));
     }, options);
@@ -223,7 +226,8 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     options: UpdateOptions = {},
   ): Promise<V | undefined> {
     return this.ports.calls.run(() => {
-      checkText("key", key);
+      this.ports.checkKey(key);
+      if (typeof fn !== "function") throw optionError("fn", "a function", fn);
       return this.#update(key, fn, UPDATE_OPTIONS.resolve(options));
     }, options);
   }
@@ -242,7 +246,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       return andThen(this.#calls.inTime(schema.write(result)), (outcome) => {
         const { bytes, output } = valueOf(outcome);
         result = output;
-        return bytes;
+        return this.#checked(bytes);
       });
     };
     const change: ChangeValues = (all) =>
@@ -271,7 +275,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     return this.ports.calls.run(async () => {
-      checkText("key", key);
+      this.ports.checkKey(key);
       const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
       this.checkOpen();
       if (!this.ports.isLinearizable()) {
@@ -300,7 +304,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     options: UpdateOptions = {},
   ): Promise<number> {
     return this.ports.calls.run(async () => {
-      checkText("key", key);
+      this.ports.checkKey(key);
       checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
       const checked = UPDATE_OPTIONS.resolve(options);
       this.checkOpen();
@@ -396,11 +400,14 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
 
   /**
    * @internal Opening the map again can add missing options: `holdAll` opens maps without an
-   * encoding.
+   * encoding. `configure` applies the other options; if it throws, the map keeps its form.
    * @throws HearsayError `ERR_OPTION`
    * @deprecated Internal.
    */
-  form({ encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>): void {
+  form(
+    { encoding = this.#form.encoding, merge = this.#form.merge }: MapForm<V>,
+    configure?: () => void,
+  ): void {
     const known = this.#form;
     if (known.encoding !== undefined && !isSameEncoding(encoding, known.encoding)) {
       throw optionError("encoding", "the value that the map was opened with", "another");
@@ -408,6 +415,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     if (known.merge !== undefined && merge !== known.merge) {
       throw optionError("merge", "the value that the map was opened with", "another");
     }
+    configure?.();
     this.#form = { encoding, merge };
   }
 
@@ -486,6 +494,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return values;
   }
 
+  #checked(bytes: Uint8Array): Uint8Array {
+    this.ports.checkValue(bytes);
+    return bytes;
+  }
+
   #encode(value: V): Uint8Array {
     let bytes: unknown;
     try {
@@ -497,13 +510,9 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
     }
     // An application's encoding may reuse its buffer.
-    if (bytes instanceof Uint8Array) return this.#form.encoding ? copyOf(bytes) : bytes;
+    if (bytes instanceof Uint8Array)
+      return this.#checked(this.#form.encoding ? copyOf(bytes) : bytes);
     const message = `the encoding of map ${this.name} returned ${typeof bytes} instead of bytes`;
     throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
   }
-}
-
-/** @throws HearsayError `ERR_OPTION` */
-export function checkText(option: string, text: unknown): void {
-  if (typeof text !== "string") throw optionError(option, "text", text);
 }

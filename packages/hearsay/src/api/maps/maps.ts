@@ -1,7 +1,7 @@
 /**
  * The maps, sets and counters that an application has opened.
  *
- *     node.map ──▶ Maps ──▶ HostedMaps ──▶ ready         MapWrites ──▶ machine ──▶ events ──▶ Maps ──▶ watchers
+ *     node.map ──▶ Maps ──▶ MapBackend ──▶ machine ──▶ events ──▶ Maps ──▶ watchers
  *
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
@@ -10,13 +10,14 @@ import {
   HearsayError,
   Latch,
   LazyMap,
-  optionError,
   OUTAGE_MS,
   SECOND_MS,
   Waiters,
   within,
 } from "../../core/kernel/index.ts";
 import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
+import { resolveCrdtLimits } from "../../protocols/maps/crdt/index.ts";
+import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import {
   readStoreName,
   checkStoreName,
@@ -29,13 +30,13 @@ import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../runtime/subsystem.ts";
 import { noop } from "../noop.ts";
 import type { Readiness } from "../runtime/readiness.ts";
-import { resolveRingOptions } from "../options/ring-options.ts";
-import type { ResolvedRingOptions } from "../options/ring-options.ts";
 import { ReplicatedCounter } from "./counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
-import { DurableMaps } from "./durable-maps.ts";
-import type { DurablePorts } from "./durable-maps.ts";
+import type { DurablePorts } from "./durable-commands.ts";
+import { checkMapKey, checkMapValue } from "./entry-checks.ts";
+import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.ts";
+import { MapBackends } from "./map-backends.ts";
 import {
   describeKind,
   leftError,
@@ -44,27 +45,21 @@ import {
   untransferredPart,
 } from "./map-reports.ts";
 import type { ResolvedMaps } from "../options/map-options.ts";
-import { MapUpdates } from "./map-updates.ts";
-import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 import { MapWrites } from "./map-writes.ts";
-import type { CloseOptions } from "./write-options.ts";
 import { ReplicatedMap } from "./map.ts";
-import { OldRings } from "./old-rings.ts";
-import { MAP_OPTIONS } from "./open-options.ts";
+import { fitsAnyConflict, MAP_OPTIONS } from "./open-options.ts";
 import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
 import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { Calls } from "../calls/calls.ts";
 
-export interface MapsPorts extends ClosingPorts {
+export interface MapsPorts extends ClosingPorts, Omit<DurablePorts, "host"> {
   /** @internal */
   readonly calls: Calls;
   readonly options: ResolvedMaps;
   readonly snapshots: Snapshots | undefined;
-  /** The node, if it has a database. */
-  readonly durableNode: DurablePorts["node"] | undefined;
-  readonly soon?: DurablePorts["soon"];
   readonly rng: Rng;
   readonly readiness: ClosingPorts["readiness"] &
     Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
@@ -89,9 +84,7 @@ interface OpenMap {
   readonly store: string;
   readonly shared: AnyShared;
   ready: Latch;
-  isDurable: boolean;
-  /** The updates of a durable map with `forwardUpdates`. */
-  forwarding?: KeyUpdates;
+  backend: MapBackend;
   /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
   isHeld: boolean;
 }
@@ -111,16 +104,14 @@ export class Maps implements Subsystem {
   readonly #writes: MapWrites;
   readonly #closing: ClosingMaps;
   readonly #reports: MapReports;
-  /** `undefined` without a database. */
-  readonly #durable: DurableMaps | undefined;
+  readonly #backends: MapBackends;
+  readonly #limits: CrdtLimits;
   /** Calls of `has` that wait for the directory. */
   readonly #listed = new Waiters();
   /** Rejects when the node has stopped. */
   readonly #closed = new Latch();
   /** By name in the cluster. */
   readonly #open = new LazyMap<string, OpenMap>();
-  #updates: MapUpdates | undefined;
-  #oldRings: OldRings | undefined;
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
   #cancelListing: (() => void) | undefined;
@@ -141,22 +132,20 @@ export class Maps implements Subsystem {
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
     this.#reports = new MapReports(trouble, host.now, ports.snapshots);
-    this.#durable =
-      ports.durableNode &&
-      new DurableMaps({
-        node: ports.durableNode,
-        soon: ports.soon,
-        host,
-        hosted: this.#hosted,
-        config: options.config,
-        contacted: () => readiness.contacted(),
-        joined: () => this.#joined(),
-        oldRings: () => this.#oldRings,
-        isNodeEnding: () => this.#closing.isNodeEnding,
-        ready: (map, error) => this.#settleDurable(map, error),
-        changed: (event) => this.#open.get(event.map)?.shared.deliver(event),
-        heardOf: (map) => this.#heardOfDurable(map),
-      });
+    this.#limits = resolveCrdtLimits(options.config.limits);
+    this.#backends = new MapBackends({
+      ...ports,
+      hosted: this.#hosted,
+      writes: this.#writes,
+      closing: this.#closing,
+      contacted: () => readiness.contacted(),
+      joined: () => this.#joined(),
+      storeOpened: (store, error) => this.#settle(store, error),
+      heardOf: (name, wanted) => {
+        if (this.#named(name) === undefined) this.#heardOf(name);
+        else this.#adaptHeld(name, wanted);
+      },
+    });
   }
 
   get clockOffMs(): number {
@@ -165,49 +154,30 @@ export class Maps implements Subsystem {
 
   /** Values can be updated by requests to the owners of their keys. */
   connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node, this.#ports.host, this.#hosted);
-    this.#oldRings = new OldRings(node, this.#updates);
+    this.#backends.connect(node);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
   map<V>(name: string, options: MapOptions<V>): ReplicatedMap<V> {
     const checked = MAP_OPTIONS.resolve(options);
     const kind = KIND_NAMES[checked.conflict];
-    const own = checked.policy && resolveRingOptions({ policy: checked.policy });
-    const { encoding, conflict, merge } = options;
+    const { encoding, merge } = options;
     checkStoreName(kind, name);
-    const { durable } = checked;
-    if (durable === true && this.#durable === undefined) {
-      const message = `durable: map ${JSON.stringify(name)} needs a database. Create the node with the option database, such as postgres(pool) from "hearsay/postgres"`;
-      throw new HearsayError("ERR_OPTION", message, { option: "durable", received: true });
-    }
-    if (own !== undefined) this.#needUpdates();
-    if (durable === true) this.#makeHeldDurable(name);
+    const wanted = this.#backends.resolve(name, checked);
+    this.#adaptHeld(name, wanted);
     const known = this.#used(name);
-    const isOfKind = (conflict === undefined && durable !== true) || kind === known?.kind;
-    if (known?.shared instanceof ReplicatedMap && isOfKind) {
+    if (
+      known?.shared instanceof ReplicatedMap &&
+      (kind === known.kind || fitsAnyConflict(options))
+    ) {
       const map = known.shared as ReplicatedMap<V>;
-      if (durable !== undefined && durable !== known.isDurable) {
-        throw optionError("durable", `${known.isDurable}, with which the map was opened`, durable);
-      }
-      map.form({ encoding, merge });
-      if (!known.isDurable && own !== undefined) this.#updates?.setPolicy(known.store, own);
-      if (checked.forwardUpdates) this.#forwardUpdates(known.store, own);
+      map.form({ encoding, merge }, () => known.backend.configure(wanted));
       return map;
     }
     const make = (ports: SharedPorts): ReplicatedMap<V> => {
       return new ReplicatedMap<V>(name, { encoding, merge }, ports);
     };
-    const map = this.#opened(kind, name, make, own, durable);
-    if (checked.forwardUpdates) this.#forwardUpdates(name, own);
-    return map;
-  }
-
-  #forwardUpdates(store: string, policy: ResolvedRingOptions | undefined): void {
-    const open = this.#open.get(store);
-    if (open?.isDurable !== true || policy === undefined || this.#durable?.has(store) !== true)
-      return;
-    open.forwarding ??= this.#needUpdates().forwarding(store, policy, this.#durable.updates(store));
+    return this.#opened(kind, name, make, wanted);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -248,9 +218,7 @@ export class Maps implements Subsystem {
   }
 
   get stats(): Readonly<Record<"open" | "loading", number>> {
-    const loading = [...this.#open.values()].filter(({ store, isDurable, ready }) => {
-      return isDurable ? !ready.isSettled : !this.#hosted.isReady(store);
-    });
+    const loading = [...this.#open.values()].filter(({ backend }) => backend.isLoading);
     return { open: this.#open.size, loading: loading.length };
   }
 
@@ -277,7 +245,7 @@ export class Maps implements Subsystem {
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
-    this.#durable?.start();
+    this.#backends.start();
     void this.#closing.start();
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
     if (this.#ports.options.holdAll) void this.#holdSnapshots();
@@ -285,16 +253,11 @@ export class Maps implements Subsystem {
 
   /** Takes the events of maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
-    if (this.#durable?.deliver(given) === true) return true;
     const event = given as MapEvent;
     switch (event.type) {
       case "mapChanged":
-        if (this.#durable?.has(event.map) === true) {
-          this.#durable.plainChanged(
-            event.map,
-            event.changes.map(({ key }) => key),
-          );
-        } else this.#open.get(event.map)?.shared.deliver(event);
+        if (!this.#backends.intercept(event.map, event))
+          this.#open.get(event.map)?.shared.deliver(event);
         this.#hosted.changed(event.map);
         return true;
       case "mapInStep":
@@ -316,13 +279,10 @@ export class Maps implements Subsystem {
         return true;
       case "storeSought":
         if (!this.#open.has(event.store)) this.#lend(event.store);
-        else if (this.#durable?.has(event.store)) this.#durable.snapshotSought(event.store);
+        else this.#backends.intercept(event.store, event);
         return true;
       case "mapPartial":
-        // Another durable replica closes its plain store once the database has all rows.
-        if (this.#durable?.has(event.map) && this.#durable.machine?.isListed(event.map))
-          return true;
-        return this.#reports.report(event);
+        return this.#backends.intercept(event.map, event) || this.#reports.report(event);
       case "mapWaits":
         if (!this.#closing.isNodeEnding) return this.#reports.report(event);
         // A node that has left detects no failures, so it would wait for a silent member for ever.
@@ -332,7 +292,7 @@ export class Maps implements Subsystem {
         this.#listed.resolve();
         return true;
       default:
-        return this.#updates?.deliver(event) === true || this.#reports.report(event);
+        return this.#backends.deliver(event) || this.#reports.report(event);
     }
   }
 
@@ -382,14 +342,13 @@ export class Maps implements Subsystem {
     this.#ended = error;
     for (const open of this.#open.values()) endMap(open, error);
     this.#writes.close(error);
-    this.#durable?.stop(error);
-    this.#updates?.stop();
+    this.#backends.stop(error);
     this.#closed.reject(error);
     this.#listed.reject(error);
     this.#stopHolding();
   }
 
-  /** Resolves with the durable maps whose writes have not committed in time, and the stores that were not handed over. */
+  /** Resolves with the maps whose writes have not committed in time, and the stores that were not handed over. */
   async #transferAll(limitMs: number, isLast = false): Promise<[string[], string[]]> {
     const { host } = this.#ports;
     const endsAt = host.now() + limitMs;
@@ -401,15 +360,14 @@ export class Maps implements Subsystem {
     }
     if (isLast) this.#writes.refuse();
     const leftMs = validating.length > 0 ? Math.max(0, endsAt - host.now()) : limitMs;
-    const uncommitted = this.#durable?.drainAll(leftMs) ?? [];
+    const uncommitted = this.#backends.drain(leftMs);
     return Promise.all([uncommitted, this.#closing.all(this.#withStores(), leftMs)]);
   }
 
-  /** A durable map has a store only while it migrates. */
+  /** If possible a live view, so that a map that is closed during the hand-over is not reported twice. */
   #withStores(): ReadonlyMap<string, OpenMap> {
-    if (this.#durable === undefined) return this.#open;
-    const { host } = this.#ports;
-    return new Map([...this.#open].filter(([store, open]) => !open.isDurable || host.store(store)));
+    const chosen = [...this.#open].filter(([, { backend }]) => backend.needsHandOver);
+    return chosen.length === this.#open.size ? this.#open : new Map(chosen);
   }
 
   /** The open value of this name, of any kind. */
@@ -432,8 +390,7 @@ export class Maps implements Subsystem {
     kind: KindNames,
     name: string,
     make: (ports: SharedPorts) => S,
-    policy?: ResolvedRingOptions,
-    isDurable = false,
+    options: BackendOptions = {},
   ): S {
     const known = this.#named(name);
     if (known !== undefined) {
@@ -449,18 +406,14 @@ export class Maps implements Subsystem {
     }
     const store = storeNameOf(kind, name);
     const shared = make(this.#portsOf(name, kind, () => open));
-    const open: OpenMap = { kind, store, shared, ready: new Latch(), isDurable, isHeld: false };
+    const backend = this.#backends.create(name, kind, options);
+    const open: OpenMap = { kind, store, shared, ready: new Latch(), backend, isHeld: false };
     this.#open.set(store, open);
-    this.#durable?.finishClosing(store, isDurable);
-    if (shared instanceof ReplicatedMap && !isDurable) this.#updates?.opened(store, policy);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
       return shared;
     }
-    if (isDurable) this.#durable?.open(store, this.#closing.cancel(store), policy);
-    else if (!this.#closing.cancel(store)) {
-      this.#hosted.open(name, kind, (error) => this.#settle(store, error));
-    } else if (this.#hosted.isReady(store)) this.#settle(store);
+    this.#openBackend(open, options);
     this.#closing.opened(store);
     for (const other of Object.values(KIND_NAMES)) {
       const isHeld =
@@ -472,56 +425,44 @@ export class Maps implements Subsystem {
 
   #lend(store: string): void {
     this.#closing.lend(store, {
-      onLoaded: () => this.#updates?.lent(store),
-      // The updates of durable replicas wait for an open plain store.
-      mustStay: () =>
-        this.#durable?.machine?.isListed(store) === true &&
-        this.#oldRings?.hasUnclaimedVotes(store) === true,
+      onLoaded: () => this.#backends.lent(store),
+      mustStay: () => this.#backends.needsLentStore(store),
       settle: (error) => this.#settle(store, error),
     });
   }
 
-  /** A map is ready, or cannot be opened. */
+  /** A store has ended its search, or cannot be opened. */
   #settle(store: string, error?: Error): void {
-    const open = this.#open.get(store);
-    if (open === undefined) return;
-    if (open.isDurable) return this.#durable?.plainSettled(store, error);
-    const settle = (failure?: Error): void => {
-      if (this.#open.get(store) !== open || open.isDurable) return;
-      if (failure !== undefined) return open.ready.reject(failure);
-      this.#ports.ready(open.shared.name, this.#ports.host.store(store)?.inStepWith);
-      open.ready.resolve();
+    this.#open.get(store)?.backend.storeOpened?.(error);
+  }
+
+  #openBackend(open: OpenMap, options: BackendOptions): void {
+    const { store, shared, ready, backend } = open;
+    const listener: BackendListener = {
+      ready: (from) => {
+        if (this.#open.get(store) !== open) return;
+        this.#ports.ready(shared.name, from);
+        ready.resolve();
+      },
+      failed: (error) => ready.reject(error),
+      changed: (entries) => this.#open.get(store)?.shared.deliver(entries),
     };
-    if (error !== undefined || this.#updates === undefined) settle(error);
-    else this.#updates.whenCurrent(store, settle);
+    backend.open(listener, options);
   }
 
-  #settleDurable(name: string, error?: Error): void {
+  /** A map that is open only because of `holdAll` follows the programs to their backend, whose migration it would block. */
+  #adaptHeld(name: string, options: BackendOptions): void {
     const open = this.#open.get(name);
-    if (open?.isDurable !== true || open.ready.isSettled) return;
-    if (error !== undefined) return open.ready.reject(error);
-    this.#ports.ready(name, undefined);
-    open.ready.resolve();
-  }
-
-  /** A map that is open only because of `holdAll` must not block the updates of its durable replicas. */
-  #makeHeldDurable(name: string): void {
-    const open = this.#open.get(name);
-    if (open?.isHeld !== true || open.isDurable || this.#ended !== undefined) return;
-    this.#updates?.closed(name);
-    open.isDurable = true;
+    if (open?.isHeld !== true || this.#ended !== undefined) return;
+    const backend = this.#backends.replace(open.backend, options);
+    if (backend === undefined) return;
+    open.backend = backend;
     if (open.ready.isSettled) open.ready = new Latch();
-    this.#durable?.open(name, true);
-  }
-
-  #heardOfDurable(name: string): void {
-    if (this.#named(name) === undefined) this.#heardOf(name);
-    else this.#makeHeldDurable(name);
+    this.#openBackend(open, options);
   }
 
   /** Takes a map from the program. Returns the error for what still waits. */
   #remove(open: OpenMap): Error {
-    if (!open.isDurable) this.#updates?.closed(open.store);
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     endMap(open, closed);
@@ -531,36 +472,29 @@ export class Maps implements Subsystem {
 
   #portsOf(name: string, kind: KindNames, open: () => OpenMap): SharedPorts {
     const { calls, host, undecodable, onError, buffer } = this.#ports;
-    const store = storeNameOf(kind, name);
-    const durable = (): DurableMaps | undefined => (open().isDurable ? this.#durable : undefined);
     return {
       calls,
       kind: kind.label,
-      write: (asked, options) => (durable() ?? this.#writes).write(store, asked, options),
-      updates: () =>
-        open().forwarding ?? durable()?.updates(store) ?? this.#needUpdates().of(store),
-      isLinearizable: () => open().isDurable || this.#needUpdates().hasPolicy(store),
-      table: () => durable()?.machine?.table(store),
-      isMigrating: () => durable() && durable()?.machine?.isMigrating(store) === true,
-      store: () => (open().isDurable ? undefined : host.store(store)),
-      holders: () => durable()?.machine?.replicas(store) ?? host.replicasOf(store),
+      checkKey: (key) => {
+        checkMapKey(key, this.#limits);
+        open().backend.checkKey?.(key);
+      },
+      checkValue: (bytes) => checkMapValue(bytes, this.#limits),
+      write: (asked, options) => open().backend.write(asked, options),
+      updates: () => open().backend.updates(),
+      isLinearizable: () => open().backend.isLinearizable(),
+      table: () => open().backend.table,
+      isMigrating: () => open().backend.isMigrating,
+      store: () => open().backend.store,
+      holders: () => open().backend.replicas,
       isLoading: () => !open().ready.isSettled,
       ready: (options) => open().ready.wait(options),
-      close: (options: CloseOptions) =>
-        durable()?.close(store, this.#remove(open())) ??
-        this.#closing.close(store, () => this.#remove(open()), options),
+      close: (options) => open().backend.close(() => this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),
       onError,
       after: (ms, callback) => host.after(ms, callback),
       buffer,
     };
-  }
-
-  /** @throws HearsayError `ERR_STATE` */
-  #needUpdates(): MapUpdates {
-    if (this.#updates !== undefined) return this.#updates;
-    const message = "updates need requests: remove the option `requests: false`";
-    throw new HearsayError("ERR_STATE", message);
   }
 
   /** The store of this name that a snapshot or another member has; none if the name is open here. */
@@ -574,7 +508,7 @@ export class Maps implements Subsystem {
     const listed = this.#listed.wait();
     host.command({ type: "list" });
     await listed;
-    if (this.#durable?.machine?.isListed(name) === true) return name;
+    if (this.#backends.announced(name) !== undefined) return name;
     return stores.find((store) => host.replicasOf(store).length > 0);
   }
 
@@ -600,8 +534,7 @@ export class Maps implements Subsystem {
     if (!this.#makeRoom()) return this.#retrySoon();
     if (kind.label === "set") this.set(name);
     else if (kind.label === "counter") this.counter(name);
-    else if (this.#durable?.machine?.isListed(store) === true) this.map(name, { durable: true });
-    else this.map(name, { conflict: kind.label });
+    else this.map(name, this.#backends.announced(store) ?? { conflict: kind.label });
     const open = this.#open.get(store);
     if (open !== undefined) open.isHeld = true;
   }
@@ -614,10 +547,12 @@ export class Maps implements Subsystem {
       const heardAt = host.store(store)?.heardAt ?? 0;
       return heardAt === 0 ? Infinity : host.now() - heardAt;
     };
-    const held = [...this.#open.values()].filter(({ isHeld, isDurable }) => isHeld && !isDurable);
+    const held = [...this.#open.values()].filter(
+      ({ isHeld, backend }) => isHeld && backend.evict !== undefined,
+    );
     const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
     if (oldest === undefined || idleMs(oldest) < OUTAGE_MS) return false;
-    void this.#closing.drop(oldest.store, this.#remove(oldest), true);
+    oldest.backend.evict?.(() => this.#remove(oldest), true);
     return true;
   }
 

@@ -84,6 +84,14 @@ export const MAP_OPTIONS: OptionTable<Resolved<MapOptions<unknown>, "conflict">>
   },
 );
 
+/** Whether the options fit a map that is open with either value of `conflict`. */
+export function fitsAnyConflict({
+  conflict,
+  durable,
+}: Pick<MapOptions<unknown>, "conflict" | "durable">): boolean {
+  return conflict === undefined && durable !== true;
+}
+
 function isEncoding(value: unknown): boolean {
   const { encode, decode } = (value ?? {}) as Partial<TopicEncoding<unknown>>;
   return typeof encode === "function" && typeof decode === "function";

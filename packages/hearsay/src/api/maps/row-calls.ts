@@ -105,7 +105,10 @@ export class RowCalls implements Subsystem {
       case "load":
         return rows.load(request.map, request.after, request.limit, options);
       case "changes":
-        return rows.changes(request.cursor, request.limit, options);
+        return (
+          rows.changedKeys?.(request.cursor, request.limit, options) ??
+          rows.changes(request.cursor, request.limit, options)
+        );
       case "cleanUp":
         return rows.cleanUp(request.keepMs, options);
       default:

@@ -11,7 +11,7 @@ import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
 import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import type { ClearOptions, KeyOptions } from "./write-options.ts";
-import { checkText } from "./map.ts";
+import { checkText } from "./entry-checks.ts";
 import { SharedValue } from "./shared-value.ts";
 import type { SharedPorts } from "./shared-value.ts";
 

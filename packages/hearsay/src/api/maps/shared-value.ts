@@ -76,6 +76,10 @@ export interface SharedPorts {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
   readonly kind: KindLabel;
+  /** @throws HearsayError `ERR_OPTION` */
+  checkKey(key: string): void;
+  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE` */
+  checkValue(bytes: Uint8Array): void;
   /**
    * Returns a promise if there is something to wait for.
    * @throws HearsayError if the machine refuses the write
@@ -171,10 +175,11 @@ export abstract class SharedValue<C extends { readonly type: string }> {
    * current values again after such an item.
    */
   changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
-    this.#watchers++;
-    return this.#emitter.events({ ...this.ports.buffer, ...checkOptions(buffer) }, () => {
+    const changes = this.#emitter.events({ ...this.ports.buffer, ...checkOptions(buffer) }, () => {
       this.#watchers--;
     });
+    this.#watchers++;
+    return changes;
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<C | MissedEvents> {

@@ -134,15 +134,20 @@ const copies = option.parsed<number | "all">(
   0,
 );
 
+function checkStrict(options: CheckedWriteOptions): void {
+  if (options.strict === true && options.copies !== "all")
+    throw optionError("copies", '"all", because `strict` is set', options.copies);
+}
+
 export const WRITE_OPTIONS: OptionTable<CheckedWriteOptions> = callOptionTable<CheckedWriteOptions>(
   { copies, strict: flag, timeoutMs, signal },
-  { group: "options" },
+  { group: "options", check: checkStrict },
 );
 
 export const SET_OPTIONS: OptionTable<Resolved<SetOptions, "copies" | "timeoutMs">> =
   callOptionTable<Resolved<SetOptions, "copies" | "timeoutMs">>(
     { copies, strict: flag, timeoutMs, signal, ttlMs },
-    { group: "options" },
+    { group: "options", check: checkStrict },
   );
 
 export const READ_OPTIONS: OptionTable<Resolved<ReadOptions, "timeoutMs">> = callOptionTable<
@@ -161,7 +166,7 @@ export const KEY_OPTIONS: OptionTable<Required<KeyOptions>> = callOptionTable<Re
 export const CLEAR_OPTIONS: OptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">> =
   callOptionTable<Resolved<ClearOptions, "prefix" | "copies" | "timeoutMs">>(
     { prefix, copies, strict: flag, timeoutMs, signal },
-    { group: "options" },
+    { group: "options", check: checkStrict },
   );
 
 export const CLOSE_OPTIONS: OptionTable<Resolved<CloseOptions>> = callOptionTable<

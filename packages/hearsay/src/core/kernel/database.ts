@@ -76,8 +76,27 @@ export interface RowStore {
     limit: number,
     options?: AbortOptions,
   ): Promise<DatabaseChanges>;
+  /**
+   * Like `changes`, with the same cursors, but without the values. If a store has this method,
+   * nodes poll with it, and `read` only the rows that they lack. In the built-in stores it is not
+   * enumerable, so that a wrapper such as `{ ...rows, changes }` still gets all polls.
+   */
+  changedKeys?(
+    cursor: string | undefined,
+    limit: number,
+    options?: AbortOptions,
+  ): Promise<DatabaseChanges<ChangedKey>>;
   /** Removes a bounded number of expired ticks, and of rows that were deleted or expired more than `keepMs` ago. */
   cleanUp(keepMs: number, options?: AbortOptions): Promise<void>;
+}
+
+/** Returns the store with a `changedKeys` that is not enumerable. @internal */
+export function withChangedKeys({ changedKeys, ...rows }: Required<RowStore>): RowStore {
+  return Object.defineProperty(rows, "changedKeys", {
+    value: changedKeys,
+    writable: true,
+    configurable: true,
+  });
 }
 
 /** The primary key of a row. @advanced */
@@ -102,6 +121,13 @@ export interface DatabaseRow extends RowKey {
    * does not expire.
    */
   readonly expiresAt: number | undefined;
+}
+
+/** A committed write, without its value. @advanced */
+export interface ChangedKey extends RowKey {
+  readonly stamp: number;
+  /** The approximate size of the row, by which nodes limit their reads. */
+  readonly bytes: number;
 }
 
 /** A write of one key. @advanced */
@@ -139,8 +165,8 @@ export interface RowAnswer<Item> {
   readonly nowMs: number;
 }
 
-/** The result of `RowStore.changes`. @advanced */
-export interface DatabaseChanges extends RowAnswer<DatabaseRow> {
+/** The result of `RowStore.changes` and `RowStore.changedKeys`. @advanced */
+export interface DatabaseChanges<Item = DatabaseRow> extends RowAnswer<Item> {
   readonly cursor: string;
   /** Whether more rows are available after the new cursor. */
   readonly hasMore: boolean;

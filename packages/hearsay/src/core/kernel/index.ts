@@ -8,7 +8,7 @@ export * from "./brand.ts";
 export * from "./channel.ts";
 export * from "./channel-registry.ts";
 export * from "./cidr.ts";
-export type * from "./database.ts";
+export * from "./database.ts";
 export * from "./deadlines.ts";
 export * from "./decode-error.ts";
 export * from "./directory.ts";

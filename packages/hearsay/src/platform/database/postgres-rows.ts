@@ -6,10 +6,12 @@
 import crypto from "node:crypto";
 import type {
   AbortOptions,
+  ChangedKey,
   DatabaseChanges,
   DatabaseRow,
   DatabaseServices,
   RowAnswer,
+  RowStore,
   RowWrite,
   WriteOutcome,
 } from "../../core/kernel/index.ts";
@@ -44,21 +46,26 @@ export function rowsIn(
   postgres: PostgresDatabase,
   schema: string,
   cluster: string,
-): Pick<DatabaseServices, "rows" | "claimTick"> {
+): Pick<DatabaseServices, "claimTick"> & { readonly rows: Required<RowStore> } {
   const id = escapeText(cluster);
-  const define = (name: string, ...parameters: string[]): Call => {
+  const invocation = (name: string, ...parameters: string[]): string => {
     const list = [TEXT, ...parameters].map((cast, i) => cast.replace("$", () => `$${i + 1}`));
-    const text = `SELECT ${schema}.${name}(${SCHEMA_VERSION}, ${list.join(", ")}) AS result`;
+    return `${schema}.${name}(${SCHEMA_VERSION}, ${list.join(", ")})`;
+  };
+  const prepare = (text: string): Call => {
     const statement = functionCall(text);
     return (values, options, decode) =>
       postgres.decoded(statement, values, options ?? {}, (rows) => decode(resultOf(rows)));
   };
+  const define = (name: string, ...parameters: string[]): Call =>
+    prepare(`SELECT ${invocation(name, ...parameters)} AS result`);
   const writeRow = define("write_row", TEXT, TEXT, TEXT, VALUE, NUMBER, NUMBER);
   const writeRows = define("write_rows", TEXT);
   const readRow = define("read_row", TEXT, TEXT);
   const readRows = define("read_rows", TEXT);
   const loadRows = define("load_rows", TEXT, TEXT, NUMBER);
   const changedRows = define("changed_rows", TEXT, NUMBER);
+  const changedKeys = prepare(selectKeys(invocation("changed_rows", TEXT, NUMBER)));
   const cleanUp = define("clean_up", NUMBER);
   const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
 
@@ -112,7 +119,13 @@ export function rowsIn(
         return loadRows([id, escapeText(map), first, whole(limit)], options, decodePage);
       },
       changes: (cursor, limit, options) =>
-        changedRows([id, cursor ?? "", whole(limit)], options, decodeChanges),
+        changedRows([id, cursor ?? "", whole(limit)], options, (result) =>
+          decodeChanges(result, decodePage),
+        ),
+      changedKeys: (cursor, limit, options) =>
+        changedKeys([id, cursor ?? "", whole(limit)], options, (result) =>
+          decodeChanges(result, decodeKeys),
+        ),
       cleanUp: (keepMs, options) => cleanUp([id, whole(keepMs)], options, () => {}),
     },
     claimTick({ ring, key, claimant, keepMs }, options) {
@@ -120,6 +133,16 @@ export function rowsIn(
       return claimTick(values, options, (result) => result.field() === "true");
     },
   };
+}
+
+/**
+ * Reduces each row of a page to its map, key, stamp and size. This is not a function of the schema,
+ * because a new schema version needs a manual migration wherever nodes lack the privileges.
+ */
+function selectKeys(page: string): string {
+  const fields = [1, 2, 3].map((field) => `split_part(line, chr(9), ${field})`).join(", ");
+  return `SELECT string_agg(CASE WHEN n = 1 THEN line ELSE concat_ws(chr(9), ${fields}, octet_length(line)) END, chr(30) ORDER BY n) AS result
+FROM unnest(string_to_array(${page}, chr(30))) WITH ORDINALITY AS page (line, n)`;
 }
 
 function resultOf(rows: readonly PostgresRow[]): ResultReader {
@@ -180,11 +203,24 @@ function decodePage(result: ResultReader): RowAnswer<DatabaseRow> {
   return decodeRows(result, sharedBytes(result.length));
 }
 
-function decodeChanges(result: ResultReader): DatabaseChanges {
+function decodeKeys(result: ResultReader): RowAnswer<ChangedKey> {
+  const items: ChangedKey[] = [];
+  while (result.nextRecord()) {
+    const map = unescapeText(result.field());
+    const key = detached(unescapeText(result.field()));
+    items.push({ map, key, stamp: Number(result.field()), bytes: Number(result.field()) });
+  }
+  return { items, nowMs: result.nowMs };
+}
+
+function decodeChanges<Item>(
+  result: ResultReader,
+  decodeItems: (result: ResultReader) => RowAnswer<Item>,
+): DatabaseChanges<Item> {
   const isRestored = result.field() === "true";
   const hasMore = result.field() === "true";
   const cursor = detached(result.rest());
-  return { ...decodePage(result), cursor, hasMore, isRestored };
+  return { ...decodeItems(result), cursor, hasMore, isRestored };
 }
 
 /** The values of a page share one buffer: a buffer for each would lengthen the garbage collector's pauses. */

@@ -2,7 +2,7 @@
  * PostgreSQL as the database of a cluster.
  * @module
  */
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, withChangedKeys } from "../../core/kernel/index.ts";
 import type { AbortOptions, Database, DatabaseServices } from "../../core/kernel/index.ts";
 import { arbiterIn } from "../arbiters/postgres.ts";
 import { discoveryIn } from "../discovery/postgres.ts";
@@ -71,13 +71,14 @@ export function postgres(
           read: (...args) => reading(arbiter.read(...args)),
           swap: (...args) => writing(arbiter.swap(...args)),
         },
-        rows: {
+        rows: withChangedKeys({
           write: (...args) => writing(rows.write(...args)),
           read: (...args) => reading(rows.read(...args)),
           load: (...args) => reading(rows.load(...args)),
           changes: (...args) => reading(rows.changes(...args)),
+          changedKeys: (...args) => reading(rows.changedKeys(...args)),
           cleanUp: (...args) => writing(rows.cleanUp(...args)),
-        },
+        }),
         schema: settings.schema,
         findMistake: (abort) => reading(findMistake(abort)),
         claimTick: (...args) => writing(claimTick(...args)),

@@ -10,13 +10,14 @@ import type {
   Instant,
   NodeSignal,
 } from "../../../core/kernel/index.ts";
-import type { PeerId, Rng, RowAnswer, DatabaseChanges, Saved } from "../../../core/kernel/index.ts";
+import type { PeerId, Rng, RowAnswer, Saved } from "../../../core/kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput, TenantWire } from "../../../core/kernel/index.ts";
 import type { WriteOutcome } from "../../../core/kernel/index.ts";
 import { sendBatches, sendBatchesTo } from "./batches.ts";
 import { CALL_TIMEOUT_MS, databaseMs, endCall, noteAnswer, noteFailure } from "./calls.ts";
 import { DURABLE } from "./events.ts";
 import type { DurableCommand } from "./events.ts";
+import { fetchMissing, onFetched } from "./fetching.ts";
 import { confirm, endConfirmation, MIN_KEEP_MS, onConfirmed, onRows } from "./gossip.ts";
 import { reportRemoved } from "./gossip.ts";
 import { continueLoad, onPage } from "./loading.ts";
@@ -25,6 +26,7 @@ import { onPeerFailed } from "./migration.ts";
 import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
 import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
+import type { PollAnswer } from "./polling.ts";
 import { declareSchema, hasOtherSchema, reportOtherSchema } from "./schemas.ts";
 import { declare, newMap, newState, notify, workAt } from "./state.ts";
 import type { DurableMap, DurableParts, DurableState, Pending, Step } from "./state.ts";
@@ -32,7 +34,7 @@ import type { DurableTable } from "./table.ts";
 import { DURABLE_MESSAGES, MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage } from "./wire.ts";
 import { endYield, enqueue, flush, onClaim, onRead, onStatementFailed } from "./writes.ts";
-import { failOperation, onWritten } from "./writes.ts";
+import { endReservation, failOperation, onWritten } from "./writes.ts";
 
 type Effects = Step["effects"];
 
@@ -209,6 +211,9 @@ function onCommand(step: Step, command: DurableCommand): void {
       else enqueue(step, map, pending);
       return;
     }
+    case "abandonUpdate":
+      endReservation(step, map, command.key);
+      return flush(step);
     case "confirm":
       return confirm(step, command.id, map);
     case "close":
@@ -270,6 +275,7 @@ function open(step: Step, name: string): void {
 function close(step: Step, { name }: DurableMap): void {
   const { state } = step;
   state.maps.delete(name);
+  state.missing.delete(name);
   declare(step, name, false);
   for (const [id, { map }] of state.pending.entries()) {
     if (map !== name) continue;
@@ -301,7 +307,8 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   const { purpose } = call;
   const rows = answer as RowAnswer<DatabaseRow>;
   noteAnswer(step, call, rows.nowMs);
-  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as DatabaseChanges);
+  if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as PollAnswer);
+  else if (purpose.type === "fetch") onFetched(step, call, purpose.heads, rows);
   else if (purpose.type === "verify") onVerified(step, call, purpose.heads, rows);
   else if ("queues" in purpose) {
     if (purpose.type === "read") onRead(step, call, purpose.queues, rows);
@@ -336,6 +343,7 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
     notify(step, { type: "databaseFailing", message });
   }
   if (purpose.type === "poll") onChanges(step, call, purpose.cursor, undefined);
+  else if (purpose.type === "fetch") onFetched(step, call, purpose.heads, undefined);
   else if ("queues" in purpose) {
     onStatementFailed(step, purpose.queues, mayHaveRun && purpose.type === "write");
   } else if (purpose.type !== "verify") {
@@ -381,6 +389,7 @@ function onTimeout(step: Step): void {
     else workAt(step, yielded.until);
   }
   for (const map of state.maps.values()) work(step, map);
+  fetchMissing(step);
   forgetDeletions(step);
   flush(step);
 }
@@ -417,6 +426,10 @@ function work(step: Step, map: DurableMap): void {
   const nowMs = databaseMs(step);
   reportRemoved(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS));
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
+  for (const [key, until] of map.reserved) {
+    if (now >= until) endReservation(step, map, key);
+    else workAt(step, until);
+  }
   continueLoad(step, map);
   migrate(step, map);
   const left = map.queues.size + map.blocked.size + (map.migration?.changed.size ?? 0);

@@ -30,6 +30,8 @@ export type Operation =
       readonly ttlMs: number | undefined;
       /** How many earlier swaps of this update have lost. */
       readonly losses: number;
+      /** How long the function of the update has taken. */
+      readonly computeMs: number;
     };
 
 /** A call of a `RowStore`, which the host performs. */
@@ -65,6 +67,8 @@ export type DurableCommand =
       readonly operation: Operation;
       readonly timeoutMs: number;
     }
+  /** An update whose swap has not succeeded will not retry. */
+  | { readonly type: "abandonUpdate"; readonly map: string; readonly key: string }
   /** Sends the operations that wait. */
   | { readonly type: "flush" }
   /** `durableSettled` follows when the other replicas have the rows that this node has sent. */

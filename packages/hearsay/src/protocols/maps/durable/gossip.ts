@@ -11,7 +11,7 @@ import { databaseMs } from "./calls.ts";
 import { hasOtherSchema } from "./schemas.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
-import type { Rows, SentRow } from "./wire.ts";
+import type { RowHead, Rows, SentRow } from "./wire.ts";
 
 /** The shortest time for which deletions are kept, whatever `maps.forgetAfterMs` is. */
 export const MIN_KEEP_MS: number = MINUTE_MS;
@@ -36,7 +36,7 @@ export function mergeAnswer(
   const { state } = step;
   const isFresh = call.generation === state.generation;
   if (!isFresh && nowMs < state.restoredMs) return;
-  const isUnpolled = call.purpose.type === "write" || call.purpose.type === "read";
+  const isUnpolled = call.purpose.type !== "poll" && call.purpose.type !== "load";
   let changed: Changes | undefined;
   for (const row of rows) {
     const map = state.maps.get(row.map);
@@ -67,6 +67,14 @@ export function onRows(step: Step, { map: name, nowMs, rows }: Rows): void {
     if (change !== undefined) changes.push(change);
   }
   if (changes.length > 0) reportChanges(step, { map, changes, isLocal: false });
+}
+
+/** A restore that loses these rows would invalidate the cursor, so they need no verification. */
+export function notePolled({ state }: Step, heads: readonly RowHead[]): void {
+  for (const { map: name, key, stamp } of heads) {
+    const map = state.maps.get(name);
+    if (map !== undefined && stamp >= map.table.stamp(key)) map.unpolled.delete(key);
+  }
 }
 
 /** Reports keys that have expired, or that a reload has not found. */

@@ -7,6 +7,7 @@
  *     writes              the queue of each key, batches, and compare-and-swap
  *     gossip              committed rows go to the other replicas
  *     polling, loading    what gossip has missed, and whole maps
+ *     fetching, paging    the values of polled keys, and the size of pages
  *     migration, marks    replicas without the option `durable`
  *     old-votes           updates that exist only in the ledgers of the map's old ring
  *

@@ -9,7 +9,9 @@ import { NEVER } from "../../../core/kernel/index.ts";
 import type { DatabaseRow, RowAnswer } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer, reportRemoved } from "./gossip.ts";
+import { nextPageRows } from "./paging.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
+import { MAX_STATEMENT_ROWS } from "./wire.ts";
 
 /**
  * A page should block the event loop for only a few milliseconds. The first rows of a process take ten times as long as later
@@ -23,7 +25,7 @@ export function continueLoad(step: Step, { name, opening, load }: DurableMap): v
   const { polling, retryAt } = step.state;
   if (load?.isBusy !== false || polling.cursor === undefined || retryAt !== NEVER) return;
   load.isBusy = true;
-  const limit = pageRows(step);
+  const limit = Math.min(pageRows(step), load.pageRows);
   const request = { method: "load", map: name, after: load.after, limit } as const;
   callDatabase(step, request, { type: "load", map: name, opening, limit });
 }
@@ -39,6 +41,7 @@ export function onPage(
   const { generation } = step.state;
   if (call.generation !== generation || map.load === undefined) return;
   map.load.isBusy = false;
+  map.load.pageRows = nextPageRows(limit, page?.items);
   if (page === undefined) return;
   map.load.after = page.items.at(-1)?.key;
   step.state.loadedRows += page.items.length;
@@ -51,8 +54,9 @@ export function onPage(
 
 export function reloadAll(step: Step): void {
   step.state.generation++;
+  step.state.missing.clear();
   for (const map of step.state.maps.values()) {
-    map.load = { after: undefined, isBusy: false };
+    map.load = { after: undefined, isBusy: false, pageRows: MAX_STATEMENT_ROWS };
     map.unpolled.clear();
   }
 }

@@ -11,6 +11,7 @@
  */
 import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type {
+  ChangedKey,
   DatabaseRow,
   PeerId,
   RowAnswer,
@@ -18,13 +19,18 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { postToAll } from "./batches.ts";
 import { callDatabase } from "./calls.ts";
-import { mergeAnswer } from "./gossip.ts";
+import { fetchMissing, noteChangedKey } from "./fetching.ts";
+import { mergeAnswer, notePolled } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
+import { MAX_STATEMENT_BYTES, nextPageRows } from "./paging.ts";
 import { hasOtherSchema } from "./schemas.ts";
 import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { Polled, RowHead } from "./wire.ts";
+
+/** Has whole rows only if the `RowStore` lacks `changedKeys`. */
+export type PollAnswer = DatabaseChanges<ChangedKey | DatabaseRow>;
 
 export const POLL_MS: number = RESPONSE_MS;
 /** A follower polls by itself after this silence. It checks every `POLL_MS`, so its rows are at most 3 s old. */
@@ -66,7 +72,7 @@ export function poll(step: Step): void {
   polling.isBusy = true;
   polling.isBehind = false;
   const { cursor } = polling;
-  const request = { method: "changes", cursor, limit: MAX_STATEMENT_ROWS } as const;
+  const request = { method: "changes", cursor, limit: polling.pageRows } as const;
   callDatabase(step, request, { type: "poll", cursor });
 }
 
@@ -75,11 +81,12 @@ export function onChanges(
   step: Step,
   call: OpenCall,
   from: string | undefined,
-  answer: DatabaseChanges | undefined,
+  answer: PollAnswer | undefined,
 ): void {
   const { state, parts } = step;
   const { polling } = state;
   polling.isBusy = false;
+  polling.pageRows = nextPageRows(polling.pageRows, answer?.items);
   if (state.maps.size === 0) return;
   if (answer === undefined) return void (polling.isBehind = true);
   // The node has dropped its cursor meanwhile.
@@ -96,7 +103,13 @@ export function onChanges(
     polling.syncedMs = nowMs;
     polling.syncedAt = step.now;
   }
-  mergeAnswer(step, call, items, nowMs);
+  const rows: DatabaseRow[] = [];
+  for (const item of items) {
+    if ("writer" in item) rows.push(item);
+    else noteChangedKey(step, item);
+  }
+  mergeAnswer(step, call, rows, nowMs);
+  fetchMissing(step);
   notePolled(step, items);
   announce(step, from, answer);
   if (hasMore || polling.isBehind) poll(step);
@@ -135,9 +148,12 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
 export function verifyUnpolled(step: Step): void {
   const { maps, polling } = step.state;
   const heads: RowHead[] = [];
+  let bytes = 0;
   for (const { name, table, unpolled } of maps.values()) {
     for (const [key, at] of unpolled) {
-      if (polling.syncedAt - at < SILENCE_MS || heads.length === MAX_STATEMENT_ROWS) continue;
+      if (heads.length === MAX_STATEMENT_ROWS || bytes >= MAX_STATEMENT_BYTES) break;
+      if (polling.syncedAt - at < SILENCE_MS) continue;
+      bytes += table.valueBytes(key);
       heads.push({ map: name, key, stamp: table.stamp(key) });
     }
   }
@@ -164,13 +180,6 @@ export function onVerified(
   else notePolled(step, heads);
 }
 
-function notePolled({ state }: Step, heads: readonly RowHead[]): void {
-  for (const { map: name, key, stamp } of heads) {
-    const map = state.maps.get(name);
-    if (map !== undefined && stamp >= map.table.stamp(key)) map.unpolled.delete(key);
-  }
-}
-
 function onRestore(step: Step, nowMs: number): void {
   step.state.restoredMs = nowMs;
   notify(step, { type: "databaseRestored" });
@@ -183,7 +192,7 @@ function startOver(step: Step): void {
   poll(step);
 }
 
-function announce(step: Step, from: string | undefined, answer: DatabaseChanges): void {
+function announce(step: Step, from: string | undefined, answer: PollAnswer): void {
   if (firstWith(step, HAS_MAPS) !== undefined) return;
   const { run, polling } = step.state;
   const { cursor, nowMs, items, isRestored } = answer;

@@ -3,12 +3,18 @@
  * @module
  */
 import { Deadlines, Fifo, NEVER, TransientMap } from "../../../core/kernel/index.ts";
-import type { DirectoryEffects, DirectoryView, Instant } from "../../../core/kernel/index.ts";
+import type {
+  ChangedKey,
+  DirectoryEffects,
+  DirectoryView,
+  Instant,
+} from "../../../core/kernel/index.ts";
 import type { PeerId, Peers, RowKey, RowWrite, UpperEffects } from "../../../core/kernel/index.ts";
 import type { AntiEntropy } from "../anti-entropy/index.ts";
 import type { ByteLimits } from "../replication/index.ts";
 import type { DurableEvent, Operation, Version } from "./events.ts";
 import { DurableTable } from "./table.ts";
+import { MAX_STATEMENT_ROWS } from "./wire.ts";
 import type { DurableMessage, Polled, RowHead, SentRow } from "./wire.ts";
 
 /** An operation of the application that is not settled yet. */
@@ -55,10 +61,12 @@ export interface DurableMap {
   readonly opening: number;
   readonly table: DurableTable;
   readonly queues: TransientMap<string, KeyQueue>;
+  /** Keys that are reserved for the retry of a local update, and until when. */
+  readonly reserved: Map<string, Instant>;
   /** When rows arrived by gossip or by a write of this node, until a poll shows them. */
   readonly unpolled: Map<string, Instant>;
   /** The load in progress. */
-  load: { after: string | undefined; isBusy: boolean } | undefined;
+  load: { after: string | undefined; isBusy: boolean; pageRows: number } | undefined;
   isReady: boolean;
   /** Updates that wait for the end of the migration. */
   readonly blocked: Set<Pending>;
@@ -137,6 +145,7 @@ export type CallPurpose =
       readonly opening: number;
     }
   | { readonly type: "poll"; readonly cursor: string | undefined }
+  | { readonly type: "fetch"; readonly heads: readonly ChangedKey[] }
   | { readonly type: "verify"; readonly heads: readonly RowHead[] }
   | { readonly type: "background" };
 
@@ -147,8 +156,10 @@ export interface OpenCall {
 }
 
 export interface Polling {
-  /** This node has all rows that were committed before the cursor, apart from maps that are loading. */
+  /** This node has all rows that were committed before the cursor, apart from `missing` rows and maps that are loading. */
   cursor: string | undefined;
+  /** The row limit of the next poll. */
+  pageRows: number;
   /** The database's clock at the last complete poll, by this node or by the poller. */
   syncedMs: number;
   /** The same moment by this node's clock. */
@@ -214,6 +225,9 @@ export interface DurableState {
   /** Rows that were read before this time of the database may be from a lost history. */
   restoredMs: number;
   readonly polling: Polling;
+  /** Rows that polls have listed and this node lacks, by map and key. The first map is served next. */
+  readonly missing: Map<string, Map<string, ChangedKey>>;
+  isFetching: boolean;
   tickAt: Instant;
   cleanUpAt: Instant;
   /** When the next expiry, comparison, yield or drain is due. */
@@ -272,6 +286,7 @@ export function newState(): DurableState {
     restoredMs: 0,
     polling: {
       cursor: undefined,
+      pageRows: MAX_STATEMENT_ROWS,
       syncedMs: 0,
       syncedAt: 0 as Instant,
       isBusy: false,
@@ -279,6 +294,8 @@ export function newState(): DurableState {
       followed: undefined,
       announced: { cursor: "", number: 0 },
     },
+    missing: new Map(),
+    isFetching: false,
     tickAt: NEVER,
     cleanUpAt: NEVER,
     workAt: NEVER,
@@ -294,8 +311,9 @@ export function newMap(name: string, opening: number): DurableMap {
     opening,
     table: new DurableTable(),
     queues: new TransientMap(),
+    reserved: new Map(),
     unpolled: new Map(),
-    load: { after: undefined, isBusy: false },
+    load: { after: undefined, isBusy: false, pageRows: MAX_STATEMENT_ROWS },
     isReady: false,
     blocked: new Set(),
     drains: new Map(),

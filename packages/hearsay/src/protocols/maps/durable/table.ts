@@ -65,6 +65,12 @@ export class DurableTable {
     return slot !== 0 && this.rows.hasValueAt(slot);
   }
 
+  /** 0 if the key has no value. */
+  valueBytes(key: string): number {
+    const slot = this.rows.find(key);
+    return slot === 0 ? 0 : (this.rows.lengthAt(slot) ?? 0);
+  }
+
   /** The value of a key, as a list of at most one. */
   values(key: string): readonly Uint8Array[] {
     const value = this.rows.read(key);

@@ -7,6 +7,9 @@
  *
  * Even `set` and `delete` are compare-and-swaps, from the stamp in the table. A statement that commits after its timeout then cannot
  * undo a later write.
+ *
+ * The function of an update runs outside the queue. After a lost swap, the key is therefore reserved: the node's other writes wait,
+ * and the retry goes first.
  * @module
  */
 import { encodeUtf8 } from "../../../core/codec/index.ts";
@@ -18,6 +21,7 @@ import { postToAll, spreadRows } from "./batches.ts";
 import { callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
 import { mergeAnswer } from "./gossip.ts";
+import { MAX_STATEMENT_BYTES } from "./paging.ts";
 import { idOf, notify, workAt } from "./state.ts";
 import type {
   Attempt,
@@ -33,15 +37,23 @@ import type { KeyTurnClaim } from "./wire.ts";
 
 /** Statements of one node for operations on durable maps at a time. Further operations wait, and share the next statement. */
 const MAX_STATEMENTS = 4;
-/** A statement takes no further writes beyond this size. */
-const STATEMENT_BYTES = 4 << 20;
+/** How long a key of a durable map is reserved for the retries of one update, in ms. Then the node's other writes continue. */
+const MAX_RESERVATION_MS = 4 * RESPONSE_MS;
 /** After so many lost compare-and-swaps, a `set` writes unconditionally, and an update asks the other replicas to yield. */
 const STARVING_LOSSES = 2;
 /** A replica yields for so many of the starving replica's statements, unless its write arrives earlier. */
 const YIELD_STATEMENTS = 8;
 
 export function enqueue(step: Step, map: DurableMap, pending: Pending): void {
-  queueOf(step, map, pending.key).operations.push(pending);
+  const { key, operation } = pending;
+  const { operations } = queueOf(step, map, key);
+  const isRetry = operation.type === "swap" && operation.losses > 0;
+  if (isRetry && map.reserved.has(key)) operations.unshift(pending);
+  else operations.push(pending);
+}
+
+export function endReservation(step: Step, map: DurableMap, key: string): void {
+  if (map.reserved.delete(key) && map.queues.get(key) !== undefined) queueOf(step, map, key);
 }
 
 /** Also marks the key as due. */
@@ -99,8 +111,10 @@ export function flush(step: Step): void {
       if (next === undefined) continue;
       queue.isBusy = true;
       (next === "read" ? reading : writing).push(queue);
-      bytes += queue.attempt?.write.value?.length ?? 0;
-      if (writing.length + reading.length >= MAX_STATEMENT_ROWS || bytes >= STATEMENT_BYTES) break;
+      if (next === "write") bytes += queue.attempt?.write.value?.length ?? 0;
+      else bytes += state.maps.get(queue.map)?.table.valueBytes(queue.key) ?? 0;
+      if (writing.length + reading.length >= MAX_STATEMENT_ROWS || bytes >= MAX_STATEMENT_BYTES)
+        break;
     }
     if (writing.length > 0) {
       const attempts = writing.map((queue) => queue.attempt as Attempt);
@@ -223,6 +237,7 @@ function prepare(step: Step, queue: KeyQueue): "write" | "read" | undefined {
     queue.reads = operations;
     return "read";
   }
+  if (type !== "swap" && map.reserved.has(queue.key)) return undefined;
   if (state.yielded.size > 0 && state.yielded.has(idOf(queue))) return undefined;
   const base = known ?? versionOf(map.table.row(queue.key), databaseMs(step));
   queue.attempt = attemptOf(step, queue, operations, base, known !== undefined);
@@ -311,6 +326,7 @@ function onRow(
   }
   if (row?.writer === write.writer) {
     queue.losses = 0;
+    step.state.maps.get(map)?.reserved.delete(key);
     operations.forEach((pending, i) => {
       const sum = sums[i];
       settleOperation(step, pending, sum === undefined ? {} : { sum });
@@ -335,11 +351,24 @@ function onLoss(
   const losses = ++queue.losses;
   queue.known = version;
   setMayHaveRun(attempt, false);
-  if (first.operation.type === "swap") settleOperation(step, first, { version });
+  const computeMs = first.operation.type === "swap" ? first.operation.computeMs : 0;
+  if (first.operation.type === "swap") {
+    reserve(step, first, computeMs);
+    settleOperation(step, first, { version });
+  }
   if (first.operation.type === "put" || losses < STARVING_LOSSES) return;
-  // The time grows with the losses, because the function of an update may be slow.
-  const ms = Math.ceil(YIELD_STATEMENTS * (step.now - sentAt + 1) * (losses - 1));
+  // A write in flight on another replica can defeat the next attempt, so the function may run twice.
+  const ms = Math.ceil(YIELD_STATEMENTS * (step.now - sentAt + 1) * (losses - 1) + 2 * computeMs);
   postToAll(step, map, { type: "claim", map, key, losses, holdMs: Math.min(ms, RESPONSE_MS) });
+}
+
+/** Further losses do not extend a reservation, so an update that keeps losing to other replicas cannot starve local writes. */
+function reserve(step: Step, { id, map, key }: Pending, computeMs: number): void {
+  const reserved = step.state.maps.get(map)?.reserved;
+  if (reserved?.has(key) !== false || step.state.pending.get(id) === undefined) return;
+  const until = later(step.now, Math.min(RESPONSE_MS + 4 * computeMs, MAX_RESERVATION_MS));
+  reserved.set(key, until);
+  workAt(step, until);
 }
 
 function release({ state }: Step, queues: readonly KeyQueue[]): void {

@@ -1,0 +1,130 @@
+/**
+ * A map, set or counter in a store that gossip replicates.
+ * @module
+ */
+import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { storeNameOf } from "../../protocols/maps/replication/index.ts";
+import type {
+  HostedMaps,
+  KindNames,
+  MapStore,
+  NodeMapHost,
+} from "../../protocols/maps/replication/index.ts";
+import { noop } from "../noop.ts";
+import type { ClosingMaps } from "./closing-maps.ts";
+import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.ts";
+import type { AskedWrite, MapWrites, PendingWrite } from "./map-writes.ts";
+import type { KeyUpdates } from "./own-updates.ts";
+import type { Snapshots } from "./snapshots.ts";
+import type { CheckedWriteOptions, CloseOptions } from "./write-options.ts";
+
+export interface GossipBackendPorts {
+  readonly host: NodeMapHost<Snapshots>;
+  readonly hosted: HostedMaps;
+  readonly writes: MapWrites;
+  readonly closing: ClosingMaps;
+  /** Tells the current backend of a store, which can outlive the backend that has opened it. */
+  storeOpened(store: string, error?: Error): void;
+}
+
+export class GossipBackend implements MapBackend {
+  readonly needsHandOver: boolean = true;
+  /** The name in the cluster. */
+  readonly storeName: string;
+  readonly #name: string;
+  readonly #kind: KindNames;
+  readonly #ports: GossipBackendPorts;
+  #listener: BackendListener | undefined;
+
+  constructor(name: string, kind: KindNames, ports: GossipBackendPorts) {
+    this.storeName = storeNameOf(kind, name);
+    this.#name = name;
+    this.#kind = kind;
+    this.#ports = ports;
+  }
+
+  get store(): MapStore | undefined {
+    return this.#ports.host.store(this.storeName);
+  }
+
+  get replicas(): readonly string[] {
+    return this.#ports.host.replicasOf(this.storeName);
+  }
+
+  get isLoading(): boolean {
+    return !this.#ports.hosted.isReady(this.storeName);
+  }
+
+  open(listener: BackendListener, _options: BackendOptions): void {
+    this.#listener = listener;
+    if (!this.retainStore())
+      this.openStore((error) => this.#ports.storeOpened(this.storeName, error));
+    else if (!this.isLoading) this.storeOpened();
+  }
+
+  configure({ durable }: BackendOptions): void {
+    if (durable === true)
+      throw optionError("durable", "false, with which the map was opened", durable);
+  }
+
+  write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
+    return this.#ports.writes.write(this.storeName, asked, options);
+  }
+
+  updates(): KeyUpdates {
+    throw noUpdatesError();
+  }
+
+  isLinearizable(): boolean {
+    throw noUpdatesError();
+  }
+
+  storeOpened(error?: Error): void {
+    if (error === undefined) this.#listener?.ready(this.store?.inStepWith);
+    else this.#listener?.failed(error);
+  }
+
+  close(remove: () => Error, options: CloseOptions): Promise<void> {
+    return this.#ports.closing.close(this.storeName, () => (this.detach(), remove()), options);
+  }
+
+  evict(remove: () => Error, keepSnapshot: boolean): void {
+    this.detach();
+    void this.#ports.closing.drop(this.storeName, remove(), keepSnapshot);
+  }
+
+  /** Stops serving the map, and leaves the store open. */
+  detach(): void {
+    this.#listener = undefined;
+  }
+
+  /** Keeps a store that is being closed or lent. Returns whether there is such a store. */
+  retainStore(): boolean {
+    return this.#ports.closing.cancel(this.storeName);
+  }
+
+  /** Call `resumeSearch` when `maySearch` becomes true. */
+  openStore(onOpened: (error?: Error) => void, maySearch?: () => boolean): void {
+    this.#ports.hosted.open(this.#name, this.#kind, onOpened, maySearch);
+  }
+
+  resumeSearch(): void {
+    this.#ports.hosted.inStep(this.storeName);
+  }
+
+  /** Closes the store without a hand-over. */
+  closeStore(keepSnapshot: boolean): void {
+    const { host, hosted } = this.#ports;
+    // Even if the snapshot cannot be deleted, it must not be served to other nodes.
+    if (!keepSnapshot && host.snapshots?.isExclusive)
+      host.command({ type: "kept", store: this.storeName, isKept: false });
+    hosted.close(this.storeName, keepSnapshot, noop);
+  }
+}
+
+export function noUpdatesError(): HearsayError {
+  return new HearsayError(
+    "ERR_STATE",
+    "updates need requests: remove the option `requests: false`",
+  );
+}
