@@ -37,7 +37,7 @@ const API_LAYERS = [
   ["events"],
   ["options"],
   ["machine", "discovery", "definitions"],
-  ["runtime"],
+  ["runtime", "storage"],
   // The features.
   ["requests", "channels", "aggregates", "state", "serf", "coordination/agreement"],
   ["topics", "presence", "coordination/rings"],

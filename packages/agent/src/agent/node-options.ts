@@ -38,6 +38,8 @@ export function nodeOptions(
     // All agents hold all maps: none is lost as long as one of them lives.
     maps: {
       holdAll: true,
+      // HTTP clients cannot close a map.
+      closeUnused: true,
       antiEntropy: { maxWordsRows: ROWS_PER_MESSAGE, maxSteps: MESSAGES_PER_COMPARISON },
       ...(settings.snapshots && { snapshots: settings.snapshots }),
       ...(settings.snapshotEvery && { snapshotEveryMs: 1000 * settings.snapshotEvery }),

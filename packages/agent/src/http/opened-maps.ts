@@ -1,5 +1,5 @@
 /**
- * Reads maps, sets and counters without opening them: an open one stays open on every agent.
+ * Reads maps, sets and counters without opening them: even an empty one stays open on every agent for a day.
  *
  * An agent opens each map that a member or its own snapshots have, as soon as it learns of it.
  * @module

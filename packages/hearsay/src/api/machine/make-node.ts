@@ -23,7 +23,7 @@ import { Requests } from "../../protocols/messages/requests/index.ts";
 import { SerfLayer } from "../../protocols/serf/index.ts";
 import { STATE_CHANNEL, ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
 import { BroadcastTenants } from "./broadcast-tenants.ts";
-import { mapMachine } from "../../protocols/maps/replication/index.ts";
+import { ReplicaProtocol, mapMachine } from "../../protocols/maps/replication/index.ts";
 import { DurableProtocol } from "../../protocols/maps/durable/index.ts";
 import { UpdatesProtocol } from "../../protocols/maps/updates/index.ts";
 import { LONGEST_FORGET_MS } from "../options/map-options.ts";
@@ -45,6 +45,8 @@ export interface MadeNode {
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
   /** `undefined` without a database. */
+  /** @internal */
+  readonly replicas?: ReplicaProtocol | undefined;
   readonly durable: DurableProtocol | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;
@@ -191,6 +193,8 @@ export function makeNode(
       ? new DurableProtocol({ name, peers, directory, plain: antiEntropy, keepMs, limits, schema })
       : undefined;
   if (durable !== undefined) all.push(durable);
+  const replicas = antiEntropy && new ReplicaProtocol();
+  if (replicas !== undefined) all.push(replicas);
   const own = tenants(context);
   const warnings = own.map(borrowedLetter).filter((warning) => warning !== undefined);
   all.push(...own);
@@ -215,6 +219,7 @@ export function makeNode(
     channels,
     agreement,
     durable,
+    replicas,
     ...others,
     ownTenants,
     warnings,

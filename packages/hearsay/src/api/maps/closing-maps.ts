@@ -1,10 +1,6 @@
 /**
- * Hands maps over to another replica: when the program closes a map, the node shuts down, or another node needs this node's snapshot.
- *
- *     close ──▶ hand-over ─┬─ a replica that stays has everything ──▶ delete the snapshot ─┬─▶ close the store
- *                          └─ no replica has confirmed ─────────────▶ write the snapshot ──┘
- *
- * A snapshot that belongs to a ledger is always written. A program that opens the map again meanwhile gets the same store.
+ * Performs the hand-overs of replicas: when the program closes a map, the node shuts down, or a peer no longer needs this node's snapshot.
+ * @see protocols/maps/replication/replica.ts
  * @see protocols/maps/anti-entropy/hand-overs.ts
  * @module
  */
@@ -13,13 +9,18 @@ import {
   HearsayError,
   later,
   LazyMap,
-  LazySet,
   OUTAGE_MS,
   RESPONSE_MS,
 } from "../../core/kernel/index.ts";
 import type { WaitDeadline } from "../../core/kernel/index.ts";
 import { mutationOf, readStoreName } from "../../protocols/maps/replication/index.ts";
-import type { HostedMaps, NodeMapHost } from "../../protocols/maps/replication/index.ts";
+import type {
+  HostedMap,
+  HostedMaps,
+  NodeMapHost,
+  ReplicaDrain,
+  ReplicaReference,
+} from "../../protocols/maps/replication/index.ts";
 import { FIRST_JOIN_MS } from "../runtime/readiness.ts";
 import type { Readiness } from "../runtime/readiness.ts";
 import { noSuccessorError, unclaimedVotesError, untransferredPart } from "./map-reports.ts";
@@ -34,7 +35,8 @@ export interface ClosingPorts {
   readonly trouble: (error: HearsayError) => void;
 }
 
-interface Loan {
+/** A peer's request for a snapshot. */
+interface SnapshotRequest {
   readonly onLoaded: () => void;
   /** Whether the store must remain open for now. */
   readonly mustStay: () => boolean;
@@ -47,12 +49,10 @@ const CLOSE_TIMEOUT_MS = RESPONSE_MS;
 /** How long `map.close` waits for a replica that is copying the map, in ms. */
 const COPY_TIMEOUT_MS = OUTAGE_MS;
 /**
- * How long a lent store stays open when it is ready, in ms. Searching nodes ask at least twice in
+ * How long a replica that serves its snapshot stays open when it is ready, in ms. Searching nodes ask at least twice in
  * this time, so they find a complete replica and do not ask for the snapshot again.
  */
-const LEND_MS = 2 * RESPONSE_MS;
-/** Soon, because other nodes start maps without this node's snapshots meanwhile. */
-const LIST_RETRY_MS = 1000;
+const SERVE_MS = 2 * RESPONSE_MS;
 /** The share of an event-loop iteration that starting one hand-over takes. */
 const START_SHARE = 1 / 64;
 
@@ -61,11 +61,10 @@ export class ClosingMaps {
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #slices: WorkSlices;
-  /** The stores that the program has closed and that are being handed over, each with the error for its pending writes. */
-  readonly #handing = new LazyMap<string, Error>();
-  readonly #loans = new LazyMap<string, Loan>();
-  readonly #inFlight = new LazySet<Promise<void>>();
-  readonly #timers = new LazySet<() => void>();
+  readonly #requests = new LazyMap<
+    string,
+    Pick<SnapshotRequest, "mustStay"> & { cancelTimer?: () => void }
+  >();
   /** The outcome of `beginAll`, until `all` has reported it. */
   #begun: Promise<string[]> | undefined;
   /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
@@ -99,7 +98,7 @@ export class ClosingMaps {
   }
 
   lacksSuccessor(open: ReadonlyMap<string, unknown>): boolean {
-    return [...open.keys(), ...this.#handing.keys()].some((name) => {
+    return [...open.keys(), ...this.#unowned.map(({ store }) => store)].some((name) => {
       const store = this.#ports.host.store(name);
       return (
         store === undefined || (store.hasContents && store.copies.custody.successor === undefined)
@@ -112,14 +111,14 @@ export class ClosingMaps {
    * transferred within `limitMs`. A map that is being closed reports its own failure.
    */
   async all(open: ReadonlyMap<string, unknown>, limitMs: number): Promise<string[]> {
-    const stores = [...open.keys(), ...this.#handing.keys()];
+    const stores = [...open.keys(), ...this.#unowned.map(({ store }) => store)];
     const begun = this.#begun;
     this.#begun = undefined;
+    const requests = this.#isNodeEnding ? [] : this.#requests;
     this.#isNodeEnding = true;
-    for (const [store, { mustStay }] of this.#loans) {
+    for (const [store, { mustStay }] of requests) {
       if (mustStay()) this.#ports.trouble(unclaimedVotesError(store));
     }
-    this.#loans.clear();
     const one = async (store: string): Promise<string[]> =>
       (await this.#handOver(store, limitMs, limitMs)) || !open.has(store) ? [] : [store];
     return [...new Set((await Promise.all([begun ?? [], ...stores.map(one)])).flat())];
@@ -136,68 +135,67 @@ export class ClosingMaps {
     const { snapshots } = this.#ports.host;
     if (keepSnapshot === false) snapshots?.discardLedger(store);
     const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
-    return this.#tracked(this.#close(store, remove(), isKept));
+    return this.#release(store, remove(), isKept);
   }
 
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
-  async start(): Promise<void> {
+  start(): void {
     const { host } = this.#ports;
     const { snapshots } = host;
     if (snapshots?.isExclusive !== true) return;
     host.command({ type: "saved", stores: undefined });
-    let stores = await snapshots.maps();
-    // The failure is reported, and other nodes do not wait for this store.
-    if (stores === undefined) host.command({ type: "saved", stores: [] });
-    while (stores === undefined && !this.#isFinished) {
-      await new Promise<void>((resolve) => this.#after(LIST_RETRY_MS, resolve));
-      stores = await snapshots.maps();
-    }
-    if (stores !== undefined) host.command({ type: "saved", stores });
+    snapshots.scan(
+      (stores) => host.command({ type: "saved", stores }),
+      // The failure is reported, and other nodes do not wait for this store.
+      () => host.command({ type: "saved", stores: [] }),
+    );
   }
 
   /**
    * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
    */
-  lend(store: string, loan: Loan): void {
-    const { onLoaded, mustStay, settle } = loan;
+  lend(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
     const { host } = this.#ports;
     const read = readStoreName(store);
-    if (this.#handing.has(store) || host.store(store) !== undefined) return;
+    if (this.#hosted.get(store) !== undefined) return;
     const withdraw = (): void => host.command({ type: "kept", store, isKept: false });
     if (read === undefined || this.#isNodeEnding) return withdraw();
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
-    this.#handing.set(store, closed);
-    this.#loans.set(store, loan);
-    const isLent = (): boolean => this.#handing.get(store) === closed;
-    const endLoan = (): void => {
-      if (!isLent()) return;
-      if (mustStay() && !this.#isNodeEnding) this.#after(LEND_MS, endLoan);
-      else void this.#tracked(this.#close(store, closed, true));
+    const serve = (): void => {
+      const request = this.#requests.get(store);
+      if (request === undefined) return;
+      request.cancelTimer = host.after(SERVE_MS, () => {
+        if (mustStay() && !this.#isNodeEnding) serve();
+        else void this.#release(store, closed, true);
+      });
     };
-    this.#hosted.open(read.name, read.kind, (error) => {
-      if (!isLent()) return settle(error);
+    const onReady = (error?: Error): void => {
+      if (this.#hosted.get(store)?.state.reference !== "peer") return settle(error);
       if (error === undefined) {
         onLoaded();
-        return this.#after(LEND_MS, endLoan);
+        return serve();
       }
-      this.#handing.delete(store);
       void this.drop(store, closed, true);
       withdraw();
-    });
+    };
+    this.#requests.set(store, { mustStay });
+    this.#hosted.open(read.name, read.kind, onReady, undefined, "peer");
   }
 
   /** Closes a store at once. */
   drop(store: string, closed: Error, isKept: boolean): Promise<void> {
-    this.#writes.spread();
-    this.#writes.abandon(store, closed);
-    this.#loans.delete(store);
+    this.#endWrites(store, closed);
+    this.#endRequest(store);
     return new Promise((resolve) => this.#hosted.close(store, isKept, resolve));
   }
 
-  /** A map is opened again. Returns whether its store is still there. */
-  cancel(store: string): boolean {
-    this.#loans.delete(store);
-    return this.#handing.delete(store);
+  /** A map is opened again. Returns whether its replica was draining or serving a peer, and now has this reference. */
+  cancel(store: string, reference: ReplicaReference): boolean {
+    const map = this.#hosted.get(store);
+    this.#endRequest(store);
+    if (map === undefined || !isUnowned(map) || map.state.phase === "failed") return false;
+    map.acquire(reference);
+    return true;
   }
 
   /** Call this when a store has been opened, or opened again. */
@@ -205,59 +203,50 @@ export class ClosingMaps {
     this.#setEnding(store, this.#isNodeEnding);
   }
 
-  /** The node stops, and the time for hand-overs is over. Resolves when the maps that were being closed are closed. */
-  async finish(): Promise<void> {
+  /** The node stops, and the time for hand-overs is over. `HostedMaps.end` waits for the replicas that are being closed. */
+  finish(): void {
     this.#isFinished = true;
-    for (const cancel of this.#timers) cancel();
-    for (const store of this.#handing.keys()) {
+    for (const { store } of this.#unowned) {
+      this.#endRequest(store);
       void this.#handOver(store, 0, 0);
-      this.#hosted.get(store)?.end();
     }
-    await Promise.all(this.#inFlight);
   }
 
-  /** A timer that `finish` cancels. */
-  #after(ms: number, callback: () => void): void {
-    const cancel = this.#ports.host.after(ms, () => {
-      this.#timers.delete(cancel);
-      callback();
-    });
-    this.#timers.add(cancel);
+  get #unowned(): HostedMap[] {
+    return this.#hosted.all.filter(isUnowned);
   }
 
-  #tracked(closing: Promise<void>): Promise<void> {
-    const done = closing.finally(() => this.#inFlight.delete(done));
-    this.#inFlight.add(done);
-    return done;
+  #endRequest(store: string): void {
+    this.#requests.get(store)?.cancelTimer?.();
+    this.#requests.delete(store);
   }
 
-  async #close(store: string, closed: Error, keepSnapshot: boolean | undefined): Promise<void> {
+  #endWrites(store: string, closed: Error): void {
+    this.#writes.spread();
+    this.#writes.abandon(store, closed);
+  }
+
+  #release(store: string, closed: Error, keepsSnapshot: boolean | undefined): Promise<void> {
     const { host, readiness, trouble } = this.#ports;
-    const map = this.#hosted.get(store);
-    const isPrivate = (): boolean =>
+    let discovery = readiness.successorSearch?.then(() => {
+      discovery = undefined;
+      this.#hosted.get(store)?.hurry();
+    });
+    const isAlone = (): boolean =>
       host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
-    const isReopened = (): boolean => this.#handing.get(store) !== closed;
-    this.#handing.set(store, closed);
-    if (readiness.successorSearch !== undefined) await readiness.successorSearch;
-    if (isReopened()) return;
-    // Only an open map can write its snapshot, which is the only place for the writes of a node that is alone.
-    if (isPrivate() && host.snapshots !== undefined && map?.isOpening === true) {
-      await new Promise<void>((resolve) => map.afterOpening(resolve));
-      if (isReopened()) return;
-    }
-    if (!isPrivate()) {
-      const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
-      const isSafe = await this.#handOver(store, silentMs, COPY_TIMEOUT_MS);
-      if (!isSafe) trouble(noSuccessorError(this.describe(store)));
-    }
-    // Once the store is dropped, it must close at once, because the program can open another with its name.
-    if (map !== undefined && host.store(store)?.loading.isStepping === true) {
-      await new Promise<void>((resolve) => map.afterLoad(resolve));
-    }
-    if (isReopened()) return;
-    this.#handing.delete(store);
-    const isKept = keepSnapshot ?? host.store(store)?.copies.custody.successor === undefined;
-    await this.drop(store, closed, isKept);
+    const drain: ReplicaDrain = {
+      peers: () => (discovery !== undefined ? "unknown" : isAlone() ? "none" : "possible"),
+      handOver: (done) => {
+        const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
+        void this.#handOver(store, silentMs, COPY_TIMEOUT_MS).then((isSafe) => {
+          if (!isSafe) trouble(noSuccessorError(this.describe(store)));
+          done();
+        });
+      },
+      closing: () => this.#endWrites(store, closed),
+    };
+    this.#endRequest(store);
+    return new Promise((resolve) => this.#hosted.release(store, keepsSnapshot, drain, resolve));
   }
 
   /** Resolves with `false` if the hand-over has failed, so that data may be lost. */
@@ -265,7 +254,7 @@ export class ClosingMaps {
     return new Promise((resolve) => {
       this.#slices.add(START_SHARE, () => {
         this.#writes.spread();
-        this.#setEnding(store, this.#isNodeEnding || this.#handing.has(store));
+        this.#setEnding(store, this.#isNodeEnding || isUnowned(this.#hosted.get(store)));
         this.#ports.host.command({ type: "handOver", store, silentMs, copyingMs }, (error) => {
           resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
         });
@@ -278,6 +267,13 @@ export class ClosingMaps {
     if (host.store(store)?.copies.isEnding !== !isEnding) return;
     host.command(mutationOf(host, store, { type: "ending", isEnding }));
   }
+}
+
+/** Whether a replica is open only for its hand-over, or for a peer. */
+function isUnowned(map: HostedMap | undefined): boolean {
+  if (map === undefined) return false;
+  const { use, reference } = map.state;
+  return use === "referenced" ? reference === "peer" : use !== "closing";
 }
 
 /** A deadline `ms` from now, on the timers of the maps' host. */

@@ -9,6 +9,7 @@ import type {
   KindNames,
   MapStore,
   NodeMapHost,
+  ReplicaReference,
 } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
 import type { ClosingMaps } from "./closing-maps.ts";
@@ -57,8 +58,8 @@ export class GossipBackend implements MapBackend {
 
   open(listener: BackendListener, _options: BackendOptions): void {
     this.#listener = listener;
-    if (!this.retainStore())
-      this.openStore((error) => this.#ports.storeOpened(this.storeName, error));
+    if (!this.retainStore("program"))
+      this.openStore("program", (error) => this.#ports.storeOpened(this.storeName, error));
     else if (!this.isLoading) this.storeOpened();
   }
 
@@ -99,13 +100,13 @@ export class GossipBackend implements MapBackend {
   }
 
   /** Keeps a store that is being closed or lent. Returns whether there is such a store. */
-  retainStore(): boolean {
-    return this.#ports.closing.cancel(this.storeName);
+  retainStore(reference: ReplicaReference): boolean {
+    return this.#ports.closing.cancel(this.storeName, reference);
   }
 
   /** Call `resumeSearch` when `maySearch` becomes true. */
-  openStore(onOpened: (error?: Error) => void, maySearch?: () => boolean): void {
-    this.#ports.hosted.open(this.#name, this.#kind, onOpened, maySearch);
+  openStore(reference: ReplicaReference, onOpened: (error?: Error) => void, maySearch?: () => boolean): void {
+    this.#ports.hosted.open(this.#name, this.#kind, onOpened, maySearch, reference);
   }
 
   resumeSearch(): void {

@@ -43,6 +43,7 @@ export interface MapBackend {
   readonly needsHandOver: boolean;
   /** `undefined` if the backend never migrates. */
   readonly isMigrating?: boolean;
+  readonly hasPolicy?: boolean;
   open(listener: BackendListener, options: BackendOptions): void;
   /**
    * The program opens the map again, possibly with further options.

@@ -10,8 +10,6 @@ import {
   HearsayError,
   Latch,
   LazyMap,
-  OUTAGE_MS,
-  SECOND_MS,
   Waiters,
   within,
 } from "../../core/kernel/index.ts";
@@ -25,7 +23,7 @@ import {
   KIND_NAMES,
   storeNameOf,
 } from "../../protocols/maps/replication/index.ts";
-import type { MapEvent, KindNames } from "../../protocols/maps/replication/index.ts";
+import type { MapEvent, KindNames, ReplicaEvent } from "../../protocols/maps/replication/index.ts";
 import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../runtime/subsystem.ts";
 import { noop } from "../noop.ts";
@@ -35,6 +33,7 @@ import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
 import type { DurablePorts } from "./durable-commands.ts";
 import { checkMapKey, checkMapValue } from "./entry-checks.ts";
+import { HeldMaps } from "./held-maps.ts";
 import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.ts";
 import { MapBackends } from "./map-backends.ts";
 import {
@@ -85,8 +84,6 @@ interface OpenMap {
   readonly shared: AnyShared;
   ready: Latch;
   backend: MapBackend;
-  /** Whether it is open only because of `holdAll`. Only such maps are evicted. */
-  isHeld: boolean;
 }
 
 /**
@@ -103,6 +100,7 @@ export class Maps implements Subsystem {
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #closing: ClosingMaps;
+  readonly #held: HeldMaps;
   readonly #reports: MapReports;
   readonly #backends: MapBackends;
   readonly #limits: CrdtLimits;
@@ -114,8 +112,6 @@ export class Maps implements Subsystem {
   readonly #open = new LazyMap<string, OpenMap>();
   /** Why nothing more can be opened: the node stops, or has stopped. */
   #ended: Error | undefined;
-  #cancelListing: (() => void) | undefined;
-  #cancelRetry: (() => void) | undefined;
 
   constructor(ports: MapsPorts) {
     const { host, options, rng, trouble, readiness } = ports;
@@ -131,6 +127,21 @@ export class Maps implements Subsystem {
     });
     this.#writes = new MapWrites(host, rng.below(TWO_32));
     this.#closing = new ClosingMaps(ports, this.#hosted, this.#writes);
+    this.#held = new HeldMaps({
+      host,
+      hosted: this.#hosted,
+      options,
+      heardOf: (store) => this.#heardOf(store),
+      isFull: () => this.#open.size >= MAX_MAPS,
+      isPinned: (store) => {
+        const { shared, backend } = this.#open.get(store) as OpenMap;
+        return shared.view().watchers > 0 || backend.hasPolicy === true;
+      },
+      drop: (store, keepsSnapshot) => {
+        const open = this.#open.get(store) as OpenMap;
+        open.backend.evict?.(() => this.#remove(open), keepsSnapshot);
+      },
+    });
     this.#reports = new MapReports(trouble, host.now, ports.snapshots);
     this.#limits = resolveCrdtLimits(options.config.limits);
     this.#backends = new MapBackends({
@@ -238,23 +249,28 @@ export class Maps implements Subsystem {
    */
   async has(name: string): Promise<boolean> {
     const store = await this.#find(name);
-    if (store !== undefined) this.#heardOf(store);
-    return store !== undefined || this.#named(name) !== undefined;
+    if (store === undefined) return this.#named(name) !== undefined;
+    this.#held.wanted(store);
+    this.#heardOf(store);
+    return true;
   }
 
   /** With `holdAll`, the node also opens the maps that have snapshots on this machine. */
   start(): void {
     this.#hosted.start();
     this.#backends.start();
-    void this.#closing.start();
+    this.#closing.start();
     this.#ports.readiness.ready({}).then(() => this.#hosted.joined(), noop);
-    if (this.#ports.options.holdAll) void this.#holdSnapshots();
+    this.#held.start();
   }
 
   /** Takes the events of maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
-    const event = given as MapEvent;
+    const event = given as MapEvent | ReplicaEvent;
     switch (event.type) {
+      case "replicaAction":
+        this.#ports.host.deliver(event);
+        return true;
       case "mapChanged":
         if (!this.#backends.intercept(event.map, event))
           this.#open.get(event.map)?.shared.deliver(event);
@@ -321,8 +337,8 @@ export class Maps implements Subsystem {
   /** Writes the last snapshots, before the node stops. No map can be opened afterwards. */
   async save(): Promise<void> {
     this.#ended ??= new HearsayError("ERR_STATE", "the node is stopping");
-    this.#stopHolding();
-    await this.#closing.finish();
+    this.#held.stop();
+    this.#closing.finish();
     await new Promise<void>((resolve) => this.#hosted.end(resolve));
     await this.snapshots?.close();
   }
@@ -345,7 +361,7 @@ export class Maps implements Subsystem {
     this.#backends.stop(error);
     this.#closed.reject(error);
     this.#listed.reject(error);
-    this.#stopHolding();
+    this.#held.stop();
   }
 
   /** Resolves with the maps whose writes have not committed in time, and the stores that were not handed over. */
@@ -382,7 +398,7 @@ export class Maps implements Subsystem {
   /** What a program asks for by this name: from now on it is no longer only held. */
   #used(name: string): OpenMap | undefined {
     const open = this.#named(name);
-    if (open !== undefined) open.isHeld = false;
+    if (open !== undefined) this.#held.used(open.store);
     return open;
   }
 
@@ -398,7 +414,7 @@ export class Maps implements Subsystem {
       const details = { expected: known.kind.label, received: kind.label };
       throw new HearsayError("ERR_KIND", message, details);
     }
-    if (!this.#makeRoom()) {
+    if (!this.#held.makeRoom()) {
       throw new HearsayError(
         "ERR_QUEUE_FULL",
         `${MAX_MAPS} maps, sets and counters are already open: close those that you no longer need`,
@@ -407,7 +423,7 @@ export class Maps implements Subsystem {
     const store = storeNameOf(kind, name);
     const shared = make(this.#portsOf(name, kind, () => open));
     const backend = this.#backends.create(name, kind, options);
-    const open: OpenMap = { kind, store, shared, ready: new Latch(), backend, isHeld: false };
+    const open: OpenMap = { kind, store, shared, ready: new Latch(), backend };
     this.#open.set(store, open);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
@@ -453,9 +469,10 @@ export class Maps implements Subsystem {
   /** A map that is open only because of `holdAll` follows the programs to their backend, whose migration it would block. */
   #adaptHeld(name: string, options: BackendOptions): void {
     const open = this.#open.get(name);
-    if (open?.isHeld !== true || this.#ended !== undefined) return;
+    if (open === undefined || !this.#held.has(name) || this.#ended !== undefined) return;
     const backend = this.#backends.replace(open.backend, options);
     if (backend === undefined) return;
+    this.#held.used(name, "migration");
     open.backend = backend;
     if (open.ready.isSettled) open.ready = new Latch();
     this.#openBackend(open, options);
@@ -466,7 +483,7 @@ export class Maps implements Subsystem {
     this.#open.delete(open.store);
     const closed = new HearsayError("ERR_STATE", `${JSON.stringify(open.shared.name)} was closed`);
     endMap(open, closed);
-    this.#retrySoon();
+    this.#held.closed(open.store);
     return closed;
   }
 
@@ -530,57 +547,12 @@ export class Maps implements Subsystem {
     const known = this.#named(name);
     if (known !== undefined && known.kind !== kind)
       this.#reports.kindDiffers(name, known.kind, kind);
-    if (known !== undefined || !this.#ports.options.holdAll) return;
-    if (!this.#makeRoom()) return this.#retrySoon();
-    if (kind.label === "set") this.set(name);
-    else if (kind.label === "counter") this.counter(name);
-    else this.map(name, this.#backends.announced(store) ?? { conflict: kind.label });
-    const open = this.#open.get(store);
-    if (open !== undefined) open.isHeld = true;
-  }
-
-  /** If necessary, evicts the held map that is idle for longest. Returns whether one more map can be opened. */
-  #makeRoom(): boolean {
-    if (this.#open.size < MAX_MAPS) return true;
-    const { host } = this.#ports;
-    const idleMs = ({ store }: OpenMap): number => {
-      const heardAt = host.store(store)?.heardAt ?? 0;
-      return heardAt === 0 ? Infinity : host.now() - heardAt;
-    };
-    const held = [...this.#open.values()].filter(
-      ({ isHeld, backend }) => isHeld && backend.evict !== undefined,
-    );
-    const [oldest] = held.sort((a, b) => idleMs(b) - idleMs(a));
-    if (oldest === undefined || idleMs(oldest) < OUTAGE_MS) return false;
-    oldest.backend.evict?.(() => this.#remove(oldest), true);
-    return true;
-  }
-
-  /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
-  #retrySoon(): void {
-    const { host, options } = this.#ports;
-    if (!options.holdAll || this.#ended !== undefined) return;
-    this.#cancelRetry ??= host.after(SECOND_MS, () => {
-      this.#cancelRetry = undefined;
-      for (const store of host.listedStores) {
-        this.#heardOf(store);
-        if (this.#cancelRetry !== undefined) return;
-      }
+    if (known !== undefined || this.#ended !== undefined) return;
+    this.#held.hold(store, () => {
+      if (kind.label === "set") this.set(name);
+      else if (kind.label === "counter") this.counter(name);
+      else this.map(name, this.#backends.announced(store) ?? { conflict: kind.label });
     });
-  }
-
-  async #holdSnapshots(): Promise<void> {
-    const { host, options, snapshots } = this.#ports;
-    if (snapshots === undefined) return;
-    const stores = await snapshots.maps();
-    for (const store of stores ?? []) this.#heardOf(store);
-    if (stores !== undefined || this.#ended !== undefined) return;
-    this.#cancelListing = host.after(options.snapshotEveryMs, () => void this.#holdSnapshots());
-  }
-
-  #stopHolding(): void {
-    this.#cancelListing?.();
-    this.#cancelRetry?.();
   }
 }
 

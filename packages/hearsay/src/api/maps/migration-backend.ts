@@ -85,7 +85,7 @@ export class MigrationBackend implements MapBackend {
     this.#listener = listener;
     this.#forwarding = undefined;
     this.configure(options);
-    if (this.#plain.retainStore()) this.#isPlainOpen = true;
+    if (this.#plain.retainStore("migration")) this.#isPlainOpen = true;
     this.database.open(listener);
     if (this.#state !== "new") return;
     this.#state = "open";
@@ -210,7 +210,7 @@ export class MigrationBackend implements MapBackend {
     if (!isOpen) this.#plain.closeStore(false);
     else if (!wasOpen) {
       const maySearch = (): boolean => this.#ports.commands.machine?.isSeeding(this.#map) !== true;
-      this.#plain.openStore((error) => this.storeOpened(error), maySearch);
+      this.#plain.openStore("migration", (error) => this.storeOpened(error), maySearch);
     } else if (!this.#plain.isLoading) this.storeOpened();
   }
 

@@ -20,6 +20,10 @@ export class QuorumBackend extends GossipBackend {
     this.#updates = updates;
   }
 
+  get hasPolicy(): boolean {
+    return this.#updates.hasPolicy(this.storeName);
+  }
+
   override open(listener: BackendListener, options: BackendOptions): void {
     this.#isOpen = true;
     this.#updates.opened(this.storeName, options.policy);
@@ -36,7 +40,7 @@ export class QuorumBackend extends GossipBackend {
   }
 
   override isLinearizable(): boolean {
-    return this.#updates.hasPolicy(this.storeName);
+    return this.hasPolicy;
   }
 
   override storeOpened(error?: Error): void {

@@ -1,19 +1,23 @@
 import { expect, test } from "vitest";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { ReplicaStorage } from "../storage/replica-storage.ts";
 import { Snapshots } from "./snapshots.ts";
 
 function snapshotsOf(maps: SnapshotStore["maps"]) {
   const troubles: string[] = [];
   const timers = new Set<() => void>();
   const snapshots = new Snapshots({
-    store: { maps } as SnapshotStore,
+    storage: new ReplicaStorage({ maps } as SnapshotStore, {
+      now: () => 0 as Instant,
+      wake: (_, callback) => {
+        timers.add(callback);
+        return () => void timers.delete(callback);
+      },
+    }),
     trouble: ({ message }) => troubles.push(message),
     wallMs: () => 0,
     crc32: undefined,
-    after: (_, callback) => {
-      timers.add(callback);
-      return () => void timers.delete(callback);
-    },
     nextTurn: queueMicrotask,
   });
   return { snapshots, troubles, timers };

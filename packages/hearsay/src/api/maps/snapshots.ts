@@ -18,14 +18,14 @@ import type {
   MapStore,
   SavedContents,
   SnapshotRead,
-  SnapshotStore,
 } from "../../protocols/maps/replication/index.ts";
+import type { ReplicaStorage } from "../storage/replica-storage.ts";
 import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import type { DecodedSnapshot } from "./snapshot-decoder.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
 export interface SnapshotsPorts {
-  readonly store: SnapshotStore;
+  readonly storage: ReplicaStorage;
   readonly trouble: (error: HearsayError) => void;
   readonly wallMs: () => number;
   readonly crc32: Crc32 | undefined;
@@ -34,14 +34,9 @@ export interface SnapshotsPorts {
     isKept(map: string): boolean;
     discard(map: string): void;
   };
-  /** Starts a timer, and returns the function that cancels it. @default reads have no time limit */
-  readonly after?: (ms: number, callback: () => void) => () => void;
   /** Calls back in a later event-loop iteration. */
   readonly nextTurn: (callback: () => void) => void;
 }
-
-/** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
-const READ_TIMEOUT_MS = 10_000;
 
 /** Counters of a node's snapshots since the node was created. */
 export interface SnapshotStats {
@@ -64,23 +59,16 @@ export class Snapshots implements MapSnapshots {
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
   readonly #writer: SnapshotWriter;
-  /** By map: reads that have timed out. The next attempt waits for the same read, so a slow store succeeds in the end. */
-  readonly #lateReads = new Map<string, Promise<Uint8Array | undefined>>();
-  /** A listing that has timed out. The next attempt waits for the same call. */
-  #lateListing: ReturnType<SnapshotStore["maps"]> | undefined;
-  /** By map: the write or deletion in progress. A map that is opened again reads its result. */
-  readonly #changing = new Map<string, Promise<void>>();
-  /** Each ends the wait for a call of the store. */
-  readonly #calls = new Set<(error: Error) => void>();
-  #isClosed = false;
+  readonly #storage: ReplicaStorage;
   #written = 0;
   #failures = 0;
   #damaged = 0;
 
   constructor(ports: SnapshotsPorts) {
     this.#ports = ports;
+    this.#storage = ports.storage;
     this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn);
-    this.#writer = new SnapshotWriter(ports.store, ports.crc32);
+    this.#writer = new SnapshotWriter(ports.storage.store, ports.crc32);
   }
 
   get stats(): SnapshotStats {
@@ -95,27 +83,38 @@ export class Snapshots implements MapSnapshots {
 
   /** Whether no other node uses these snapshots. */
   get isExclusive(): boolean {
-    return this.#ports.store.isExclusive === true;
+    return this.#storage.store.isExclusive === true;
   }
 
   /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
   async maps(): Promise<readonly string[] | undefined> {
     try {
-      const listing = this.#lateListing ?? this.#ports.store.maps();
-      this.#lateListing = undefined;
-      const maps = await this.#inTime(listing, () => (this.#lateListing = listing));
+      const maps = await this.#storage.list();
       this.#troubles.delete(ALL);
       return maps;
     } catch (error) {
-      // The listing is retried often, and a store's errors may differ each time.
-      if (!this.#isClosed && !this.#troubles.has(ALL)) this.#failed(ALL, "read", error);
+      this.#listingFailed(error);
       return undefined;
     }
   }
 
+  /** Follows the startup scan: see `ReplicaStorage.scan`. */
+  scan(listed: (maps: readonly string[]) => void, failed?: () => void): void {
+    this.#storage.scan(
+      (maps) => {
+        this.#troubles.delete(ALL);
+        listed(maps);
+      },
+      (error) => {
+        this.#listingFailed(error);
+        failed?.();
+      },
+    );
+  }
+
   /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
   isNeeded(map: string): boolean {
-    return this.#ports.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
+    return this.#storage.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
   }
 
   /** The snapshot of a closing map will be deleted, so its ledger must go too. */
@@ -125,10 +124,8 @@ export class Snapshots implements MapSnapshots {
 
   /** The node has written its last snapshot. */
   async close(): Promise<void> {
-    this.#isClosed = true;
-    for (const giveUp of this.#calls) giveUp(new Error("the node has stopped"));
     try {
-      await this.#ports.store.close?.();
+      await this.#storage.close();
     } catch (error) {
       this.#report("the snapshot store cannot be closed", error);
     }
@@ -150,25 +147,23 @@ export class Snapshots implements MapSnapshots {
   }
 
   write(store: MapStore, done: (isWritten: boolean) => void): void {
-    this.#change(store.name, this.#write(store).then(done));
+    void this.#storage.inOrder(store.name, () => this.#write(store).then(done));
   }
 
   delete(store: MapStore, done: () => void): void {
-    this.#change(store.name, this.#delete(store.name).then(done));
+    void this.#storage.inOrder(store.name, () => this.#delete(store.name).then(done));
   }
 
-  #change(map: string, change: Promise<void>): void {
-    const over = change.finally(() => {
-      if (this.#changing.get(map) === over) this.#changing.delete(map);
-    });
-    this.#changing.set(map, over);
+  /** The listing is retried often, and a store's errors may differ each time. */
+  #listingFailed(error: unknown): void {
+    if (!this.#storage.isStopped && !this.#troubles.has(ALL)) this.#failed(ALL, "read", error);
   }
 
   /** Never rejects. */
   async #delete(map: string): Promise<void> {
     this.#troubles.delete(map);
     try {
-      await this.#ports.store.delete?.(map);
+      await this.#storage.store.delete?.(map);
     } catch (error) {
       this.#failures++;
       this.#report(`the snapshot of map ${map}, which is closed, cannot be deleted`, error);
@@ -180,8 +175,7 @@ export class Snapshots implements MapSnapshots {
     const map = store.name;
     let bytes: Uint8Array | undefined;
     try {
-      while (this.#changing.has(map)) await this.#inTime(this.#changing.get(map));
-      bytes = await this.#readBytes(map);
+      bytes = await this.#storage.read(map);
     } catch (error) {
       this.#failed(map, "read", error);
       return "unreadable";
@@ -207,35 +201,10 @@ export class Snapshots implements MapSnapshots {
     return contentsOf(older, snapshot);
   }
 
-  #readBytes(map: string): Promise<Uint8Array | undefined> {
-    const read = this.#lateReads.get(map) ?? this.#ports.store.read(map);
-    this.#lateReads.delete(map);
-    return this.#inTime(read, () => this.#lateReads.set(map, read));
-  }
-
-  #inTime<T>(call: T | Promise<T>, onLate?: () => void): Promise<T> {
-    return new Promise((resolve, reject) => {
-      const cancel = this.#ports.after?.(READ_TIMEOUT_MS, () => {
-        onLate?.();
-        giveUp(new Error(`the store has not answered within ${READ_TIMEOUT_MS} ms`));
-      });
-      const end = (): void => {
-        cancel?.();
-        this.#calls.delete(giveUp);
-      };
-      const giveUp = (error: Error): void => {
-        end();
-        reject(error);
-      };
-      this.#calls.add(giveUp);
-      void Promise.resolve(call).then(resolve, reject).then(end);
-    });
-  }
-
   /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
   async #previous(store: MapStore): Promise<DecodedSnapshot | undefined> {
     try {
-      const bytes = await this.#inTime(this.#ports.store.readPrevious?.(store.name));
+      const bytes = await this.#storage.inTime(this.#storage.store.readPrevious?.(store.name));
       if (bytes === undefined) return undefined;
       const snapshot = await this.#decoder.decode(store, bytes);
       return (snapshot.head?.of ?? store.name) === store.name ? snapshot : undefined;
@@ -275,7 +244,7 @@ export class Snapshots implements MapSnapshots {
     this.#damaged++;
     let kept = "";
     try {
-      const where = await this.#inTime(this.#ports.store.setAside?.(map));
+      const where = await this.#storage.inTime(this.#storage.store.setAside?.(map));
       if (where !== undefined) kept = `; it is kept at ${where}`;
     } catch {
       // The damage is reported, and the next snapshot replaces the file.

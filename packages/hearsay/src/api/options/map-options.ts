@@ -34,10 +34,18 @@ export interface MapsOptions {
   readonly snapshotEveryMs?: number;
   /**
    * Whether this node opens every map that another node has open, and so becomes a replica of all
-   * maps.
+   * maps. Such a replica is removed when the map has been empty, and open in no program, for
+   * `forgetAfterMs`.
    * @default false
    */
   readonly holdAll?: boolean;
+  /**
+   * Whether empty maps that this program has opened are removed like those of `holdAll`, unless they
+   * have a watcher or a policy. It suits a server that calls `node.map` for each request, because
+   * each call restarts the wait.
+   * @default false
+   */
+  readonly closeUnused?: boolean;
   /**
    * Bytes of memory that all maps, sets and counters of this node may use. At the limit, local
    * writes that need more memory reject with `ERR_QUEUE_FULL`. Writes from other nodes and
@@ -74,6 +82,7 @@ export interface ResolvedMaps {
   readonly snapshots: string | SnapshotStore | undefined;
   readonly snapshotEveryMs: number;
   readonly holdAll: boolean;
+  readonly closeUnused?: boolean;
 }
 
 /** Room for one small row, as `row-weights.ts` counts it. */
@@ -99,6 +108,7 @@ export const MAPS_OPTIONS: OptionTable<CheckedMaps> = optionTable<CheckedMaps>(
     // A crash of all nodes loses the writes of this time.
     snapshotEveryMs: option.integer(10, HOUR_MS, 5 * SECOND_MS),
     holdAll: option.boolean(false),
+    closeUnused: option.boolean(false),
     maxBytes: option.integer(MIN_BYTES, Number.MAX_SAFE_INTEGER, undefined),
     maxMapBytes: option.integer(MIN_BYTES, Number.MAX_SAFE_INTEGER, undefined),
     limits: checkedBy(resolveCrdtLimits),
@@ -117,7 +127,7 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
   if (typeof maps !== "object" || maps === null) {
     throw optionError("maps", "an object, or false for none", maps);
   }
-  const { snapshots, snapshotEveryMs, holdAll, maxBytes, maxMapBytes, ...rest } =
+  const { snapshots, snapshotEveryMs, holdAll, closeUnused, maxBytes, maxMapBytes, ...rest } =
     MAPS_OPTIONS.resolve(maps);
   const { limits, antiEntropy } = rest;
   const resolved = resolveAntiEntropyConfig(antiEntropy);
@@ -133,7 +143,7 @@ export function resolveMaps(maps: MapsOptions | false): ResolvedMaps | undefined
     ...(maxBytes !== undefined && { maxBytes }),
     ...(maxMapBytes !== undefined && { maxMapBytes }),
   };
-  return { config, snapshots, snapshotEveryMs, holdAll };
+  return { config, snapshots, snapshotEveryMs, holdAll, closeUnused };
 }
 
 /** Fills in the default of `maxBytes`. With the writes of other nodes, maps then take up to half of the heap. */

@@ -5,6 +5,7 @@
 import type { Averaging } from "../../protocols/state/aggregation/index.ts";
 import type { AgreementProtocol } from "../../protocols/locks/agreement/index.ts";
 import type { AntiEntropy } from "../../protocols/maps/anti-entropy/index.ts";
+import type { ReplicaProtocol } from "../../protocols/maps/replication/index.ts";
 import type { DurableProtocol } from "../../protocols/maps/durable/index.ts";
 import type { Channels } from "../../protocols/messages/channels/index.ts";
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
@@ -60,6 +61,8 @@ export interface RunningNode {
   readonly averaging: Averaging | undefined;
   readonly exchange: ThreeWayExchange | undefined;
   readonly antiEntropy: AntiEntropy | undefined;
+  /** @internal */
+  readonly replicas?: ReplicaProtocol | undefined;
   readonly durable: DurableProtocol | undefined;
   readonly requests: Requests | undefined;
   readonly channels: Channels;

@@ -5,10 +5,11 @@
 import { later } from "../../core/kernel/index.ts";
 import { MAP_RING_PREFIX } from "../../protocols/locks/agreement/index.ts";
 import { NodeMapHost } from "../../protocols/maps/replication/index.ts";
-import type { MapNode, SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { MapNode } from "../../protocols/maps/replication/index.ts";
 import type { Ports } from "../host/clock.ts";
 import { Snapshots } from "../maps/snapshots.ts";
 import type { SubsystemHost } from "../runtime/subsystem-host.ts";
+import type { ReplicaStorage } from "../storage/replica-storage.ts";
 
 const TENANT = "antiEntropy";
 
@@ -16,7 +17,7 @@ export function makeMapHost(
   host: SubsystemHost,
   { clock, crc32 }: Ports,
   hasSeeds: boolean,
-  store: SnapshotStore | undefined,
+  storage: ReplicaStorage | undefined,
 ): NodeMapHost<Snapshots> {
   // For platforms that only know the second of their boot.
   const wallOrigin = 1000 * clock.epochSeconds() - clock.now();
@@ -27,8 +28,14 @@ export function makeMapHost(
     after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
     nextTurn: (callback) => clock.afterIo(callback, () => 0),
     machine: () => host.running?.antiEntropy,
+    directory: () => host.running?.directory,
     send: (command) => host.running?.driver.command(TENANT, command),
     ask: (command, done) => host.ask(TENANT, command, done),
+    sendLifecycle: (command) => {
+      const { driver, replicas } = host.running ?? {};
+      if (replicas !== undefined) driver?.command(replicas.name, command);
+      return replicas;
+    },
     isAlone: () => {
       const membership = host.running?.membership;
       // The count first: the list copies each member.
@@ -49,14 +56,13 @@ export function makeMapHost(
   };
   return new NodeMapHost(
     node,
-    store &&
+    storage &&
       new Snapshots({
-        store,
+        storage,
         trouble,
         crc32,
         wallMs,
         ledgers,
-        after: node.after,
         nextTurn: node.nextTurn,
       }),
   );

@@ -5,7 +5,7 @@
  */
 import { timingOf } from "../../protocols/locks/agreement/index.ts";
 import { resolveMembershipConfig } from "../../protocols/membership/swim/index.ts";
-import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import type { ReplicaStorage } from "../storage/replica-storage.ts";
 import { Groups } from "../coordination/agreement/groups.ts";
 import type { Ports } from "../host/clock.ts";
 import { Halts } from "../coordination/rings/halts.ts";
@@ -35,7 +35,7 @@ export function makeOwnership(
   { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
   { clock, rng }: Ports,
   host: SubsystemHost,
-  store: SnapshotStore | undefined,
+  storage: ReplicaStorage | undefined,
   requests: () => NodeRequests | undefined,
 ): Ownership {
   const membership = resolveMembershipConfig(asked);
@@ -56,7 +56,7 @@ export function makeOwnership(
       groups.refresh();
     },
   });
-  const groups: Groups = new Groups(host, clock, readiness, store, leaseMs);
+  const groups: Groups = new Groups(host, clock, readiness, storage, leaseMs);
   const halted = (): void => halts.answer();
   const rings: Rings = new Rings({
     self: name,

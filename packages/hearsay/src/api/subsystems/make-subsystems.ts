@@ -3,7 +3,7 @@
  * @module
  */
 import { areSerfs } from "../../protocols/membership/swim/index.ts";
-import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
+import { ReplicaStorage } from "../storage/replica-storage.ts";
 import type { Requests } from "../../protocols/messages/requests/index.ts";
 import type { ThreeWayExchange } from "../../protocols/state/scuttlebutt/index.ts";
 import type { Groups } from "../coordination/agreement/groups.ts";
@@ -64,10 +64,10 @@ export function makeSubsystems(
   const { topics, aggregates, state, maps, requests } = options;
   const place = maps?.snapshots;
   const given = typeof place === "string" ? ports.snapshots?.(place) : place;
-  const store = given && detachedStore(given, host.calls);
-  const ownership = makeOwnership(options, ports, host, store, () => nodeRequests);
+  const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
+  const ownership = makeOwnership(options, ports, host, storage, () => nodeRequests);
   const { rings, readiness } = ownership;
-  const sharedMaps = maps && makeMaps(options, maps, store, ports, host, undecodable, readiness);
+  const sharedMaps = maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({ host, clock: ports.clock, readiness });
@@ -156,13 +156,13 @@ function makeState(
 function makeMaps(
   { eventBuffer, seeds, discovery, database }: SubsystemOptions,
   options: ResolvedMaps,
-  store: SnapshotStore | undefined,
+  storage: ReplicaStorage | undefined,
   ports: Ports,
   host: SubsystemHost,
   undecodable: Undecodable,
   readiness: Readiness,
 ): Maps {
-  const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, store);
+  const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, storage);
   return new Maps({
     calls: host.calls,
     options: withinHeap(options, ports.heapBytes),

@@ -211,6 +211,7 @@ function report(
   }
 }
 
+/** The kinds whose changes tenants follow. */
 const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood", "durable"];
 
 /** The names of all kinds share one table. */

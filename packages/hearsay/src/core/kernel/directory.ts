@@ -13,9 +13,10 @@ import type { PeerId } from "./ids.ts";
 /**
  * Each kind has its own namespace. A node that floods declares the empty name of the kind `flood`.
  * 0.3 nodes store and forward the keys of `flood` and `durable`, and otherwise ignore them.
+ * So do nodes up to 0.4.1 with `idle`, which marks an open store as empty and unused.
  * @internal
  */
-export type DirectoryKind = "topic" | "store" | "flood" | "durable";
+export type DirectoryKind = "topic" | "store" | "flood" | "durable" | "idle";
 
 /** The zones and ring positions of members, relative to this node. @internal */
 export interface MemberPlaces {

@@ -208,7 +208,7 @@ test("a store that is slower than the timeout is reported, and is listed in the 
     async (cluster, troubles) => {
       await cluster.sleep("30s");
       expect(troubles.join("\n")).toMatch(/snapshots of maps cannot be read/u);
-      expect(troubles.join("\n")).toMatch(/vote file has not been read within 10000 ms/u);
+      expect(troubles.join("\n")).toMatch(/vote file cannot be read .* within 10000 ms/u);
       expect(troubles).toHaveLength(4);
       expect(cluster.node("a").stats().snapshots.failing).toBe(0);
     },

@@ -15,7 +15,7 @@ import {
 import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
 import type { NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../../protocols/membership/swim/index.ts";
-import type { SnapshotStore } from "../../../protocols/maps/replication/index.ts";
+import type { ReplicaStorage } from "../../storage/replica-storage.ts";
 import type { Subsystem } from "../../runtime/subsystem.ts";
 import type { SubsystemHost } from "../../runtime/subsystem-host.ts";
 import type { Clock } from "../../host/clock.ts";
@@ -81,13 +81,13 @@ export class Groups implements Subsystem {
     host: SubsystemHost,
     clock: Clock,
     readiness: Readiness,
-    store: SnapshotStore | undefined,
+    storage: ReplicaStorage | undefined,
     leaseMs: number,
   ) {
     this.host = host;
     this.clock = clock;
     this.readiness = readiness;
-    this.#files = new VoterFiles(store, clock, (error) => host.trouble(error));
+    this.#files = new VoterFiles(storage, (error) => host.trouble(error));
     this.#leaseMs = leaseMs;
   }
 
@@ -266,7 +266,7 @@ export class Groups implements Subsystem {
   /** Tells the machine of the vote files of maps, which count also while a map is not open. */
   #readVotes(): void {
     this.command({ type: "readingVotes", isReading: true });
-    void this.#files.readAll(
+    this.#files.readAll(
       (ring, bytes) => {
         if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
       },

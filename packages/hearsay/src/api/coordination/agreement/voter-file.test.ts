@@ -3,6 +3,7 @@ import { expect, test, vi } from "vitest";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../protocols/maps/replication/index.ts";
 import type { Clock } from "../../host/clock.ts";
+import { ReplicaStorage } from "../../storage/replica-storage.ts";
 import { VoterFile, VoterFiles } from "./voter-file.ts";
 
 test("an unreadable file is reported once, and read again every second until it works", async () => {
@@ -21,8 +22,10 @@ test("an unreadable file is reported once, and read again every second until it 
   const open = (): VoterFile =>
     new VoterFile(
       "jobs",
-      { read, write } as unknown as SnapshotStore,
-      { now: () => now, wake } as Clock,
+      new ReplicaStorage(
+        { read, write } as unknown as SnapshotStore,
+        { now: () => now, wake } as Clock,
+      ),
       ({ message }) => troubles.push(message),
     );
   const state = Uint8Array.of(1, 2, 3);
@@ -46,14 +49,18 @@ async function readAllWith(fault: () => Promise<never>) {
   };
   const troubles: string[] = [];
   const files = new VoterFiles(
-    { read, maps: async () => ["~ring~a", "~ring~b", "map"] } as unknown as SnapshotStore,
-    { now: () => 0, wake } as Clock,
+    new ReplicaStorage(
+      { read, maps: async () => ["~ring~a", "~ring~b", "map"] } as unknown as SnapshotStore,
+      { now: () => 0, wake } as Clock,
+    ),
     ({ message }) => troubles.push(message),
   );
   const onKnown = vi.fn<() => void>();
-  void files.readAll(() => {}, onKnown);
+  files.readAll(() => {}, onKnown);
   await nextIteration();
+  let rounds = 0;
   for (const timer of timers) {
+    if (++rounds > 6) break;
     timers.delete(timer);
     timer();
     await nextIteration();
@@ -71,5 +78,5 @@ test("at the start, a read that fails is reported once, and repeated", async () 
 test("at the start, a read that hangs is reported once, and not repeated", async () => {
   const { troubles, reads } = await readAllWith(() => new Promise(() => {}));
   expect(reads).toEqual(["~ring~a", "~ring~b"]);
-  expect(troubles).toEqual([expect.stringContaining("has not been read within")]);
+  expect(troubles).toEqual([expect.stringContaining("has not answered within")]);
 });

@@ -7,9 +7,9 @@
  * @module
  */
 import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";
-import { describeThrown, HearsayError, later, LazySet } from "../../../core/kernel/index.ts";
+import { describeThrown, HearsayError } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../protocols/maps/replication/index.ts";
-import type { Clock } from "../../host/clock.ts";
+import type { ReplicaStorage } from "../../storage/replica-storage.ts";
 import { storedRingName } from "../../../protocols/locks/agreement/index.ts";
 import { noop } from "../../noop.ts";
 
@@ -23,50 +23,38 @@ export interface WriteOutcomes {
 
 const FILE_PREFIX = "~ring~";
 const CHECKSUM_BYTES = 4;
-/** Soon, because the node does not vote meanwhile. */
-const RETRY_MS = 1000;
-/** As long as the read of a snapshot may take. */
-const SLOW_READ_MS = 10_000;
 
 const BLOCKS = "Until it is read, no node can start a new map with a policy";
 
 /** Decides whether the votes of a node go into its snapshot store. */
 export class VoterFiles {
-  readonly #store: SnapshotStore | undefined;
-  readonly #clock: Clock;
+  readonly #storage: ReplicaStorage | undefined;
   readonly #trouble: (error: Error) => void;
-  /** The files that `readAll` has read. */
-  readonly #read = new LazySet<string>();
   #hasFailed = false;
   #hasReported = false;
-  #isOver = false;
-  #cancel: () => void = noop;
 
-  constructor(store: SnapshotStore | undefined, clock: Clock, trouble: (error: Error) => void) {
-    this.#store = store;
-    this.#clock = clock;
+  constructor(storage: ReplicaStorage | undefined, trouble: (error: Error) => void) {
+    this.#storage = storage;
     this.#trouble = trouble;
   }
 
   /** Whether the node has, or may have had, its votes in its store. */
   get areUsed(): boolean {
-    return this.#store?.isExclusive === true;
+    return this.#storage?.store.isExclusive === true;
   }
 
   /**
    * Reads all vote files, and retries until that succeeds or until `end`.
    * @param onKnown called when no unread votes are this node's: all files are read, or another process has the directory
    */
-  async readAll(
-    found: (ring: string, state: Uint8Array) => void,
-    onKnown: () => void,
-  ): Promise<void> {
-    const store = this.#store;
-    if (store === undefined) return;
+  readAll(found: (ring: string, state: Uint8Array) => void, onKnown: () => void): void {
+    const storage = this.#storage;
+    if (storage === undefined) return;
     const read = async (name: string): Promise<void> => {
-      if (this.#read.has(name)) return;
-      const bytes = await readLatest(store, name);
-      this.#read.add(name);
+      const bytes = await storage.retry(
+        () => storage.read(name, () => readLatest(storage.store, name)),
+        (error) => this.#reportFailure(error),
+      );
       if (bytes === undefined) return;
       const state = intactStateOf(bytes);
       const ring = state && storedRingName(state);
@@ -76,40 +64,28 @@ export class VoterFiles {
         );
       else if (ring !== undefined) found(ring, state);
     };
-    // The listing of snapshots fails too, and reports that.
-    const names = await (async () => store.maps())().catch((error: unknown) => {
-      if (isTaken(error)) onKnown();
-    });
-    const files = names?.filter((name) => name.startsWith(FILE_PREFIX)) ?? [];
-    // A read that hangs is not repeated, because each may occupy a thread of the process.
-    this.#after(SLOW_READ_MS, () => {
-      const what = `a vote file has not been read within ${SLOW_READ_MS} ms. Check the disk`;
-      this.#reportFailure(`${what}. ${BLOCKS}`);
-    });
-    const reads = await Promise.allSettled(files.map(read));
-    this.#cancel();
-    const failed = reads.find((outcome) => outcome.status === "rejected");
-    if (failed !== undefined) {
-      const why = describeThrown(failed.reason).message;
-      this.#reportFailure(
-        `a vote file cannot be read (${why}). The node retries every second. ${BLOCKS}`,
-        failed.reason,
-      );
-    }
-    if (names !== undefined && failed === undefined) onKnown();
-    else this.#after(RETRY_MS, () => void this.readAll(found, onKnown));
+    storage.scan(
+      (names) => {
+        const files = names.filter((name) => name.startsWith(FILE_PREFIX));
+        void Promise.all(files.map(read)).then(onKnown);
+      },
+      // `Snapshots` reports the failure.
+      (error) => {
+        if (isTaken(error)) onKnown();
+      },
+    );
   }
 
   end(): void {
-    this.#isOver = true;
-    this.#cancel();
+    this.#storage?.stop();
   }
 
   /** `undefined` if the votes stay in memory. */
   open(ring: string): VoterFile | undefined {
-    const store = this.#store;
-    if (store?.isExclusive === true) return new VoterFile(ring, store, this.#clock, this.#trouble);
-    if (store === undefined || store.isExclusive === false || this.#hasReported) return undefined;
+    const storage = this.#storage;
+    if (storage?.store.isExclusive === true) return new VoterFile(ring, storage, this.#trouble);
+    if (storage === undefined || storage.store.isExclusive === false || this.#hasReported)
+      return undefined;
     this.#hasReported = true;
     const message = `this node keeps its votes in ring ${ring} and all other rings in memory, because other nodes may share its snapshot store. A crash of most nodes can then lose the latest updates. Give the store the property isExclusive: true if only this node uses it, or false if it is shared`;
     const error = new HearsayError("ERR_SNAPSHOT", message, { option: "maps.snapshots" });
@@ -117,17 +93,14 @@ export class VoterFiles {
     return undefined;
   }
 
-  #after(ms: number, callback: () => void): void {
-    if (!this.#isOver) this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), callback);
-  }
-
-  #reportFailure(message: string, cause?: unknown): void {
+  #reportFailure(cause: unknown): void {
+    const message = `a vote file cannot be read (${describeThrown(cause).message}). Check the disk. The node retries every second. ${BLOCKS}`;
     if (!this.#hasFailed) this.#report(message, cause);
     this.#hasFailed = true;
   }
 
   #report(message: string, cause?: unknown): void {
-    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+    this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
   }
 }
 
@@ -135,28 +108,26 @@ export class VoterFile {
   readonly #ring: string;
   readonly #name: string;
   readonly #store: SnapshotStore;
-  readonly #clock: Clock;
+  readonly #storage: ReplicaStorage;
   readonly #trouble: (error: Error) => void;
   /** The state that this process has last read or written; `undefined` until the file could be read. */
   #known: { readonly state: Uint8Array | undefined } | undefined;
   /** The state of the latest write, which may have reached the file although it has failed. */
   #attempted: Uint8Array | undefined;
-  /** Accesses run one after the other. */
-  #queue: Promise<unknown> = Promise.resolve();
   #writes = 0;
   #isFailing = false;
   #isTaken = false;
   #isOver = false;
   #cancel: () => void = noop;
 
-  constructor(ring: string, store: SnapshotStore, clock: Clock, trouble: (error: Error) => void) {
+  constructor(ring: string, storage: ReplicaStorage, trouble: (error: Error) => void) {
     this.#ring = ring;
     // A ring's name can be too long for a file's. The state has it whole, and is not used for another ring.
     const name = encodeUtf8(ring);
     const hashes = [name, name.toReversed()].map((bytes) => checksumOf(bytes).toString(16));
     this.#name = `${FILE_PREFIX}${hashes.join("-")}`;
-    this.#store = store;
-    this.#clock = clock;
+    this.#store = storage.store;
+    this.#storage = storage;
     this.#trouble = trouble;
   }
 
@@ -178,7 +149,7 @@ export class VoterFile {
     const state = await this.read();
     if (this.#known !== undefined || this.#isTaken || this.#isOver) return state;
     await new Promise<void>((resolve) => {
-      this.#cancel = this.#clock.wake(later(this.#clock.now(), RETRY_MS), resolve);
+      this.#cancel = this.#storage.retryLater(resolve);
     });
     return this.readPatiently();
   }
@@ -203,8 +174,7 @@ export class VoterFile {
       if (this.#isOver || number !== this.#writes) return;
       if (outcome === "saved") return outcomes.saved();
       if (outcome !== "failed") return outcomes.found(outcome);
-      const retryAt = later(this.#clock.now(), RETRY_MS);
-      this.#cancel = this.#clock.wake(retryAt, () => this.write(state, outcomes));
+      this.#cancel = this.#storage.retryLater(() => this.write(state, outcomes));
       outcomes.failed();
     });
   }
@@ -216,9 +186,7 @@ export class VoterFile {
 
   /** `access` never rejects. */
   #enqueue<T>(access: () => Promise<T>): Promise<T> {
-    const done = this.#queue.then(access);
-    this.#queue = done;
-    return done;
+    return this.#storage.inOrder(this.#name, access);
   }
 
   /** Returns the state of an earlier process, if it finds one. */

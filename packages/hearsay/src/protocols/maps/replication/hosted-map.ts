@@ -1,24 +1,19 @@
 /**
- * How a node opens a map, and when the map is ready.
- *
- *     open ──▶ read the snapshot ──▶ load ──▶ the node has joined ──▶ search ──▶ take up ──▶ ready
- *
- * A map that is closed before its search has ended is _abandoned_: its snapshot is still written, but it never becomes ready.
- *
- * The machine searches for another replica: see `protocols/maps/anti-entropy/searches.ts`.
- *
- * The store takes up its snapshot after a first comparison: it then knows what others have deleted, and deleted keys
- * stay deleted.
+ * Connects the state machine of one replica (replica.ts) to its host: calls become inputs, and actions become commands and disk calls.
  * @module
  */
-import { HearsayError, later, NEVER } from "../../../core/kernel/index.ts";
+import { assertNever, HearsayError, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { storeNameOf } from "./kinds/names.ts";
 import type { KindNames } from "./kinds/map-kind.ts";
-import type { MapMutation } from "./map-events.ts";
+import type { MapMutation, SavedContents } from "./map-events.ts";
 import { mutationOf } from "./map-host.ts";
-import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
+import type { MapCommand, MapHost, RecordedReplica } from "./map-host.ts";
 import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+import { isReplicaDetached, isReplicaOpening, newReplicaState } from "./replica.ts";
+import { replicaSaveAt, stepReplica } from "./replica.ts";
+import type { ReplicaAction, ReplicaFacts, ReplicaInput } from "./replica.ts";
+import type { ReplicaReference, ReplicaState } from "./replica.ts";
 
 /**
  * Time until the first check whether a map is ready. Events of the machine cause earlier checks.
@@ -26,8 +21,6 @@ import type { MapStore, MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 export const ASK_MS = 200;
 /** The pause between checks grows to one round. Events end it sooner. */
 const LONGEST_PAUSE_MS = 1000;
-/** Without a search, how long a snapshot waits for a first comparison. Three rounds. */
-const SNAPSHOT_WAIT_MS = 3000;
 
 /** @internal */
 export interface HostedMapOptions {
@@ -46,6 +39,14 @@ export interface HostedMapOptions {
   readonly hasUnreached?: () => boolean;
 }
 
+/** How a released replica transfers its contents. @internal */
+export interface ReplicaDrain {
+  peers(): ReplicaFacts["peers"];
+  handOver(done: () => void): void;
+  /** The store is about to close. */
+  closing(): void;
+}
+
 export class HostedMap {
   readonly kind: KindNames;
   /** Its name in the cluster. */
@@ -54,22 +55,17 @@ export class HostedMap {
   readonly #host: MapHost;
   readonly #options: HostedMapOptions;
   readonly #onReady: (error?: Error) => void;
-  #state: "new" | "opening" | "open" | "failed" = "new";
-  #isEnding = false;
-  #isAbandoned = false;
-  /** Ends the pause between two checks. */
-  #hurry: (() => void) | undefined;
-  /** Changes of the store that its snapshot has. */
-  #savedChanges = 0;
-  #isWriting = false;
-  /** Writes the next snapshot, which has waited for this one. */
-  #onWritten: (() => void) | undefined;
-  /** Whether its snapshot is there and could not be read. Until then, it must not be replaced. */
-  #isUnread = false;
-  #savedAt: Instant | undefined;
-  /** Wait for the last step of a large snapshot. */
-  readonly #onLoaded: (() => void)[] = [];
-  readonly #onOpened: (() => void)[] = [];
+  #state: ReplicaState;
+  #recorded: RecordedReplica | undefined;
+  /** `undefined` until `open`. */
+  #maySearch: (() => boolean) | undefined;
+  #drain: ReplicaDrain | undefined;
+  /** The last snapshot is written from the store after the node has closed it. */
+  #closedStore: MapStore | undefined;
+  /** What the current input carries for its action. The machine does not need it. */
+  #payload: SavedContents | Error | undefined;
+  readonly #waiters = new Set<readonly [isOver: () => boolean, callback: () => void]>();
+  #check: { readonly phase: string; readonly cancel: () => void } | undefined;
 
   /** `onReady` is called once, with the error if the map cannot be opened. */
   constructor(
@@ -85,34 +81,212 @@ export class HostedMap {
     this.#host = host;
     this.#options = options;
     this.#onReady = onReady;
+    this.#state = newReplicaState("program", options.searches !== false);
+  }
+
+  /** @internal */
+  get state(): Readonly<ReplicaState> {
+    return this.#state;
   }
 
   /** Whether the map is still being opened. */
   get isOpening(): boolean {
-    return this.#state === "opening";
+    return this.#state.phase !== "new" && isReplicaOpening(this.#state);
   }
 
   /** Whether the map has been opened, and its search has ended. */
   get isReady(): boolean {
-    return this.#state === "open" && !this.#isAbandoned;
+    return this.#state.phase === "ready";
   }
 
   /** Changes of the store that its snapshot has. */
   get savedChanges(): number {
-    return this.#savedChanges;
+    return this.#state.savedChanges;
   }
 
   /** The next snapshot does not wait for the interval. */
   saveSoon(): void {
-    this.#savedAt = undefined;
+    if (this.#state.savedAt !== undefined) this.#send({ type: "saveSoon" });
   }
 
-  /** Opens the store. The node runs. The search begins when `knowsMembers` is true. */
+  /** Opens the store of a running node. The search begins when `knowsMembers` is true. */
   open(knowsMembers: () => boolean = () => true): void {
-    this.#state = "opening";
+    if (this.#maySearch !== undefined) return;
+    this.#maySearch = knowsMembers;
+    this.#recorded = this.#host.record?.(this.store, this.#state, (action) => this.#act(action));
+    this.#state = this.#recorded?.state ?? this.#state;
+    this.hurry();
+  }
+
+  /** Replaces the replica's reference, or cancels its closing. @internal */
+  acquire(reference: ReplicaReference): void {
+    this.#drain = undefined;
+    if (this.#maySearch === undefined)
+      this.#state = newReplicaState(reference, this.#state.searches);
+    else if (this.#state.reference !== reference) this.#send({ type: "acquire", reference });
+  }
+
+  /** Hands the replica over and closes it. @internal */
+  release(keepsSnapshot: boolean | undefined, drain: ReplicaDrain): void {
+    this.#drain = drain;
+    this.#send({ type: "release", keepsSnapshot });
+  }
+
+  /** Stops looking for other replicas: the node is about to stop. */
+  end(): void {
+    if (this.isOpening) this.#send({ type: "nodeStopping" });
+  }
+
+  /** Checks at once whether the map is ready. */
+  hurry(): void {
+    this.#send({ type: "review" });
+  }
+
+  /** Merges the next part of a large snapshot. */
+  loadMore(): void {
+    const step = mutationOf(this.#host, this.store, { type: "takeUp", isNextStep: true });
+    this.#host.command(step, () => {
+      if (!this.#isMerging) this.hurry();
+    });
+  }
+
+  /** Calls back when the map has been opened, or has failed to. @internal */
+  afterOpening(next: () => void): void {
+    this.#when(() => !this.isOpening, next);
+  }
+
+  /** Calls back when no snapshot is being merged in steps. @internal */
+  afterLoad(next: () => void): void {
+    this.#when(() => !this.#isMerging, next);
+  }
+
+  /** Calls back when the replica is closed, or has a reference. @internal */
+  afterClosing(next: () => void): void {
+    this.#when(() => this.#state.use === "closed" || this.#state.use === "referenced", next);
+  }
+
+  /** Closes the store. Its snapshot is written a last time, or deleted if `isKept` is false. */
+  close(isKept: boolean, done: () => void): void {
+    this.#send({ type: "drop", keepsSnapshot: isKept });
+    this.afterClosing(done);
+  }
+
+  /** When its snapshot should be written, or read again; `NEVER` if it lacks nothing. */
+  saveAt(everyMs: number): Instant {
+    if (this.#host.snapshots?.write === undefined || isReplicaDetached(this.#state)) return NEVER;
+    const store = this.#mapStore;
+    return store === undefined ? NEVER : replicaSaveAt(this.#state, store, everyMs);
+  }
+
+  /** Writes a snapshot if the last one lacks changes. The old snapshot stays until the store has merged it. */
+  save(done: () => void): void {
+    const state = this.#state;
+    if (this.saveAt(0) !== NEVER) this.#send({ type: "save" });
+    this.#when(() => !state.isSaveWanted && state.disk?.call !== "write", done);
+  }
+
+  get #mapStore(): MapStore | undefined {
+    return isReplicaDetached(this.#state) ? this.#closedStore : this.#host.store(this.store);
+  }
+
+  get #isMerging(): boolean {
+    return this.#mapStore?.loading.isStepping === true;
+  }
+
+  #facts(): ReplicaFacts {
+    const store = this.#mapStore;
+    const { snapshots } = this.#host;
+    return {
+      store: store && {
+        changes: store.changes,
+        isSearching: store.search.isOn,
+        loaded: this.#isMerging ? "merging" : store.isLoading ? "waiting" : "none",
+        hasSuccessor: store.copies.custody.successor !== undefined,
+      },
+      disk: snapshots === undefined ? "none" : snapshots.write ? "writable" : "readOnly",
+      maySearch: this.isOpening && this.#maySearch?.() === true,
+      peers: this.#drain?.peers() ?? "unknown",
+    };
+  }
+
+  #send(input: ReplicaInput, payload?: SavedContents | Error): void {
+    if (this.#maySearch === undefined || this.#state.use === "closed") return;
+    const facts = this.#facts();
+    this.#payload = payload;
+    if (this.#recorded?.send(input, facts) !== true) {
+      const action = stepReplica(this.#state, input, facts, this.#host.now());
+      if (action !== undefined) this.#act(action);
+    }
+    this.#payload = undefined;
+    if (this.#check?.phase !== this.#state.phase) this.#checkAfter(ASK_MS);
+    for (const waiter of this.#waiters) {
+      const [isOver, callback] = waiter;
+      if (isOver() && this.#waiters.delete(waiter)) callback();
+    }
+  }
+
+  #act(action: ReplicaAction): void {
+    this.#perform(action);
+    this.hurry();
+  }
+
+  #perform(action: ReplicaAction): void {
+    const { store: name, kind } = this;
+    const { snapshots } = this.#host;
+    const store = this.#mapStore as MapStore;
+    switch (action.type) {
+      case "create":
+        return this.#command({
+          type: "open",
+          store: name,
+          kind: kind.name,
+          options: this.#storeOptions(),
+        });
+      case "load":
+        return this.#mutate({ ...action, saved: this.#payload as SavedContents });
+      case "noSnapshot":
+        return this.#mutate({ type: "noSnapshot" });
+      case "merge":
+        // An abandoned store keeps searching, so that no other node takes it for a complete copy.
+        return this.#mutate({ type: "takeUp", keepsSearching: true });
+      case "search": {
+        const hasUnreached = this.#options.hasUnreached?.() === true;
+        return this.#command({ ...action, store: name, hasUnreached });
+      }
+      case "close":
+        return this.#closeStore(action.isOffered);
+      case "read":
+        return snapshots?.read(store, (read) => {
+          if (typeof read === "string") this.#send({ type: "read", outcome: read });
+          else this.#send({ type: "read", outcome: "found" }, read);
+        });
+      case "write":
+        return snapshots?.write?.(store, (isWritten) => this.#send({ type: "written", isWritten }));
+      case "delete":
+        if (snapshots?.delete === undefined) return this.#send({ type: "deleted" });
+        return snapshots.delete(store, () => this.#send({ type: "deleted" }));
+      case "handOver":
+        return this.#drain?.handOver(() => this.#send({ ...action, type: "handedOver" }));
+      case "ready":
+        return this.#onReady();
+      case "failed":
+        return this.#onReady(this.#payload as Error);
+      case "abandoned": {
+        const message = `${JSON.stringify(this.#name)} was closed before it had a complete copy, because its node is shutting down`;
+        return this.#onReady(new HearsayError("ERR_STATE", message));
+      }
+      case "closed":
+        this.#closedStore = undefined;
+        return;
+      default:
+        assertNever(action);
+    }
+  }
+
+  #storeOptions(): MapStoreOptions {
     const { replica, config, searches = true } = this.#options;
     const { limits, maxDriftMs, forgetAfterMs, maxBytes, maxMapBytes } = config;
-    const options: MapStoreOptions = {
+    return {
       replica: replica(),
       limits,
       maxDriftMs,
@@ -122,205 +296,43 @@ export class HostedMap {
       ...(searches && { searches }),
       ...(this.#host.snapshots !== undefined && { readsSnapshot: true }),
     };
-    const { store, kind } = this;
-    this.#command({ type: "open", store, kind: kind.name, options }, () =>
-      this.#load(knowsMembers),
-    );
   }
 
-  /** Stops looking for other replicas: the node is about to stop. */
-  end(): void {
-    this.#isEnding = true;
-    this.hurry();
+  #closeStore(isOffered: boolean | undefined): void {
+    const { store } = this;
+    this.#closedStore = this.#host.store(store);
+    this.#drain?.closing();
+    if (isOffered !== undefined && this.#host.snapshots?.isExclusive === true) {
+      this.#host.command({ type: "kept", store, isKept: isOffered });
+    }
+    this.#command({ type: "close", store });
   }
 
-  /** Checks at once whether the map is ready. */
-  hurry(): void {
-    this.#hurry?.();
-  }
-
-  /** Takes up the next part of a large snapshot. */
-  loadMore(): void {
-    const step = mutationOf(this.#host, this.store, { type: "takeUp", isNextStep: true });
-    this.#host.command(step, (error) => {
-      if (error === undefined && this.#isStepping) return;
+  /** No event says that an overloaded node has recovered, and a custom host need not pass on the events of a search. */
+  #checkAfter(ms: number): void {
+    const { phase } = this.#state;
+    this.#check?.cancel();
+    this.#check = undefined;
+    if (phase !== "joining" && phase !== "syncing") return;
+    const cancel = this.#host.after(ms, () => {
+      this.#checkAfter(Math.min(ms + ASK_MS, LONGEST_PAUSE_MS));
       this.hurry();
-      for (const next of this.#onLoaded.splice(0)) next();
     });
+    this.#check = { phase, cancel };
   }
 
-  /** Calls back when the map has been opened, or has failed to. @internal */
-  afterOpening(next: () => void): void {
-    if (this.isOpening) this.#onOpened.push(next);
-    else next();
+  #when(isOver: () => boolean, callback: () => void): void {
+    if (isOver()) callback();
+    else this.#waiters.add([isOver, callback]);
   }
 
-  /** Calls back when no snapshot is being merged in steps. @internal */
-  afterLoad(next: () => void): void {
-    if (this.#isStepping) this.#onLoaded.push(next);
-    else next();
+  #mutate(mutation: MapMutation): void {
+    this.#command(mutationOf(this.#host, this.store, mutation));
   }
 
-  /** Closes the store. Its snapshot is written a last time, or deleted if `isKept` is false. */
-  close(isKept: boolean, done: () => void): void {
-    // A hand-over cannot have included the rows that are not merged yet, so the snapshot stays.
-    const isPending = this.#host.store(this.store)?.loading.isPending === true;
-    this.end();
-    this.afterLoad(() => this.#close(isKept || isPending, done));
-  }
-
-  #close(isKept: boolean, done: () => void): void {
-    let steps = 2;
-    const next = (): void => {
-      if (--steps === 0) done();
-    };
-    // The snapshot is made from the store itself, also when the node has forgotten it.
-    if (isKept) this.save(next);
-    else this.#delete(next);
-    if (isKept && (this.#host.store(this.store)?.changes ?? 0) > 0) this.#offer(true);
-    this.#host.command({ type: "close", store: this.store }, next);
-  }
-
-  /** When its snapshot should be written, or read again; `NEVER` if it lacks nothing. */
-  saveAt(everyMs: number): Instant {
-    const store = this.#host.store(this.store);
-    const { snapshots } = this.#host;
-    const isWritten = snapshots?.write === undefined || store === undefined;
-    if (isWritten || this.#state !== "open") return NEVER;
-    const isComplete = store.changes === this.#savedChanges && !this.#isUnread;
-    if (isComplete || (store.isLoading && !this.#isUnread)) return NEVER;
-    return this.#savedAt === undefined ? (0 as Instant) : later(this.#savedAt, everyMs);
-  }
-
-  /** Writes a snapshot if the last one lacks changes. The snapshot of before stays until the store has taken it up. */
-  save(done: () => void): void {
-    const store = this.#host.store(this.store);
-    const { snapshots } = this.#host;
-    if (this.#state !== "open" || store === undefined || snapshots?.write === undefined) {
-      return done();
-    }
-    if (this.#isUnread) return this.#readAgain(store, snapshots, done);
-    const { changes } = store;
-    if (store.isLoading || changes === this.#savedChanges) return done();
-    if (this.#isWriting) {
-      this.#onWritten = () => this.#write(store, done);
-      return;
-    }
-    this.#write(store, done);
-  }
-
-  /**
-   * Data that only a snapshot has must stay: the snapshot could not be read, or is not loaded yet.
-   */
-  #delete(done: () => void): void {
-    const store = this.#host.store(this.store);
-    const { snapshots } = this.#host;
-    if (store === undefined || snapshots?.delete === undefined) return done();
-    if (this.#state !== "open" || this.#isUnread || store.isLoading) return done();
-    this.#offer(false);
-    const act = (): void => snapshots.delete?.(store, done);
-    if (this.#isWriting) this.#onWritten = act;
-    else act();
-  }
-
-  /** Tells the machine whether a search of another node must wait for this node's snapshot. */
-  #offer(isKept: boolean): void {
-    if (this.#host.snapshots?.isExclusive !== true) return;
-    this.#host.command({ type: "kept", store: this.store, isKept });
-  }
-
-  #write(store: MapStore, done: () => void): void {
-    const { changes } = store;
-    this.#isWriting = true;
-    this.#savedAt = this.#host.now();
-    this.#host.snapshots?.write?.(store, (isWritten) => {
-      this.#isWriting = false;
-      if (isWritten) this.#savedChanges = changes;
-      done();
-      const next = this.#onWritten;
-      this.#onWritten = undefined;
-      next?.();
+  #command(command: MapCommand): void {
+    this.#host.command(command, (error) => {
+      this.#send({ type: error === undefined ? "storeDone" : "storeFailed" }, error);
     });
-  }
-
-  #load(knowsMembers: () => boolean): void {
-    const next = (): void => {
-      if (this.#options.searches === false) return this.#settle();
-      this.#when(knowsMembers, () => this.#search());
-    };
-    const store = this.#host.store(this.store);
-    const { snapshots } = this.#host;
-    if (store === undefined || snapshots === undefined) return next();
-    snapshots.read(store, (saved) => {
-      this.#isUnread = saved === "unreadable";
-      if (typeof saved === "string") return this.#mutate({ type: "noSnapshot" }, next);
-      const patienceMs = this.#options.searches === false ? SNAPSHOT_WAIT_MS : Infinity;
-      this.#mutate({ type: "load", saved, patienceMs }, next);
-    });
-  }
-
-  #readAgain(store: MapStore, snapshots: MapSnapshots, done: () => void): void {
-    this.#savedAt = this.#host.now();
-    snapshots.read(store, (saved) => {
-      if (saved === "unreadable") return done();
-      this.#isUnread = false;
-      if (saved === "none") return this.save(done);
-      const mutate = (mutation: MapMutation, next: () => void): void =>
-        this.#host.command(mutationOf(this.#host, this.store, mutation), next);
-      mutate({ type: "load", saved, patienceMs: 0 }, () => {
-        mutate({ type: "takeUp" }, () => this.afterLoad(() => this.save(done)));
-      });
-    });
-  }
-
-  #search(): void {
-    const { store: name } = this;
-    const isOver = (): boolean => this.#host.store(name)?.search.isOn !== true;
-    const finish = (): void => {
-      const store = this.#host.store(name);
-      this.#isAbandoned = store?.search.isOn !== false;
-      if (store?.isLoading !== true) return this.#settle();
-      // An abandoned store keeps searching, so that no other node takes it for a complete copy.
-      this.#mutate({ type: "takeUp", keepsSearching: true }, () =>
-        this.afterLoad(() => this.#settle()),
-      );
-    };
-    if (this.#isEnding) return finish();
-    const hasUnreached = this.#options.hasUnreached?.() === true;
-    const search = { type: "search", store: name, hasUnreached, isUnread: this.#isUnread } as const;
-    this.#command(search, () => this.#when(isOver, finish));
-  }
-
-  get #isStepping(): boolean {
-    return this.#host.store(this.store)?.loading.isStepping === true;
-  }
-
-  /** Continues when the condition holds, or the map ends. */
-  #when(holds: () => boolean, next: () => void, pauseMs: number = ASK_MS): void {
-    if (this.#isEnding || holds()) return next();
-    const check = (): void => {
-      cancel();
-      this.#hurry = undefined;
-      this.#when(holds, next, Math.min(pauseMs + ASK_MS, LONGEST_PAUSE_MS));
-    };
-    const cancel = this.#host.after(pauseMs, check);
-    this.#hurry = check;
-  }
-
-  #settle(error?: Error): void {
-    this.#state = error === undefined ? "open" : "failed";
-    for (const next of this.#onOpened.splice(0)) next();
-    if (error !== undefined || !this.#isAbandoned) return this.#onReady(error);
-    const message = `${JSON.stringify(this.#name)} was closed before it had a complete copy, because its node is shutting down`;
-    this.#onReady(new HearsayError("ERR_STATE", message));
-  }
-
-  #mutate(mutation: MapMutation, next: () => void): void {
-    this.#command(mutationOf(this.#host, this.store, mutation), next);
-  }
-
-  /** A refusal ends the opening. */
-  #command(command: MapCommand, next: () => void): void {
-    this.#host.command(command, (error) => (error === undefined ? next() : this.#settle(error)));
   }
 }

@@ -67,6 +67,7 @@ class Host implements MapHost {
       this.store(command.store)?.mutate(command.mutation, this.#turn);
       this.onChange(command.store);
     }
+    if (command.type === "close") this.#stores.delete(command.store);
     if (command.type === "search" && this.isAlone) this.store(command.store)?.search.end();
     done();
   }
@@ -228,7 +229,7 @@ describe("a hosted map", () => {
 });
 
 describe("the snapshot of a map", () => {
-  test("is taken up after the first comparison", () => {
+  test("is merged after the first comparison", () => {
     const { host, disk, outcomes, keys } = scene({ disk: "full" });
     disk.finish();
     host.run(1000);
@@ -239,7 +240,7 @@ describe("the snapshot of a map", () => {
     expect(keys()).toEqual(["kept"]);
   });
 
-  test("is taken up without a comparison where no other node has the map", () => {
+  test("is merged without a comparison where no other node has the map", () => {
     const { host, disk, keys } = scene({ disk: "full", isAlone: true });
     disk.finish();
     expect(host.commands.at(-1)).toBe("takeUp");
@@ -268,7 +269,7 @@ describe("the snapshot of a map", () => {
     expect(disk.written).toEqual([["a"], ["a", "b", "c"]]);
   });
 
-  test("that cannot be read is not replaced, and is taken up when it can be read", () => {
+  test("that cannot be read is not replaced, and is merged when it can be read", () => {
     const { host, disk, maps, keys } = scene({ isAlone: true });
     disk.isReadable = false;
     host.snapshots = disk;
@@ -291,7 +292,7 @@ describe("the snapshot of a map", () => {
     expect(disk.written).toEqual([["a"], ["kept"]]);
   });
 
-  test("is written once more when the node ends, after it has been read", () => {
+  test("is written once more when the node stops, after it has been read", () => {
     const { host, disk, maps } = scene({ disk: "full" });
     host.set("a");
     let isOver = false;
@@ -318,7 +319,34 @@ describe("the snapshot of a map", () => {
     expect(isClosed).toBe(true);
   });
 
-  test("that is being written when the node ends is followed by what has changed since", () => {
+  test("that a closed replica was reading is not loaded into its replacement", () => {
+    const { host, disk, maps } = scene({ disk: "full" });
+    maps.close("map", true, () => {});
+    maps.open("map", KIND);
+    disk.finish();
+    expect([host.store("map")?.size, host.store("map")?.isLoading]).toEqual([0, true]);
+  });
+
+  test("of a closed map is awaited when the node stops", () => {
+    const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
+    host.set("a");
+    maps.close("map", true, () => {});
+    let isOver = false;
+    maps.end(() => (isOver = true));
+    expect(isOver).toBe(false);
+    disk.finish();
+    expect(isOver).toBe(true);
+  });
+
+  test("is written when the node stops, although another map is still reading", () => {
+    const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
+    maps.open("other", KIND);
+    host.set("a");
+    maps.end(() => {});
+    expect(disk.written).toEqual([["a"]]);
+  });
+
+  test("that is being written when the node stops is followed by what has changed since", () => {
     const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
     host.set("a");
     host.run(5000);

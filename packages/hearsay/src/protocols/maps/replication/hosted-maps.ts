@@ -11,10 +11,13 @@
 import { later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { HostedMap } from "./hosted-map.ts";
-import type { HostedMapOptions } from "./hosted-map.ts";
+import type { HostedMapOptions, ReplicaDrain } from "./hosted-map.ts";
 import type { KindNames } from "./kinds/map-kind.ts";
 import { LoopLag } from "./loop-lag.ts";
+import { mutationOf } from "./map-host.ts";
 import type { MapHost } from "./map-host.ts";
+import { isReplicaDetached } from "./replica.ts";
+import type { ReplicaReference } from "./replica.ts";
 
 /** @internal */
 export interface HostedMapsOptions extends HostedMapOptions {
@@ -36,12 +39,19 @@ const CLOCK_MS = 5000;
 /** From a first change to the snapshot: changes that come together are written together. */
 const SOON_MS = 100;
 
+/** A replica, with the callbacks of the latest call of `open`. */
+interface Entry {
+  readonly map: HostedMap;
+  onReady: (error?: Error) => void;
+  maySearch: () => boolean;
+}
+
 export class HostedMaps {
   readonly #host: MapHost;
   readonly #options: HostedMapsOptions;
-  /** By name in the cluster. */
-  readonly #maps = new LazyMap<string, HostedMap>();
-  /** Maps that are being closed, and may still be taking up their snapshots. */
+  /** The latest replica of each store, until it is closed. */
+  readonly #entries = new LazyMap<string, Entry>();
+  /** Replicas without a reference. One that writes its last snapshot may already have a successor in `#entries`. */
   readonly #closing = new LazySet<HostedMap>();
   /** Stores that wait for the next step of their snapshots. All of them share one step in each event-loop iteration. */
   readonly #loading: string[] = [];
@@ -54,8 +64,6 @@ export class HostedMaps {
   /** When the next snapshots are written. */
   #nextSave: Instant = NEVER;
   #cancelSave: () => void = () => {};
-  /** Waits for maps that are still being opened, and for snapshots that are being written. */
-  #onEnd: (() => void) | undefined;
 
   constructor(host: MapHost, options: HostedMapsOptions) {
     this.#host = host;
@@ -68,22 +76,30 @@ export class HostedMaps {
     );
   }
 
-  /** Adds a map, and opens it as soon as the node runs. `onReady` is called once, with the error if that fails, unless the map is closed before. The search of a running node waits for `maySearch`. */
+  /**
+   * Adds a map, and opens it as soon as the node runs. If the map is being closed, it keeps its store. `onReady` is called once, with the
+   * error if opening fails, unless the map is closed before. The search waits for `maySearch`.
+   */
   open(
     name: string,
     kind: KindNames,
     onReady: (error?: Error) => void = () => {},
     maySearch: () => boolean = () => true,
+    reference: ReplicaReference = "program",
   ): HostedMap {
-    const map = new HostedMap(name, kind, this.#host, this.#options, (error) => {
-      if (this.#maps.get(map.store) === map) onReady(error);
+    const map: HostedMap = new HostedMap(name, kind, this.#host, this.#options, (error) => {
+      if (!isReplicaDetached(map.state)) entry.onReady(error);
       this.changed(map.store);
-      this.#tryEnd();
     });
-    this.#maps.set(map.store, map);
+    const entry = { map, onReady, maySearch };
+    const { store } = map;
+    if (this.get(store)?.state.phase === "failed") this.close(store, true, () => {});
+    if (this.get(store) !== undefined) return this.#reopen(entry, reference);
+    map.acquire(reference);
+    this.#entries.set(store, entry);
     if (this.#isRunning) {
       this.#setClock();
-      map.open(() => this.knowsMembers && maySearch());
+      this.#open(entry);
       this.#lag.watch();
     }
     return map;
@@ -94,7 +110,7 @@ export class HostedMaps {
     this.#isRunning = true;
     this.#tick();
     this.#aloneAt = later(this.#host.now(), this.#options.maxJoinMs ?? Infinity);
-    for (const map of this.#maps.values()) map.open(() => this.knowsMembers);
+    for (const entry of this.#entries.values()) this.#open(entry);
     this.#lag.watch();
   }
 
@@ -107,24 +123,33 @@ export class HostedMaps {
 
   /** The node has become ready. */
   joined(): void {
-    for (const map of this.#maps.values()) map.hurry();
+    for (const map of this.all) map.hurry();
   }
 
   /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */
   close(store: string, isKept: boolean, done: () => void): void {
-    const map = this.#maps.get(store);
-    this.#maps.delete(store);
-    if (map === undefined || !this.#isRunning) return done();
-    this.#closing.add(map);
-    map.close(isKept, () => {
-      this.#closing.delete(map);
-      done();
-    });
+    this.#close(store, (map) => map.close(isKept, () => {}), done);
+  }
+
+  /** Like `close`, after a hand-over. Also calls back when a new reference cancels the closing. @internal */
+  release(
+    store: string,
+    keepsSnapshot: boolean | undefined,
+    drain: ReplicaDrain,
+    done: () => void,
+  ): void {
+    this.#close(store, (map) => map.release(keepsSnapshot, drain), done);
+  }
+
+  /** The replica that has the store of this name. @internal */
+  get(store: string): HostedMap | undefined {
+    const map = this.#entries.get(store)?.map;
+    return map === undefined || isReplicaDetached(map.state) ? undefined : map;
   }
 
   /** @internal */
-  get(store: string): HostedMap | undefined {
-    return this.#maps.get(store);
+  get all(): HostedMap[] {
+    return [...this.#entries.keys()].flatMap((store) => this.get(store) ?? []);
   }
 
   /** A store has emitted `mapLoading`. */
@@ -134,22 +159,22 @@ export class HostedMaps {
 
   /** Whether a map is open, and has ended its search for other replicas. */
   isReady(store: string): boolean {
-    return this.#maps.get(store)?.isReady === true;
+    return this.get(store)?.isReady === true;
   }
 
   /** A store has everything that another node has: perhaps its map need not wait any longer. */
   inStep(store: string): void {
-    this.#maps.get(store)?.hurry();
+    this.get(store)?.hurry();
   }
 
   /** The changes of a store that its snapshot has. */
   savedChanges(store: string): number {
-    return this.#maps.get(store)?.savedChanges ?? 0;
+    return this.get(store)?.savedChanges ?? 0;
   }
 
-  /** A store has changed, or has taken up its snapshot. With `isUrgent`, its snapshot does not wait for the interval. */
+  /** A store has changed, or has merged its snapshot. With `isUrgent`, its snapshot does not wait for the interval. */
   changed(store: string, isUrgent = false): void {
-    const map = this.#maps.get(store);
+    const map = this.get(store);
     if (isUrgent) map?.saveSoon();
     if (map !== undefined) this.#saveAt(map.saveAt(this.#options.everyMs));
   }
@@ -160,30 +185,64 @@ export class HostedMaps {
     this.#stopClock?.();
     this.#lag.stop();
     this.#cancelSave();
-    this.#onEnd = done;
-    for (const map of this.#maps.values()) map.end();
-    this.#tryEnd();
+    const { all } = this;
+    for (const map of all) map.end();
+    // A slow read must not delay the snapshots of other maps.
+    all.sort((a, b) => Number(a.isOpening) - Number(b.isOpening));
+    inSequence(
+      all,
+      (map, next) => map.afterOpening(() => map.save(next)),
+      () => inSequence([...this.#closing], (map, next) => map.afterClosing(next), done),
+    );
   }
 
   get #isOpening(): boolean {
-    for (const map of this.#maps.values()) if (map.isOpening) return true;
+    for (const { map } of this.#entries.values()) if (map.isOpening) return true;
     return false;
+  }
+
+  #open(entry: Entry): void {
+    entry.map.open(() => this.knowsMembers && entry.maySearch());
+  }
+
+  #reopen({ map: { store }, onReady, maySearch }: Entry, reference: ReplicaReference): HostedMap {
+    const host = this.#host;
+    const { map } = Object.assign(this.#entries.get(store) as Entry, { onReady, maySearch });
+    const wasReady = map.isReady;
+    if (this.#isRunning) host.command(mutationOf(host, store, { type: "ending", isEnding: false }));
+    map.acquire(reference);
+    if (wasReady) onReady();
+    return map;
+  }
+
+  #close(store: string, begin: (map: HostedMap) => void, done: () => void): void {
+    const map = this.get(store);
+    if (map === undefined || !this.#isRunning) {
+      // After `end`, an open replica still needs its entry for its last snapshot.
+      if (map?.state.phase === "new") this.#entries.delete(store);
+      return done();
+    }
+    begin(map);
+    this.#closing.add(map);
+    map.afterClosing(() => {
+      this.#closing.delete(map);
+      if (this.get(store) === undefined) this.#entries.delete(store);
+      done();
+    });
   }
 
   #loadNext(): void {
     const step = (): void => {
-      const store = this.#loading.shift();
+      const store = this.#loading.shift() as string;
       if (this.#loading.length > 0) this.#loadNext();
-      for (const map of [...this.#closing, ...this.#maps.values()]) {
-        if (map.store === store) return map.loadMore();
-      }
+      this.get(store)?.loadMore();
     };
     if (this.#host.nextTurn === undefined) this.#host.after(0, step);
     else this.#host.nextTurn(step);
   }
 
   #tick(): void {
-    if (this.#maps.size > 0) this.#setClock();
+    if (this.#entries.size > 0) this.#setClock();
     const ms = Math.min(this.#options.everyMs, CLOCK_MS);
     this.#stopClock = this.#host.after(ms, () => this.#tick());
   }
@@ -200,30 +259,31 @@ export class HostedMaps {
     this.#cancelSave = this.#host.after(Math.max(SOON_MS, at - now), () => {
       this.#nextSave = NEVER;
       const { everyMs } = this.#options;
-      const due = [...this.#maps.values()].filter((map) => map.saveAt(everyMs) <= this.#host.now());
-      this.#save(due, () => {
-        for (const map of this.#maps.values()) this.#saveAt(map.saveAt(everyMs));
-        this.#tryEnd();
-      });
+      this.#isSaving = true;
+      inSequence(
+        this.all.filter((map) => map.saveAt(everyMs) <= this.#host.now()),
+        (map, next) => (this.#isRunning ? map.save(next) : next()),
+        () => {
+          this.#isSaving = false;
+          for (const map of this.all) this.#saveAt(map.saveAt(everyMs));
+        },
+      );
     });
   }
+}
 
-  #tryEnd(): void {
-    const done = this.#onEnd;
-    if (done === undefined || this.#isSaving || this.#isOpening) return;
-    this.#onEnd = undefined;
-    this.#save([...this.#maps.values()], done);
+/** Visits the maps one after the other. Visits that end synchronously do not grow the stack. */
+function inSequence(
+  maps: HostedMap[],
+  visit: (map: HostedMap, next: () => void) => void,
+  done: () => void,
+): void {
+  for (let map; (map = maps.shift()) !== undefined;) {
+    let pending = 2;
+    visit(map, () => {
+      if (--pending === 0) inSequence(maps, visit, done);
+    });
+    if (--pending > 0) return;
   }
-
-  /** Writes the snapshots of maps that have changed, one after the other. */
-  #save(maps: HostedMap[], done: () => void): void {
-    this.#isSaving = true;
-    const next = (): void => {
-      const map = maps.shift();
-      if (map !== undefined) return map.save(next);
-      this.#isSaving = false;
-      done();
-    };
-    next();
-  }
+  done();
 }

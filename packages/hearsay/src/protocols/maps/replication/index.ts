@@ -29,13 +29,16 @@ export type {
   SavedContents,
 } from "./map-events.ts";
 export { ASK_MS, HostedMap } from "./hosted-map.ts";
-export type { HostedMapOptions } from "./hosted-map.ts";
+export type { HostedMapOptions, ReplicaDrain } from "./hosted-map.ts";
 export { HostedMaps } from "./hosted-maps.ts";
 export type { HostedMapsOptions } from "./hosted-maps.ts";
 export { mutationOf, numbered } from "./map-host.ts";
 export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
 export { NodeMapHost } from "./node-map-host.ts";
 export type { MapNode } from "./node-map-host.ts";
+export { ReplicaProtocol } from "./replica-protocol.ts";
+export type { ReplicaEvent } from "./replica-protocol.ts";
+export type { ReplicaReference } from "./replica.ts";
 export { adviceFor } from "./shortage.ts";
 export type { Shortage } from "./shortage.ts";
 export { mapMachine, mapMaker } from "./map-machine.ts";

@@ -12,6 +12,7 @@ import type { AntiEntropyCommand } from "../anti-entropy/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { MapMutation, SavedContents } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
+import type { ReplicaAction, ReplicaFacts, ReplicaInput, ReplicaState } from "./replica.ts";
 
 export interface MapHost {
   /** The current time on a monotonic clock. */
@@ -34,6 +35,19 @@ export interface MapHost {
   readonly isJoining?: boolean;
   /** @default maps do not outlive the process */
   readonly snapshots?: MapSnapshots | undefined;
+  /** Runs a new replica's state machine inside the node's machine. @default it runs outside, unrecorded @internal */
+  record?(
+    store: string,
+    state: ReplicaState,
+    act: (action: ReplicaAction) => void,
+  ): RecordedReplica | undefined;
+}
+
+/** @internal */
+export interface RecordedReplica {
+  readonly state: ReplicaState;
+  /** Returns false if the node has stopped. */
+  send(input: ReplicaInput, facts: ReplicaFacts): boolean;
 }
 
 /** A command of anti-entropy. The host numbers those that have an outcome. */

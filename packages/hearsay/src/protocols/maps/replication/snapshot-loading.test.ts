@@ -80,5 +80,5 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   for (let page = 2; page < 5; page++) map.loadMore();
   expect(log).toEqual([]);
   map.loadMore();
-  expect(log).toEqual(["1100 keys written", "store closed", "done"]);
+  expect(log).toEqual(["store closed", "1100 keys written", "done"]);
 });
