@@ -77,9 +77,7 @@ export class HandOverAnswers {
 
   /** The store has changed. Tells the askers what is new for them. */
   review(store: string, context: InputContext): void {
-    const askers = this.askers.get(store);
-    if (askers === undefined) return;
-    for (const [peer, asker] of askers) {
+    for (const [peer, asker] of this.#currentAskers(store)) {
       const state = this.#stateFor(asker, context);
       const isOver = state !== "comparing" && state !== "searching";
       if (state === "complete") this.#succeed(store, peer, context);
@@ -112,12 +110,19 @@ export class HandOverAnswers {
     for (let store; (store = this.due.takeDue(now)) !== undefined;) {
       this.due.set(store, later(now, RETRY_MS));
       const isIdle = this.#isIdle(store, context);
-      for (const [peer, asker] of this.askers.get(store) ?? []) {
-        if (!this.#parts.peers.has(peer)) this.forget(store, peer);
-        else if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
+      for (const [peer, asker] of this.#currentAskers(store)) {
+ if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
       }
       this.review(store, context);
     }
+  }
+
+  /** An asker can exit before the directory has listed it, and then no event reports that its id was released. */
+  #currentAskers(store: string): Iterable<[PeerId, Asker]> {
+    for (const peer of this.askers.get(store)?.keys() ?? []) {
+      if (!this.#parts.peers.has(peer)) this.forget(store, peer);
+    }
+    return this.askers.get(store) ?? [];
   }
 
   /** Whether no large transfer is arriving, which a pull would only repeat. */
