@@ -177,7 +177,7 @@ export class Snapshots implements MapSnapshots {
     try {
       bytes = await this.#storage.read(map);
     } catch (error) {
-      this.#failed(map, "read", error);
+      if (!this.#storage.isStopped) this.#failed(map, "read", error);
       return "unreadable";
     }
     if (bytes === undefined) return contentsOf(await this.#previous(store));
