@@ -105,7 +105,11 @@ export class GossipBackend implements MapBackend {
   }
 
   /** Call `resumeSearch` when `maySearch` becomes true. */
-  openStore(reference: ReplicaReference, onOpened: (error?: Error) => void, maySearch?: () => boolean): void {
+  openStore(
+    reference: ReplicaReference,
+    onOpened: (error?: Error) => void,
+    maySearch?: () => boolean,
+  ): void {
     this.#ports.hosted.open(this.#name, this.#kind, onOpened, maySearch, reference);
   }
 

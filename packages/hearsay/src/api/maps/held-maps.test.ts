@@ -23,7 +23,11 @@ test("a held map gives way to a new one when no replica has mentioned it for a m
   expect(keeper.map("new").get("k")).toBe(1);
 });
 
-const namesAt = (node: HearsayNode): string[] => node.maps().map(({ name }) => name).toSorted();
+const namesAt = (node: HearsayNode): string[] =>
+  node
+    .maps()
+    .map(({ name }) => name)
+    .toSorted();
 
 test("held maps are removed with their snapshots only when they are empty and open in no program", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
@@ -37,7 +41,8 @@ test("held maps are removed with their snapshots only when they are empty and op
     await app.counter("hits").add(1, { copies: 2 });
     for (const name of ["emptied", "full"]) await app.map(name).set("k", 1, { copies: 2 });
     await app.map("emptied").clear();
-    for (const value of [app.counter("hits"), app.map("emptied"), app.map("full")]) await value.close();
+    for (const value of [app.counter("hits"), app.map("emptied"), app.map("full")])
+      await value.close();
     const kept = ["full", "hits", "open", "own"];
     await cluster.sleep("7s");
     expect(namesAt(one)).toEqual(["emptied", ...kept]);
@@ -66,7 +71,10 @@ test("a newer idle replica does not bring a removed map back, but a program does
 
 test("closeUnused spares maps that are asked for, written, watched or have a policy", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
-  const node = await cluster.launch({ name: "a", maps: { forgetAfterMs: 4000, closeUnused: true } });
+  const node = await cluster.launch({
+    name: "a",
+    maps: { forgetAfterMs: 4000, closeUnused: true },
+  });
   await cluster.run(async () => {
     const written = node.map("written");
     node.map("unused");

@@ -16,7 +16,12 @@ import {
   SECOND_MS,
 } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
-import type { HostedMap, HostedMaps, MapStore, NodeMapHost } from "../../protocols/maps/replication/index.ts";
+import type {
+  HostedMap,
+  HostedMaps,
+  MapStore,
+  NodeMapHost,
+} from "../../protocols/maps/replication/index.ts";
 import type { ResolvedMaps } from "../options/map-options.ts";
 import type { Snapshots } from "./snapshots.ts";
 

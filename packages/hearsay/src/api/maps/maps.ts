@@ -6,13 +6,7 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import {
-  HearsayError,
-  Latch,
-  LazyMap,
-  Waiters,
-  within,
-} from "../../core/kernel/index.ts";
+import { HearsayError, Latch, LazyMap, Waiters, within } from "../../core/kernel/index.ts";
 import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
 import { resolveCrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";

@@ -111,7 +111,7 @@ export class HandOverAnswers {
       this.due.set(store, later(now, RETRY_MS));
       const isIdle = this.#isIdle(store, context);
       for (const [peer, asker] of this.#currentAskers(store)) {
- if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
+        if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
       }
       this.review(store, context);
     }
