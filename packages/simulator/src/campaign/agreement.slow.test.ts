@@ -139,6 +139,19 @@ test.each([
   }
 });
 
+test("rows that only a reinstalled replica has do not change a value after the recovery", async () => {
+  const plan =
+    "cluster n1..n3 seed=30342;run 3s;stop n1;run 500ms;restart n1;run 500ms;stop n2;run 500ms;" +
+    "restart n2;run 500ms;stop n3;run 500ms;restart n3;run 500ms;run 2500ms;isolate n3;run 7s;" +
+    "restart n1;run 7s;pause n3 for 11250ms;run 7s;reinstall n1;run 4s;cut n2 -> n1;cut n2 -> n3;" +
+    "run 10ms;drift n1 n2 8%;drift n3 -8%;run 7s;cut n2 -> n1 n3;run 0ms;reinstall n2;run 3ms;" +
+    "drift n1 n3 4%;drift n2 -4%;run 0ms;run 8s;calm;revive";
+  const tally: Tally = {};
+  const trial = new AgreementTrial(setupOf(30_342, [3, 4]), tally);
+  expect(await runTrial(trial, plan.replaceAll(";", "\n"))).not.toHaveProperty("error");
+  expect(tally["majorityLost"]).toBe(1);
+});
+
 test("a voter that returns from its disk does not act beside a ring bootstrapped meanwhile", async () => {
   const faults =
     "cluster n1..n5 seed=332;run 1500ms;stop n2 n3 n4 n5;run 1500ms;coordinator kill;add x2;calm;revive";

@@ -180,7 +180,7 @@ export class MapUpdates {
         this.#endWait(this.#entries.get(event.store))?.();
         return true;
       case "updatesMissing": {
-        const message = `map ${JSON.stringify(shownName(event.store))} continues in a new ring without the copies of ${listed(event.names)}, which did not answer. Updates from before a change of policy may be lost: check that these members run`;
+        const message = `map ${JSON.stringify(shownName(event.store))} continues without the copies of ${listed(event.names)}, which did not answer. Updates from before a recovery or a change of policy may be lost: check that these members run`;
         this.#node.rings.host.trouble(
           new HearsayError("ERR_MEMORY_LOST", message, { received: "unanswered" }),
         );

@@ -11,6 +11,7 @@ import {
   listed,
   MAP_RING_PREFIX,
   needsNoStandby,
+  withSuccessors,
 } from "../../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
 import type { NodeEvent } from "../../../core/kernel/index.ts";
@@ -49,6 +50,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringMemoryLost",
   "ringRuleDiffers",
   "ringSave",
+  "ringContinued",
   "arbiterCall",
   "memberDismissed",
   "oldMembersChanged",
@@ -286,6 +288,10 @@ export class Groups implements Subsystem {
     if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
     if (event.type === "standbyWanted") return this.#standBy(ring, event.rule);
     const entry = this.#entries.get(ring);
+    if (event.type === "ringContinued") {
+      const file = entry?.file ?? this.storedVotes(ring);
+      return file?.amend((state) => withSuccessors(ring, state, event.successors));
+    }
     if (entry === undefined) return;
     switch (event.type) {
       case "ringSave": {

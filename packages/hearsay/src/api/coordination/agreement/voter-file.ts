@@ -166,6 +166,26 @@ export class VoterFile {
     });
   }
 
+  /** Edits the state of a ring that is not open. A failure is reported, and not retried. */
+  amend(edit: (state: Uint8Array) => Uint8Array | undefined): void {
+    void this.#enqueue(async () => {
+      try {
+        const stored = await this.#load();
+        const state = stored && edit(stored);
+        if (state === undefined) return;
+        this.#attempted = state;
+        await this.#store.write(this.#name, [state, trailerOf(state)]);
+        this.#known &&= { state };
+      } catch (cause) {
+        const then = "After a restart, this node may not know that its copy is outdated";
+        this.#report(
+          `cannot be updated (${describeThrown(cause).message}). ${then}. Check the disk`,
+          cause,
+        );
+      }
+    });
+  }
+
   /** Replaces an earlier write that is still being retried. */
   write(state: Uint8Array, outcomes: WriteOutcomes): void {
     const number = ++this.#writes;

@@ -36,6 +36,7 @@ import type {
   TenantWire,
 } from "../../../core/kernel/index.ts";
 import { ClusterState } from "./cluster-state.ts";
+import { setSuccessors } from "./consensus/acceptor.ts";
 import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
 import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
 import { isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
@@ -51,6 +52,7 @@ import { hasReadLease } from "./grants/read-lease.ts";
 import { awaitMembers } from "./recovery/findings.ts";
 import { awaitsDrop } from "./recovery/discovery-check.ts";
 import {
+  announcedSuccessors,
   keptLedgerOf,
   storedLedgerOf,
   storedStatus,
@@ -72,7 +74,15 @@ import type { RingState, RingStep } from "./ring-state.ts";
 import { timingOf } from "./timing.ts";
 import type { AgreementTiming } from "./timing.ts";
 import { AGREEMENT_MESSAGES } from "./wire.ts";
-import type { AgreementMessage, NoticeWave, RingMessage, RingStatus, VoteRequest } from "./wire.ts";
+import type {
+  AgreementMessage,
+  Notice,
+  NoticeWave,
+  RingAnnouncement,
+  RingMessage,
+  RingStatus,
+  VoteRequest,
+} from "./wire.ts";
 
 export interface AgreementParts {
   readonly name: string;
@@ -168,8 +178,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   /** Whether the disk has the ledger of a crashed process, for a ring that is not open. @internal */
   hasCrashedLedger(ring: string): boolean {
-    const stored = this.unopened.get(ring);
-    return stored !== undefined && stored.successors === undefined;
+    return this.unopened.get(ring)?.end === "crashed";
   }
 
   handle(
@@ -243,12 +252,22 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (message.type === "canvass" || (message.type === "announce" && !message.isOver)) {
       effects.notify<AgreementEvent>({ type: "ringAsked", ring: message.ring, rule: message.rule });
     }
+    if (message.type === "announce" && !message.isOver) this.#noteSuccessors(message, effects);
     if (message.type === "announce") this.#offerVote(message.ring, effects);
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
     const status = message.type === "canvass" ? this.#answerFromDisk(message, closed) : closed;
     if (status !== undefined) effects.post(peer, status);
+  }
+
+  #noteSuccessors(announcement: RingAnnouncement | Notice, effects: Context["effects"]): void {
+    const { ring } = announcement;
+    const stored = this.unopened.get(ring);
+    const successors = stored && announcedSuccessors(stored, announcement);
+    if (stored === undefined || successors === undefined) return;
+    this.unopened.set(ring, { ...stored, copy: { ...stored.copy, successors } });
+    effects.notify<AgreementEvent>({ type: "ringContinued", ring, successors });
   }
 
   #answerFromDisk(request: VoteRequest, closed: RingStatus): RingStatus | undefined {
@@ -278,6 +297,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const { ring, rule } = notice;
     this.notices.passOn(peer, wave, context);
     const isLatest = this.cluster.takeNotice(notice);
+    if (isLatest) this.#noteSuccessors(notice, context.effects);
     const state = this.rings.get(ring);
     if (state?.disk.isFailing === true) return;
     if (state?.hasLeft === false) this.#step(state, context, (step) => onNotice(step, notice));
@@ -303,7 +323,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       return;
     }
     if (command.type === "lent") return void this.cluster.lentRings.add(command.ring);
-    if (command.type === "open" || command.type === "discard") this.unopened.delete(command.ring);
+    if (command.type === "discard") this.unopened.delete(command.ring);
     if (command.type === "open" && (known?.rule !== command.rule || known.hasLeft)) {
       return this.#open(command, context);
     }
@@ -312,9 +332,14 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
 
   #open(command: OpenRingCommand, context: Context): void {
     const ring = newRingState(command, context.now, context.rng);
+    const stored = this.unopened.get(ring.name);
+    this.unopened.delete(ring.name);
     this.rings.set(ring.name, ring);
     this.#step(ring, context, (step) => {
       if (command.saved !== undefined) restoreVoter(step, command.saved);
+      // The file may have been read before it named the latest successors.
+      if (stored !== undefined && stored.copy.position.id === ring.ledger?.position.id)
+        setSuccessors(ring, stored.copy.successors);
       const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
       if (isInUse) onRingCommand(step, { ...command, isDormant: false });
     });

@@ -5,7 +5,7 @@
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
 import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./consensus/ledger.ts";
 import type { QuorumRule } from "./consensus/quorums.ts";
-import type { KeyClaim } from "./wire.ts";
+import type { KeyClaim, RingSuccessors } from "./wire.ts";
 
 export interface OpenRingCommand {
   readonly type: "open";
@@ -142,6 +142,10 @@ export type RingEvent =
   /** If not `isCommitted`, the records may still be committed by the next leader. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
   | ({ readonly type: "recordsChanged" } & CommittedRecords)
+  /** This node has given up a ledger of a split brain. Its store may not have these records yet. */
+  | { readonly type: "recordsAbandoned"; readonly records: readonly LedgerRecord[] }
+  /** Other voters continue a ring that this node has left. Its vote file must name them: see `withSuccessors`. */
+  | { readonly type: "ringContinued"; readonly successors: RingSuccessors }
   /** The ring continues, but has lost some agreed state. */
   | {
       readonly type: "ringMemoryLost";

@@ -34,4 +34,9 @@ export { isRowRecorded, tickRouteOf } from "./grants/tick-rows.ts";
 export type { TickRoute } from "./grants/tick-rows.ts";
 export { READ_HEARTBEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
-export { needsOtherVoters, storedRingName, storedRingOf } from "./consensus/voter-state.ts";
+export {
+  needsOtherVoters,
+  storedRingName,
+  storedRingOf,
+  withSuccessors,
+} from "./consensus/voter-state.ts";

@@ -22,7 +22,7 @@ import type { ClusterState } from "./cluster-state.ts";
 import { ClaimTable } from "./grants/claim-table.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
-import type { MemberSettings, Witnesses } from "./wire.ts";
+import type { RingSuccessors, MemberSettings, Witnesses } from "./wire.ts";
 
 /** Why discovery's list forbids a bootstrap or a recovery. */
 export type ListObstacle =
@@ -97,6 +97,8 @@ export interface AcceptorState {
   /** The node accepts nothing of an earlier term. */
   term: number;
   ledger: Ledger | undefined;
+  /** Voters that have continued the ring after this ledger, while this node did not have it open. */
+  successors: RingSuccessors | undefined;
   isCommitted: boolean;
   /** The view of the last ledger that is known to be committed. */
   committed: readonly ViewMember[] | undefined;
@@ -502,6 +504,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     formerVoterId: 0,
     term: 0,
     ledger: undefined,
+    successors: undefined,
     floor: 0,
     ticks: [],
     recordedAtMs: 0,

@@ -21,6 +21,7 @@ import type {
   Grant,
   LedgerChange,
   LedgerEpoch,
+  LedgerOrigin,
   LedgerPosition,
   LedgerRecord,
 } from "./consensus/ledger.ts";
@@ -112,6 +113,22 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly floor: number;
   /** See `Witnesses.processes`. Nodes of 0.3 and 0.4 send an empty list. */
   readonly processes: readonly string[];
+  /** Set if the node has left the ring, and has kept its ledger. Version 0.4 ignores it. */
+  readonly copy?: StoredCopy | undefined;
+}
+
+/** Voters with disks that have continued a ring without this node, and a term in which they did. */
+export interface RingSuccessors {
+  readonly term: number;
+  readonly names: readonly string[];
+}
+
+/** The place of a replica's stored data in the history of its map. See `current-copy.ts`. */
+export interface StoredCopy {
+  readonly position: LedgerPosition;
+  /** The id of its ledger's epoch. */
+  readonly epoch: number | undefined;
+  readonly successors: RingSuccessors;
 }
 
 /** What members outside a ring know of its voters. */
@@ -281,6 +298,8 @@ export interface VoterState extends OfTerm<"voterState"> {
   /** A leader whose read lease may rest on this voter. */
   readonly promisedTo?: LeaseHolder | undefined;
   readonly recordedAtMs: number;
+  /** From an announcement that came after the node had left. */
+  readonly successors?: RingSuccessors | undefined;
 }
 
 /**
@@ -370,7 +389,11 @@ const grant = record<Grant>(
   1,
 );
 const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
-const epoch = record<LedgerEpoch>({ id: count, adopts: text(16), checkpoint: optional(text(64)) });
+const epoch = record<LedgerEpoch>(
+  { id: count, adopts: text(16), checkpoint: optional(text(64)), mergedIn: optional(count) },
+  1,
+);
+const successors = record<RingSuccessors>({ term: count, names });
 const change = record<LedgerChange>(
   {
     position,
@@ -384,8 +407,9 @@ const change = record<LedgerChange>(
     lastToken: count,
     elders: names,
     epoch: optional(epoch),
+    origin: optional(record<LedgerOrigin>({ position, term: count })),
   },
-  1,
+  2,
 );
 
 const notice = record<Notice>({
@@ -423,6 +447,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     memoryMs: count,
     floor: count,
     processes: names,
+    copy: optional(record<StoredCopy>({ position, epoch: optional(count), successors })),
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
@@ -502,5 +527,6 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     ticks: list(grant, MAX_GRANTS),
     promisedTo: optional(holder),
     recordedAtMs: count,
+    successors: optional(successors),
   },
 );

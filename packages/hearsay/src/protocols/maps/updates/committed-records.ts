@@ -8,7 +8,7 @@
  * @module
  */
 import { later, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
-import type { CommittedRecords } from "../../locks/agreement/index.ts";
+import type { CommittedRecords, LedgerRecord } from "../../locks/agreement/index.ts";
 import { hasCheckpoint } from "../replication/index.ts";
 import type { MapStore } from "../replication/index.ts";
 import type { UpdatesEvent } from "./events.ts";
@@ -36,15 +36,21 @@ export function takeRecords({ map }: MapStep, committed: CommittedRecords): void
   map.savedChanges = 0;
 }
 
+/** The rows merge like those of any other replica. The prefix keeps a record of the new ledger from replacing them before that. */
+export function takeAbandoned({ map }: MapStep, records: readonly LedgerRecord[]): void {
+  for (const { key, value } of records) if (value !== undefined) map.waiting.set(`~${key}`, value);
+}
+
 /** Does all that the store allows now. */
 export function storeRecords(step: MapStep): void {
   const { map, store } = step;
   const { checkpoints } = map;
-  if (store === undefined || checkpoints === undefined || map.storing !== undefined) return;
+  if (store === undefined || map.storing !== undefined) return;
   if (map.waiting.size > 0) {
     map.storing = new Map(map.waiting);
     return mutate(step, STORING, { type: "agreed", records: [...map.waiting.values()] });
   }
+  if (checkpoints === undefined) return;
   const { base, next } = checkpoints;
   if (map.lacking !== undefined) {
     if (!hasCheckpoint(store, map.lacking) && !hasCheckpoint(store, base)) return catchUp(step);

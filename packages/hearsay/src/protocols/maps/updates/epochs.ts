@@ -29,7 +29,13 @@ export function reportRefusedTake({ map, ring, effects }: MapStep): void {
 }
 
 /** The epoch that a leader must commit before its first decision; `undefined` if the ledger's epoch stays as it is. */
-export function epochToCommit({ map, ring }: MapStep, store: MapStore): LedgerEpoch | undefined {
+export function epochToCommit(step: MapStep, store: MapStore): LedgerEpoch | undefined {
+  const { ledger, term } = step.ring;
+  const next = nextEpoch(step, store);
+  return ledger?.epoch?.mergedIn === 0 ? { ...(next ?? ledger.epoch), mergedIn: term } : next;
+}
+
+function nextEpoch({ map, ring }: MapStep, store: MapStore): LedgerEpoch | undefined {
   if (map.rule === "all" || ring.ledger === undefined) return undefined;
   const { epoch, position } = ring.ledger;
   // The publication that has started the present epoch has the same id as that epoch.

@@ -104,11 +104,13 @@ export function lead(step: MapStep, isResumed: boolean): void {
   const { map, ring, store, now } = step;
   if (ring.role.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
   if (now >= map.recordAt) recordWrites(step);
-  if (map.turns.isEmpty) return;
+  // The followers wait for this commit before they pull, so it does not wait for a call.
+  const mustCommit = ring.role.lead !== undefined && ring.ledger?.epoch?.mergedIn === 0;
+  if (map.turns.isEmpty && !mustCommit) return;
   const reason = objection(step);
   if (reason !== undefined) return refuseAll(step, reason);
   const isBusy = (map.batch ?? map.writing ?? map.storing ?? map.inheritance) !== undefined;
-  if (!map.turns.hasNext(now) || isBusy || store === undefined) return;
+  if (!(map.turns.hasNext(now) || mustCommit) || isBusy || store === undefined) return;
   const { time } = map;
   const hasPolicy = map.rule !== "all";
   const mayBegin = hasPolicy

@@ -72,14 +72,20 @@ export interface MapState {
   /** The id of the last epoch in which this node has reported that `take` refused a value. */
   reportedEpoch: number | undefined;
 
-  // After a change of policy.
+  // See `inheritance.ts`.
+  /** The `mergedIn` of the epoch for which this node has last pulled. */
+  mergedIn: number | undefined;
   hasSeenOtherRule: boolean;
   inheritance: Inheritance | undefined;
 }
 
 export interface Inheritance {
+  /** Whether a leader has merged the rows of all replicas already, so that its store is enough. */
+  readonly isMerged: boolean;
   /** The replicas whose rows have not all arrived; `undefined` before they are asked. */
   pending: readonly string[] | undefined;
+  /** When all rows have arrived: the changes of the store that its snapshot must have. */
+  changes?: number;
   startedAt: Instant;
   askedAt: Instant;
   checkAt: Instant;
@@ -139,6 +145,7 @@ export function newMapState(name: string, { run, rule }: Readonly<RingState>): M
     isAwaited: false,
     markedEpoch: undefined,
     reportedEpoch: undefined,
+    mergedIn: undefined,
     hasSeenOtherRule: false,
     inheritance: undefined,
   };

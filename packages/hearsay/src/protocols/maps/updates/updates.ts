@@ -11,7 +11,13 @@ import type { UpperEffects, UpperTenant } from "../../../core/kernel/index.ts";
 import type { AgreementEvent } from "../../locks/agreement/index.ts";
 import type { AntiEntropyEvent } from "../anti-entropy/index.ts";
 import type { MapStore } from "../replication/index.ts";
-import { endStoring, isBehind, storeRecords, takeRecords } from "./committed-records.ts";
+import {
+  endStoring,
+  isBehind,
+  storeRecords,
+  takeAbandoned,
+  takeRecords,
+} from "./committed-records.ts";
 import { markOwnWrites } from "./epochs.ts";
 import { GROUP_PREFIX, UPDATES } from "./events.ts";
 import type { UpdatesCommand, UpdatesEvent } from "./events.ts";
@@ -73,6 +79,7 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
         return event.id < 0 ? "alone" : undefined;
       case "recorded":
       case "recordsChanged":
+      case "recordsAbandoned":
         return event.ring.startsWith(GROUP_PREFIX) ? "alone" : undefined;
       case "ringChanged":
       case "ringLeft":
@@ -93,6 +100,9 @@ export class UpdatesProtocol implements UpperTenant<UpdatesCommand> {
     if (event.type === "recordsChanged") {
       if (event.isWhole) inheritIfNew(step);
       takeRecords(step, event);
+      storeRecords(step);
+    } else if (event.type === "recordsAbandoned") {
+      takeAbandoned(step, event.records);
       storeRecords(step);
     } else if (event.type === "ringRuleDiffers") step.map.hasSeenOtherRule = true;
     else if (event.type === "recorded") {

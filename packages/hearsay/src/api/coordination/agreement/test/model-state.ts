@@ -254,7 +254,9 @@ export class ModelState implements NodeOutputs {
     // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
       ring.role.lead !== undefined && ring.ledger?.position.historyId !== history.historyId;
-    if (isRefounded && !this.#remembers(history.view)) this.#loseQuorum();
+    // A replica that leaves with its ledger forgets nothing.
+    if (isRefounded && this.setting.keepsLedgers !== true && !this.#remembers(history.view))
+      this.#loseQuorum();
     if (!this.around.isVoid) this.properties.checkLedger(history, ring);
     if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
   }
@@ -337,7 +339,7 @@ export class ModelState implements NodeOutputs {
     if (message.type === "commit" && message.isPriorOnly)
       this.properties.reached.add("commit by the prior view alone");
     // The last member has left. Tokens of the next ring with quorums grow only by the wall clock.
-    if (message.type === "announce" && message.isOver)
+    if (message.type === "announce" && message.isOver && this.setting.keepsLedgers !== true)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
     const isOld = message.type === "beat" && this.setting.old?.includes(NAMES[to]!) === true;

@@ -356,6 +356,22 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "a whole network settles",
   },
   {
+    name: "a ring does not continue the history of a closed replica",
+    file: "recovery/current-copy.ts",
+    right: "predecessor = copy;",
+    wrong: ";",
+    scope: {
+      ...MAP,
+      nodes: 2,
+      spares: 1,
+      hasDisks: true,
+      keepsLedgers: true,
+      hasDiscovery: true,
+      faults: [["leave a"], ["join b"]],
+    },
+    breaks: "no commit is lost",
+  },
+  {
     name: "a ring gives up its history silently",
     file: "consensus/roles.ts",
     right: "if (hasActed) step.notify(",

@@ -43,6 +43,7 @@ export type Milestone =
   | "checkpoint"
   | "continues after forceLeave"
   | "rings merge"
+  | "history continues"
   | "memory lost";
 
 export class Violation extends Error {
@@ -86,6 +87,13 @@ export class Properties {
     if (ledger === undefined) return;
     const { id, historyId, term, version } = ledger.position;
     if (role.type === "leader") this.#checkLeadership(history, `${historyId} ${term}`, run);
+    const { origin } = ledger;
+    if (origin !== undefined && origin.term > history.firstTerm) {
+      if (!this.#ids.descends(origin.position.id, history.tip))
+        throw new Violation("no commit is lost", `term ${term} continues an outdated copy`);
+      this.reached.add("history continues");
+      [history.firstTerm, history.tip] = [origin.term, 0];
+    }
     // A leader can commit one ledger and publish the next in one step.
     if (!isCommitted && (role.lead?.committedVersion ?? 0) === 0) return;
     const committed = isCommitted ? id : this.#ids.baseOf(id);

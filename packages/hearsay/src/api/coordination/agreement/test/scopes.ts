@@ -104,6 +104,16 @@ export const GATE_SCOPES: readonly NamedScope[] = [
   named({ ...STORED, nodes: 2, faults: [["leave b"], ["reboot b"], ["lend", "join"]] }, [
     "view grows",
   ]),
+  named(
+    {
+      ...STORED,
+      hasDiscovery: true,
+      nodes: 2,
+      spares: 1,
+      faults: [["leave a"], ["join b"], ["join a"]],
+    },
+    [...UPDATES, "history continues"],
+  ),
   ...WITH_DISCOVERY,
   ...WITH_READ_LEASE,
   ...SINGLE.map((scope) => named(scope, REPLACEMENT)),

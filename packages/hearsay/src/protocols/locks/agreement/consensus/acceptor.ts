@@ -7,7 +7,7 @@
 import { invariant } from "../../../../core/kernel/index.ts";
 import { persist } from "../ring-state.ts";
 import type { AcceptorState, RingState } from "../ring-state.ts";
-import type { VoterState } from "../wire.ts";
+import type { RingSuccessors, VoterState } from "../wire.ts";
 import { applyChange, emptyLedger } from "./ledger.ts";
 import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
 
@@ -31,6 +31,7 @@ export function storeChange(ring: RingState, change: LedgerChange): Ledger {
   invariant(change.position.term === state.term, "a voter accepts only changes of its term");
   invariant(change.baseId === (base?.position.id ?? 0), "a change applies only to its base");
   state.ledger = applyChange(base ?? emptyLedger(), change);
+  state.successors = undefined;
   state.isCommitted = false;
   if (base === undefined) {
     markAllRecordsChanged(state);
@@ -66,6 +67,7 @@ export function markRecordsReported(state: AcceptorState): void {
 
 export function discardLedger(state: AcceptorState): void {
   state.ledger = undefined;
+  state.successors = undefined;
   state.committed = undefined;
   state.isCommitted = false;
 }
@@ -82,4 +84,9 @@ export function restoreAcceptor(state: AcceptorState, stored: VoterState): void 
   state.formerVoterId = stored.formerVoterId;
   state.term = stored.term;
   state.ledger = stored.ledger && applyChange(emptyLedger(), stored.ledger);
+  state.successors = stored.successors;
+}
+
+export function setSuccessors(state: AcceptorState, successors: RingSuccessors): void {
+  state.successors = successors;
 }

@@ -170,7 +170,13 @@ function resultOf(step: RingStep, election: Election): ElectionResult | undefine
   return result;
 }
 
-function lowestTerm({ ring }: RingStep, { type }: ElectionResult, at: Instant): number {
+function lowestTerm(
+  { ring }: RingStep,
+  { type, predecessor }: ElectionResult,
+  at: Instant,
+): number {
+  if (predecessor !== undefined)
+    return Math.max(recoveryTerm(ring, at), predecessor.position.term + 1);
   return type === "recovered" ? recoveryTerm(ring, at) : 1;
 }
 

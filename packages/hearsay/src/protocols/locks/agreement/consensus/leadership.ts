@@ -13,7 +13,7 @@ import type { ElectionResult } from "../recovery/recovery.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
 import type { Election, Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
-import type { Witnesses } from "../wire.ts";
+import type { StoredCopy, Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "./checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
 import { takeChange } from "./follower.ts";
@@ -41,6 +41,10 @@ interface TermStart {
   readonly grantsAt?: Instant;
   /** Whether the ledger may lack commits of earlier leaders. */
   readonly mayLackCommits?: boolean;
+  /** Whether the stores of replicas may have rows that the ledger lacks. */
+  readonly mayLackRows?: boolean;
+  /** See `ElectionResult.predecessor`. */
+  readonly predecessor?: StoredCopy | undefined;
 }
 
 /**
@@ -87,8 +91,21 @@ export function winElection(step: RingStep, election: Election, result: Election
       const { weight, process } = settings;
       return { name, voterId, run, weight, settledWeight, isVoter: true, process };
     });
+  const { predecessor } = result;
+  const hasRivalYielded =
+    ring.ledger !== undefined &&
+    supporters.some(
+      ([, { position, formerVoterId }]) => position.historyId === 0 && formerVoterId !== 0,
+    );
+  const mayLackRows = predecessor !== undefined || hasRivalYielded;
   if (result.type === "resumed")
-    return startLeadership(step, { ...inherited, members: newcomers, prior: ring.ledger?.prior });
+    return startLeadership(step, {
+      ...inherited,
+      predecessor,
+      mayLackRows,
+      members: newcomers,
+      prior: ring.ledger?.prior,
+    });
   const { loss } = result;
   if (loss !== undefined) {
     step.notify({ type: "ringMemoryLost", ...loss });
@@ -111,6 +128,8 @@ export function winElection(step: RingStep, election: Election, result: Election
     lastToken,
     members: [...remaining, ...newcomers],
     mayLackCommits: loss !== undefined,
+    mayLackRows: mayLackRows || loss !== undefined,
+    predecessor,
   });
 }
 
@@ -131,7 +150,7 @@ function hasNoExternalWork({ ring: { ledger, leaseUntil } }: RingStep): boolean 
  */
 export function startLeadership(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
-  const { members } = start;
+  const { members, predecessor } = start;
   const near = new Set(ring.role.election?.asked);
   const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
   becomeLeader(ring, lead);
@@ -145,7 +164,11 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     publish(step, lead, { ...none, lastToken, elders }, prior);
   } else {
     const newHistoryId = ring.rule === "arbiter" ? ARBITRATED_HISTORY_ID : drawTimed(step);
-    const { historyId, version } = ledger.position;
+    const { historyId, version } = predecessor?.position ?? ledger.position;
+    invariant(ring.term > (predecessor?.position.term ?? 0), "a history continues in a later term");
+    const origin = predecessor
+      ? { position: predecessor.position, term: ring.term }
+      : ledger.origin;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { historyId: historyId === 0 ? newHistoryId : historyId, ...next };
     for (const tick of ring.ticks) {
@@ -155,10 +178,20 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
     const lacksRecords = start.prior === undefined && lacksStore(ledger, ring.told);
-    const epoch = epochOfTerm(step, start, position.id, lacksRecords);
+    let epoch = epochOfTerm(step, start, position.id, lacksRecords);
+    if (start.mayLackRows === true) epoch &&= { ...epoch, mergedIn: 0 };
     if (lacksRecords) setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
     const { prior = members, lastToken = ledger.lastToken } = start;
-    takeChange(step, { ...snapshotOf(ledger), position, members, prior, lastToken, elders, epoch });
+    takeChange(step, {
+      ...snapshotOf(ledger),
+      position,
+      members,
+      prior,
+      lastToken,
+      elders,
+      epoch,
+      origin,
+    });
   }
   indexLedger(step, lead, ledger);
   lead.witnesses = witnessesOf(step);
@@ -177,6 +210,8 @@ function epochOfTerm(
   if (!isLeased(ring.rule)) return undefined;
   if (start.mayLackCommits === true) return { id, adopts: "none" };
   const { ledger, formerVoterId } = ring;
+  const continued = start.predecessor?.epoch;
+  if (continued !== undefined && continued !== ledger?.epoch?.id) return { id, adopts: "none" };
   // A node with a former voter id was part of an earlier ring.
   if (ledger === undefined) return { id, adopts: formerVoterId === 0 ? "undecided" : "none" };
   if (!lacksRecords) return ledger.epoch;

@@ -91,6 +91,19 @@ export interface LedgerEpoch {
   readonly adopts: "none" | "undecided" | "unmarked" | "all";
   /** A checkpoint that a recovery has removed from the ledger. A leader whose store lacks it starts a new epoch. */
   readonly checkpoint?: string | undefined;
+  /**
+   * Set if replicas may have had rows that the ledger lacked. It is 0 until a leader has merged
+   * those rows, and then that leader's term.
+   */
+  readonly mergedIn?: number | undefined;
+}
+
+/** Where a ring has last continued the history of a replica that did not vote. */
+export interface LedgerOrigin {
+  /** The position of that replica's ledger. */
+  readonly position: LedgerPosition;
+  /** The first term after it, which is at least the time in ms since 1970. */
+  readonly term: number;
 }
 
 export interface Ledger {
@@ -112,6 +125,8 @@ export interface Ledger {
   elders: readonly string[];
   /** Missing under the policy `all`, and in a ledger from version 0.4. */
   epoch: LedgerEpoch | undefined;
+  /** Version 0.4 drops it. */
+  origin: LedgerOrigin | undefined;
 }
 
 /** The difference from the ledger with the id `baseId`; a whole ledger if that is 0. */
@@ -131,6 +146,8 @@ export interface LedgerChange {
   readonly elders: readonly string[];
   /** Given unless it is the epoch of the base. */
   readonly epoch?: LedgerEpoch | undefined;
+  /** Only in a whole ledger. */
+  readonly origin?: LedgerOrigin | undefined;
 }
 
 /** The name of a map's ring is this prefix and the name of its store. */
@@ -149,6 +166,7 @@ export function emptyLedger(): Ledger {
     lastToken: 0,
     elders: [],
     epoch: undefined,
+    origin: undefined,
   };
 }
 
@@ -168,6 +186,7 @@ export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
   ledger.lastToken = change.lastToken;
   ledger.elders = change.elders;
   ledger.epoch = change.epoch ?? ledger.epoch;
+  ledger.origin = change.origin ?? ledger.origin;
   return ledger;
 }
 
@@ -179,12 +198,12 @@ export function setRecord(ledger: Ledger, { key, value }: LedgerRecord): void {
 
 /** A snapshot, for a node that lacks the previous ledger. */
 export function snapshotOf(ledger: Ledger): LedgerChange {
-  const { position, members, lastToken, elders, epoch } = ledger;
+  const { position, members, lastToken, elders, epoch, origin } = ledger;
   const grants = [...ledger.grants.values()];
   const records = Array.from(ledger.records, ([key, value]) => ({ key, value }));
   const prior = ledger.prior ?? members;
   const none = { baseId: 0, removed: [], released: [] };
-  return { ...none, position, prior, members, grants, records, lastToken, elders, epoch };
+  return { ...none, position, prior, members, grants, records, lastToken, elders, epoch, origin };
 }
 
 /**

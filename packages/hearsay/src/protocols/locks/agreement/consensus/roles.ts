@@ -17,6 +17,7 @@ import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
 import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
 import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
 import { keepsLedger } from "../recovery/kept-ledgers.ts";
+import { abandonRecords } from "../recovery/later-ledger.ts";
 import { drawId, persist } from "../ring-state.ts";
 import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
 import { discardLedger, replaceVoterId } from "./acceptor.ts";
@@ -139,6 +140,7 @@ export function abandonHistory(step: RingStep, winner: string): void {
   const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
+  if (hasActed) abandonRecords(step);
   endLedger(step);
   for (const name of followers) denyLeadership(step, name);
   if (hasActed) markFloorForeign(step.ring);

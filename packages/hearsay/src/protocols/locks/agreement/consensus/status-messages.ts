@@ -13,6 +13,7 @@ import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/
 import type { AgreementTiming } from "../timing.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { Notice, RingStatus } from "../wire.ts";
+import { storedCopyOf } from "../recovery/kept-ledgers.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
 /**
@@ -43,6 +44,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
     memoryMs: reportedMemoryMs(step),
     floor: reportedFloor(step),
+    copy: ring.successors && ring.ledger && storedCopyOf(ring.ledger, ring.successors),
   });
 }
 

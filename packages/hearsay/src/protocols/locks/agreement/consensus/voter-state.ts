@@ -10,7 +10,7 @@ import { noteRecordTime } from "../recovery/later-ledger.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import { VOTER_STATE } from "../wire.ts";
-import type { VoterState } from "../wire.ts";
+import type { RingSuccessors, VoterState } from "../wire.ts";
 import { discardLedger, restoreAcceptor } from "./acceptor.ts";
 import { setElectionTimer } from "./campaign-state.ts";
 import { applyChange, emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
@@ -38,11 +38,27 @@ export function saveVoter({ ring, notify }: RingStep): void {
     ticks,
     promisedTo: ring.promise?.holder,
     recordedAtMs,
+    successors: ring.successors,
   } as const;
+  disk.asked = disk.count;
+  notify({ type: "ringSave", count: disk.count, bytes: encodeVoterState(state) });
+}
+
+/** The file of a ring that is not open, with these successors; `undefined` if the file has no ledger of that ring. */
+export function withSuccessors(
+  name: string,
+  bytes: Uint8Array,
+  successors: RingSuccessors,
+): Uint8Array | undefined {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  return encodeVoterState({ ...state, successors });
+}
+
+function encodeVoterState(state: VoterState): Uint8Array {
   const bytes = new Uint8Array(VOTER_STATE.sizeOf(state));
   VOTER_STATE.encodeInto(state, bytes, 0);
-  disk.asked = disk.count;
-  notify({ type: "ringSave", count: disk.count, bytes });
+  return bytes;
 }
 
 export function onSaved({ ring, now }: RingStep, count: number): void {
@@ -105,7 +121,8 @@ export function storedRingOf(
 ): { readonly rule: string; readonly foundedMs: number } | undefined {
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
-  return { rule: state.rule, foundedMs: state.ledger.position.historyId / DRAWS_PER_MS };
+  const { origin, position } = state.ledger;
+  return { rule: state.rule, foundedMs: origin?.term ?? position.historyId / DRAWS_PER_MS };
 }
 
 /** Whether a file has a ledger of this ring and policy, from which the node `self` can neither be elected nor recover alone. */

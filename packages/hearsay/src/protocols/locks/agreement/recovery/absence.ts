@@ -127,6 +127,35 @@ export function dismissedDisks({ ring, cluster }: CandidateFacts): MemoryLoss | 
   return ring.disk.keepsLedger && names.length > 0 ? { cause: "dismissed", names } : undefined;
 }
 
+/** Whether a member's disk may still bring a ledger that this election has not seen. */
+export function mayShowLedger(
+  { cluster }: CandidateFacts,
+  { answers }: Election,
+  name: string,
+): boolean {
+  const answer = answers.get(name);
+  if (answer === undefined) return !cluster.isDismissed(name);
+  return answer.isStarting && !showsLedger(answer);
+}
+
+/** The successors that an operator has removed, or that have answered without a ledger. */
+export function lostSuccessors(
+  { answers }: Election,
+  successors: readonly string[],
+): MemoryLoss | undefined {
+  const names = successors.filter((name) => !showsLedger(answers.get(name)));
+  const cause = names.every((name) => answers.has(name)) ? "restarted" : "dismissed";
+  return names.length > 0 ? { cause, names } : undefined;
+}
+
+/** In all versions, the answer for a stored ledger has its term or its voter id. */
+function showsLedger(answer: RingStatus | undefined): boolean {
+  if (answer === undefined) return false;
+  return answer.rule === ""
+    ? answer.term > 0 || answer.voterId > 0
+    : answer.position.historyId !== 0;
+}
+
 /** Missing members that could bootstrap the ring on the other side of a partition. */
 export function otherSide(step: CandidateFacts, election: Election): string[] {
   const { ring, cluster, self } = step;

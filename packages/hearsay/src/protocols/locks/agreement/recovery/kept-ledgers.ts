@@ -8,7 +8,18 @@
  * @module
  */
 import { viewsOf } from "../consensus/ledger.ts";
+import type { Ledger } from "../consensus/ledger.ts";
 import type { RingState } from "../ring-state.ts";
+import type { RingSuccessors, StoredCopy } from "../wire.ts";
+
+/** @param announced later successors than the voters of the ledger */
+export function storedCopyOf(
+  { position, epoch, members }: Ledger,
+  announced: RingSuccessors | undefined,
+): StoredCopy {
+  const names = members.filter(({ isVoter }) => isVoter).map(({ name }) => name);
+  return { position, epoch: epoch?.id, successors: announced ?? { term: position.term, names } };
+}
 
 /** Whether a node that closes the ring keeps its ledger. */
 export function keepsLedger(ring: RingState): boolean {

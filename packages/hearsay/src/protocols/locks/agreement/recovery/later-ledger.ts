@@ -9,7 +9,7 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { isOfLaterTerm } from "../consensus/ledger.ts";
+import { isAhead, isOfLaterTerm } from "../consensus/ledger.ts";
 import type { LedgerChange, LedgerPosition } from "../consensus/ledger.ts";
 import { DRAWS_PER_MS, ledgerPositionOf } from "../ring-state.ts";
 import type { LaterLedgerState, RingState, RingStep } from "../ring-state.ts";
@@ -37,7 +37,8 @@ export function laterLedgerHolder(ring: RingState): string | undefined {
  * Call this before the node applies a change. The term of a recovery is its time, so a record that
  * this node has accepted later than that is not in the recovered ledger.
  */
-export function noteChange({ ring, now, timing, notify }: RingStep, change: LedgerChange): void {
+export function noteChange(step: RingStep, change: LedgerChange): void {
+  const { ring, now, timing, notify } = step;
   if (change.baseId !== 0) {
     if (change.records.some(({ key, value }) => value !== undefined && key !== CHECKPOINTS_KEY))
       noteRecordTime(ring, Math.max(0, Math.floor(ring.wallOrigin + now)));
@@ -47,8 +48,20 @@ export function noteChange({ ring, now, timing, notify }: RingStep, change: Ledg
   const own = ledgerPositionOf(ring);
   const isRecovered = term >= Math.max(own.term + SKIPPED_TERMS, historyId / DRAWS_PER_MS);
   // The margin covers clocks that differ, and the last records before the recovery.
-  if (historyId === own.historyId && isRecovered && ring.recordedAtMs > term + timing.graceMs)
-    notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.role.leader ?? ""] });
+  const hasActedSince = isRecovered && ring.recordedAtMs > term + timing.graceMs;
+  const { origin } = change;
+  const isPassedOver = origin && own.term < origin.term && isAhead(own, origin.position);
+  if (historyId !== own.historyId || !(hasActedSince || isPassedOver)) return;
+  abandonRecords(step);
+  notify({ type: "ringMemoryLost", cause: "recoveredApart", names: [ring.role.leader ?? ""] });
+}
+
+/** Call this before the other side of a split brain replaces the ledger. After a crash, only the ledger has its latest records. */
+export function abandonRecords({ ring, notify }: RingStep): void {
+  const all = Array.from(ring.ledger?.records ?? [], ([key, value]) => ({ key, value }));
+  const records = all.filter(({ key }) => key !== CHECKPOINTS_KEY);
+  if (records.length > 0 && ring.committed === undefined)
+    notify({ type: "recordsAbandoned", records });
 }
 
 export function noteRecordTime(state: LaterLedgerState, wallMs: number): void {

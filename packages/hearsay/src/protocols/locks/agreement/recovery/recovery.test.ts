@@ -77,6 +77,13 @@ const EVICTED_SETTINGS = {
   process: EVICTED.ledger.members[1]!.process,
 };
 const WITNESS = { witnesses: ["c"], processes: ["c"] };
+/** A closed replica whose ring `c` has continued. */
+const OUTDATED = {
+  rule: "",
+  position: emptyLedger().position,
+  copy: { position: POSITION, epoch: 1, successors: { term: 2, names: ["c"] } },
+};
+const EMPTY_DISK = { rule: "", position: emptyLedger().position, voterId: 0 };
 const AMNESIACS = { b: { voterId: 8 }, c: { voterId: 9 } };
 
 const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
@@ -101,8 +108,16 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   "not unanimous": [{ ring: ENDED, answers: { b: {} }, election: { pending: new Set(["c"]) } }],
   "no policy": [{ ring: { rule: "all" } }],
   "not all asked": [{ exited: ["b", "c"], election: { isWide: false } }],
+  "outdated copies": [
+    { ring: NEW, answers: { b: OUTDATED }, exited: ["c"] },
+    { ring: ENDED, answers: { b: { copy: OUTDATED.copy } } },
+    { ring: ENDED, answers: { b: OUTDATED, c: { ...EMPTY_DISK, isStarting: true } } },
+  ],
   "continued elsewhere": [{ ring: ENDED, answers: { b: WITNESS } }],
-  "disks removed": [{ ring: ENDED, answers: { b: WITNESS }, removed: ["c"], loss: "dismissed" }],
+  "disks removed": [
+    { ring: ENDED, answers: { b: { copy: OUTDATED.copy }, c: EMPTY_DISK }, loss: "restarted" },
+    { ring: ENDED, answers: { b: WITNESS }, removed: ["c"], loss: "dismissed" },
+  ],
   resumption: [{ ring: ENDED, answers: { b: {} } }],
   "successor missing": [{ answers: { b: { rule: "", witnesses: ["d"] } }, exited: ["c"] }],
   operator: [{ removed: ["b", "c"], loss: "dismissed" }],
@@ -123,6 +138,9 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
   minority: [{ ring: NEW }, { ring: NEW, silent: ["b", "c"] }],
   "too few": [{ ring: { ...NEW, rule: 3 }, answers: { b: {} } }],
   "new ring": [
+    { ring: NEW, answers: { b: OUTDATED }, removed: ["c"], loss: "dismissed" },
+    { ring: NEW, answers: { b: OUTDATED, c: EMPTY_DISK }, loss: "restarted" },
+    { ring: NEW, answers: { b: OUTDATED, c: { ...EMPTY_DISK, term: 2, isStarting: true } } },
     { ring: NEW, answers: { b: {} } },
     { ring: NEW, list: { isExact: true } },
   ],

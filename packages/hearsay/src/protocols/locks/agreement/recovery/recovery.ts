@@ -13,25 +13,32 @@ import { isLeased, minMembers } from "../consensus/quorums.ts";
 import type { VoteCount } from "../consensus/vote-count.ts";
 import { ledgerPositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election, ListObstacle } from "../ring-state.ts";
-import type { RingStatus } from "../wire.ts";
+import type { RingStatus, StoredCopy } from "../wire.ts";
 import {
   dismissedDisks,
   explainAbsence,
+  lostSuccessors,
+  mayShowLedger,
   missingSuccessors,
   missingWitnesses,
   otherSide,
 } from "./absence.ts";
 import type { MemoryLoss } from "./absence.ts";
+import { currentCopy } from "./current-copy.ts";
 import type { ElectionFindings } from "./findings.ts";
 import { isOnlyRestored } from "./kept-ledgers.ts";
 import { laterLedgerHolder } from "./later-ledger.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
-export type ElectionResult =
+export type ElectionResult = {
+  /** A copy that is ahead of the candidate's ledger. The ring continues its history, with the rows of its snapshot. */
+  readonly predecessor?: StoredCopy | undefined;
+} & (
   | { readonly type: "elected" }
   | { readonly type: "resumed" }
-  | { readonly type: "bootstrapped" | "recovered"; readonly loss: MemoryLoss | undefined };
+  | { readonly type: "bootstrapped" | "recovered"; readonly loss: MemoryLoss | undefined }
+);
 
 type Row =
   | "later ledger"
@@ -41,6 +48,7 @@ type Row =
   | "not unanimous"
   | "no policy"
   | "not all asked"
+  | "outdated copies"
   | "continued elsewhere"
   | "resumption"
   | "disks removed"
@@ -80,8 +88,26 @@ export function decideRecovery(
   if (!votes.isUnanimous) return { row: "not unanimous" };
   if (ledger !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
-  if (ledger === undefined) return bootstrap(facts, election, votes);
-  return votes.hasQuorum ? resumption(facts, election) : recovery(facts, election, ledger);
+  const copies = [...election.answers.values()].flatMap(({ copy }) => copy ?? []);
+  const { predecessor, successors } = currentCopy(ledgerPositionOf(ring), copies);
+  const awaited = successors.filter((name) => mayShowLedger(facts, election, name));
+  if (awaited.length > 0) return wait("outdated copies", awaited);
+  const decision = restart(facts, election, votes, lostSuccessors(election, successors));
+  return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;
+}
+
+/** @param lost the disks with later ledgers, which will not return */
+function restart(
+  facts: CandidateFacts,
+  election: Election,
+  votes: VoteCount,
+  lost: MemoryLoss | undefined,
+): RecoveryDecision {
+  const { ledger } = facts.ring;
+  if (ledger === undefined) return bootstrap(facts, election, votes, lost);
+  return votes.hasQuorum
+    ? resumption(facts, election, lost)
+    : recovery(facts, election, ledger, lost);
 }
 
 /** The answers that show a ledger of a ring that was bootstrapped separately. */
@@ -120,27 +146,41 @@ function continuation(
 }
 
 /** A recovery may have given up this quorum's disks. Then a member may know who has continued the ring. */
-function resumption(facts: CandidateFacts, election: Election): RecoveryDecision {
+function resumption(
+  facts: CandidateFacts,
+  election: Election,
+  lost: MemoryLoss | undefined,
+): RecoveryDecision {
   const awaited = missingWitnesses(facts, election);
   if (awaited.length > 0) return { row: "continued elsewhere", findings: { awaited } };
   const obstacle = bootstrapObstacle(facts, election);
-  const loss = dismissedDisks(facts);
+  const loss = lost ?? dismissedDisks(facts);
   return loss === undefined
     ? proceed("resumption", { type: "resumed" }, obstacle)
     : proceed("disks removed", { type: "recovered", loss }, obstacle);
 }
 
-function recovery(facts: CandidateFacts, election: Election, ledger: Ledger): RecoveryDecision {
+function recovery(
+  facts: CandidateFacts,
+  election: Election,
+  ledger: Ledger,
+  lost: MemoryLoss | undefined,
+): RecoveryDecision {
   const successors = missingSuccessors(facts, election, ledger);
   if (successors.length > 0) return wait("successor missing", successors);
   const absence = explainAbsence(facts, election, ledger);
   if (absence === undefined) return wait("voter missing");
-  const result = { type: "recovered", loss: absence.loss } as const;
+  const result = { type: "recovered", loss: absence.loss ?? lost } as const;
   if (absence.isByOperator) return proceed("operator", result);
   return afterFreshCheck(facts, election, absence.since, "voters lost", result);
 }
 
-function bootstrap(facts: CandidateFacts, election: Election, votes: VoteCount): RecoveryDecision {
+function bootstrap(
+  facts: CandidateFacts,
+  election: Election,
+  votes: VoteCount,
+  lost: MemoryLoss | undefined,
+): RecoveryDecision {
   const { ring, cluster } = facts;
   const type = "bootstrapped";
   const eligible = [...votes.supporters.values()].filter(
@@ -159,7 +199,7 @@ function bootstrap(facts: CandidateFacts, election: Election, votes: VoteCount):
     (name) => !election.answers.has(name) && !cluster.hasEnded(name),
   );
   if (names.length === 0) {
-    const loss = dismissedDisks(facts);
+    const loss = lost ?? dismissedDisks(facts);
     return proceed("new ring", { type, loss }, bootstrapObstacle(facts, election));
   }
   // The ring has died with all its voters, which may have admitted other members before.

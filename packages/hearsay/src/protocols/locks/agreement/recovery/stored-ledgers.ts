@@ -9,20 +9,19 @@
  * @see docs/protocols/recovery.md
  * @module
  */
-import { keepsLedger } from "./kept-ledgers.ts";
+import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
 import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../consensus/ledger.ts";
 import type { LedgerPosition } from "../consensus/ledger.ts";
 import type { RingState } from "../ring-state.ts";
 import { decodeVoterState } from "../consensus/voter-state.ts";
-import type { RingStatus, VoteRequest } from "../wire.ts";
+import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
 export interface StoredLedger {
   readonly rule: string;
   readonly voterId: number;
-  readonly position: LedgerPosition;
-  /** The voters that remained when its process left; `undefined` if it crashed. */
-  readonly successors: readonly string[] | undefined;
-  readonly isOfThisProcess?: true;
+  readonly copy: StoredCopy;
+  /** How the node's part in the ring has ended. Only `closed` is of this process. */
+  readonly end: "crashed" | "left" | "closed";
 }
 
 /** What the disk keeps of a ring that this process has left. */
@@ -32,9 +31,8 @@ export function keptLedgerOf(ring: RingState): StoredLedger | undefined {
   return {
     rule: String(rule),
     voterId,
-    position: ledger.position,
-    successors: [],
-    isOfThisProcess: true,
+    copy: storedCopyOf(ledger, ring.successors),
+    end: "closed",
   };
 }
 
@@ -51,34 +49,41 @@ export function unreadStatus(
 export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | undefined {
   const state = decodeVoterState(bytes);
   if (state?.ring !== name || state.ledger === undefined) return undefined;
-  const { members, position } = applyChange(emptyLedger(), state.ledger);
-  const hasCrashed = members.some(({ voterId }) => voterId === state.voterId);
-  const voters = members.filter(({ isVoter }) => isVoter).map((voter) => voter.name);
-  return {
-    rule: state.rule,
-    voterId: state.voterId,
-    position,
-    successors: hasCrashed ? undefined : voters,
-  };
+  const { rule, voterId, successors } = state;
+  const ledger = applyChange(emptyLedger(), state.ledger);
+  const end = ledger.members.some((member) => member.voterId === voterId) ? "crashed" : "left";
+  return { rule, voterId, copy: storedCopyOf(ledger, successors), end };
+}
+
+/** The successors of a stored ledger that an announcement shows; `undefined` if they are the known successors. */
+export function announcedSuccessors(
+  { copy: { position, successors }, end }: StoredLedger,
+  { historyId, term, witnesses, processes }: Omit<Notice, "leaderName" | "serial">,
+): RingSuccessors | undefined {
+  if (end === "crashed" || historyId !== position.historyId || term < successors.term)
+    return undefined;
+  // A ring with a voter without a disk keeps no ledger for which this node could wait.
+  const names = processes.every((id) => id === "") ? witnesses : [];
+  return names.join("\n") === successors.names.join("\n") ? undefined : { term, names };
 }
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { voterId, position, successors, isOfThisProcess }: StoredLedger,
+  { voterId, copy, end }: StoredLedger,
   isLent: boolean,
   candidate: LedgerPosition,
   closed: RingStatus,
 ): RingStatus | undefined {
-  if (!isAhead(position, candidate)) {
-    // A node that is starting does not count as restarted without its votes.
-    if (successors === undefined) return { ...closed, isStarting: true };
-    // The voter id shows that this voter has accepted nothing that the candidate lacks.
-    return { ...closed, voterId };
-  }
-  if (successors === undefined || !(isLent || isOfThisProcess)) return undefined;
+  const isLater = isAhead(copy.position, candidate);
+  // A node that is starting does not count as restarted without its votes.
+  if (end === "crashed") return isLater ? undefined : { ...closed, isStarting: true };
+  // The voter id shows that this voter has accepted nothing that the candidate lacks.
+  if (!isLater) return { ...closed, copy, voterId };
+  if (end === "left" && !isLent) return undefined;
   // The candidate takes a later term, so that this ledger cannot replace its successor.
-  const status = { ...closed, term: position.term };
-  if (closed.witnesses.length > 0) return status;
-  // The exit of a process does not end a vote on a disk.
-  return { ...status, witnesses: successors, processes: successors.map(() => "") };
+  const status = { ...closed, copy, term: copy.position.term };
+  if (end === "closed" || closed.witnesses.length > 0) return status;
+  // A candidate of version 0.4 waits only for witnesses. The exit of a process does not end a vote on a disk.
+  const { names } = copy.successors;
+  return { ...status, witnesses: names, processes: names.map(() => "") };
 }

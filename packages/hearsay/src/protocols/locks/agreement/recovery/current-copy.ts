@@ -1,0 +1,33 @@
+/**
+ * The rule for the current copy of a stored map, for elections that no quorum of a running ring decides:
+ *
+ *     the copy with the most advanced ledger is current, unless some copy knows of voters that have continued after it
+ *
+ * @see docs/protocols/recovery.md#the-current-copy
+ * @module
+ */
+import { isAhead } from "../consensus/ledger.ts";
+import type { LedgerPosition } from "../consensus/ledger.ts";
+import type { StoredCopy } from "../wire.ts";
+
+interface CurrentCopy {
+  /** The copy whose history the candidate continues; `undefined` if no copy is ahead of its own ledger. */
+  readonly predecessor: StoredCopy | undefined;
+  /** The members whose disks have a later ledger than any of these copies. */
+  readonly successors: readonly string[];
+}
+
+/** @param own the position of the candidate's ledger */
+export function currentCopy(own: LedgerPosition, copies: readonly StoredCopy[]): CurrentCopy {
+  let predecessor: StoredCopy | undefined;
+  for (const copy of copies) {
+    // A ledger never changes its history id. A rival's ledger competes when its ring opens.
+    const isRival = own.historyId !== 0 && own.historyId !== copy.position.historyId;
+    if (!isRival && isAhead(copy.position, predecessor?.position ?? own)) predecessor = copy;
+  }
+  const { historyId, term } = predecessor?.position ?? own;
+  const knowsMore = (copy: StoredCopy): boolean =>
+    copy === predecessor || (copy.position.historyId === historyId && copy.successors.term > term);
+  const names = copies.filter(knowsMore).flatMap(({ successors }) => successors.names);
+  return { predecessor, successors: [...new Set(names)] };
+}
