@@ -5,6 +5,29 @@
 import { later, NEVER, waitFor, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant, PendingWait, WaitDeadline } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
+
+/**
+ * When waits end at the latest, in ms after the call of `close`, so that a stuck phase leaves time
+ * for the later phases. Another `closeTimeoutMs` scales all cutoffs. The default fits into the 10 s
+ * after which `docker stop` kills a process.
+ */
+const CUTOFFS_MS = {
+  slowHandlers: 1000,
+  hooksInOrder: 4500,
+  work: 5000,
+  flush: 6000,
+  laterWork: 6250,
+  rings: 6500,
+  intent: 6750,
+  leave: 7000,
+  lastMessages: 7250,
+  lastWrites: 7500,
+  snapshots: 7900,
+  sockets: 8000,
+} as const;
+
+export type Cutoff = keyof typeof CUTOFFS_MS;
 
 /** When a wait ends at the latest: whichever comes first. */
 export interface Limit {
@@ -39,7 +62,8 @@ export class Deadline {
     for (const [wait, limit] of this.#waits) wait.setDeadline(this.#deadlineOf(limit));
   }
 
-  limit(share: number, ownMs: number = Infinity): Limit {
+  limit(cutoff: Cutoff, ownMs: number = Infinity): Limit {
+    const share = CUTOFFS_MS[cutoff] / DEFAULT_CLOSE_TIMEOUT_MS;
     return { at: ownMs === Infinity ? NEVER : later(this.#clock.now(), ownMs), share };
   }
 

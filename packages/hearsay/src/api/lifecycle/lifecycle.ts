@@ -37,7 +37,7 @@ import { knowsOthers } from "../discovery/seeds.ts";
 import type { JoinResult } from "../discovery/seeds.ts";
 import { Troubles } from "../events/troubles.ts";
 import { stopped, Shutdown } from "./shutdown.ts";
-import type { ShutdownNode } from "./shutdown.ts";
+import type { ShutdownNode } from "./shutdown-steps.ts";
 import { Calls } from "../calls/calls.ts";
 
 type State = "new" | "starting" | "running" | "stopped";

@@ -13,16 +13,18 @@ import type { Work } from "../calls/work.ts";
  */
 const MAX_NAMED = 20;
 
+export type ShutdownMethod = "close" | "leave" | "stop";
+
 export class ShutdownRun {
   /** Resolves with whether another member has received the leave. */
   readonly outcome: Promise<boolean>;
-  readonly #method: "close" | "leave" | "stop";
+  readonly method: ShutdownMethod;
   readonly #deadline: Deadline;
-  readonly #cut = new Set<string>();
+  readonly #timedOut = new Set<string>();
   #settle!: (steps: Promise<boolean>) => void;
 
-  constructor(method: "close" | "leave" | "stop", deadline: Deadline) {
-    this.#method = method;
+  constructor(method: ShutdownMethod, deadline: Deadline) {
+    this.method = method;
     this.#deadline = deadline;
     this.outcome = new Promise((resolve) => (this.#settle = resolve));
   }
@@ -41,14 +43,19 @@ export class ShutdownRun {
     return [...running];
   }
 
+  /** Waits for the promise, and records its name if it times out. */
+  async wait(promise: Promise<unknown>, limit: Limit, name: string): Promise<void> {
+    if (!(await this.#deadline.wait(promise, limit))) this.timedOut([name]);
+  }
+
   /** Records what timed out. */
-  cut(names: readonly string[]): void {
-    for (const name of names) this.#cut.add(name);
+  timedOut(names: readonly string[]): void {
+    for (const name of names) this.#timedOut.add(name);
   }
 
   /** Names everything that timed out; `undefined` if nothing did. */
   get trouble(): HearsayError | undefined {
-    const all = [...this.#cut];
+    const all = [...this.#timedOut];
     if (all.length === 0) return undefined;
     const more = all.length > MAX_NAMED ? `, and ${all.length - MAX_NAMED} more` : "";
     const what = `${all.slice(0, MAX_NAMED).join(", ")}${more}`;
@@ -59,8 +66,8 @@ export class ShutdownRun {
       : timeoutMs === undefined
         ? "Call close(), which waits longer"
         : "Check that the other members are reachable";
-    const advice = `${remedy}; inside a handler, job or hook, call ${this.#method}() without await`;
-    const message = `${this.#method}() timed out${limit} while waiting for ${what}. ${advice}`;
+    const advice = `${remedy}; inside a handler, job or hook, call ${this.method}() without await`;
+    const message = `${this.method}() timed out${limit} while waiting for ${what}. ${advice}`;
     return new HearsayError("ERR_TIMEOUT", message, { received: all });
   }
 }

@@ -1,0 +1,274 @@
+/**
+ * What each step of a shutdown does. `shutdown-phases.ts` has their order and their time limits.
+ * @module
+ */
+import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Work } from "../calls/work.ts";
+import type { Clock } from "../host/clock.ts";
+import type { MapFlush } from "../maps/index.ts";
+import { FIRST_JOIN_MS } from "../runtime/readiness.ts";
+import type { SubsystemHost } from "../runtime/subsystem-host.ts";
+import type { Subsystems } from "../subsystems/subsystems.ts";
+import type { Deadline, Limit } from "./deadline.ts";
+import type { ShutdownRun } from "./shutdown-run.ts";
+
+/** What a shutdown needs of its node. */
+export interface ShutdownNode extends SubsystemHost {
+  readonly subsystems: Subsystems;
+  /** From now on it cannot start. */
+  halt(): void;
+  /** Ends the subsystems at once, and resolves when the sockets are closed. */
+  release(): Promise<void>;
+  /** Rejects the commands that are open, and ends the events. */
+  finish(): void;
+}
+
+/** What all runs of a node's shutdown share. */
+export interface ShutdownContext {
+  readonly node: ShutdownNode;
+  readonly clock: Clock;
+  readonly deadline: Deadline;
+  /** Instances that discovery lists, and that did not join in time. */
+  readonly missedSuccessors: string[];
+  isClosing(): boolean;
+  /** See `CloseHooks.endEach`. */
+  endHooks(): Iterable<Work>;
+}
+
+export type StepName = {
+  [Name in keyof ShutdownSteps]: ShutdownSteps[Name] extends (limit: Limit) => unknown
+    ? Name
+    : never;
+}[keyof ShutdownSteps];
+
+/** How long `stop` runs the hooks one after the other. */
+const STOP_HOOKS_IN_ORDER_MS = 1500;
+
+/** The steps of one run. A step that returns no promise has finished. */
+export class ShutdownSteps {
+  /** Whether another member has received the leave. */
+  isLeaveKnown = false;
+  readonly #context: ShutdownContext;
+  readonly #node: ShutdownNode;
+  readonly #deadline: Deadline;
+  readonly #run: ShutdownRun;
+  #limitWithoutLease: Limit | undefined;
+
+  constructor(context: ShutdownContext, run: ShutdownRun) {
+    this.#context = context;
+    this.#node = context.node;
+    this.#deadline = context.deadline;
+    this.#run = run;
+  }
+
+  get hasLease(): boolean {
+    return this.#node.subsystems.need("groups").hasLease;
+  }
+
+  /** The time that `leaveRings` has not used; `undefined` if the node had a lease then. */
+  get leftWithoutLeaseMs(): number | undefined {
+    return this.#limitWithoutLease && this.#deadline.leftMs(this.#limitWithoutLease);
+  }
+
+  /** How long writes may still wait for the first attempt to join. */
+  get joinMs(): number {
+    return this.#node.firstJoin() === undefined ? 0 : FIRST_JOIN_MS;
+  }
+
+  preventStart(): void {
+    this.#node.halt();
+  }
+
+  /** A slow handler takes no further keys, because it could not finish. Those requests wait for the next owner. */
+  async endHandlers(limit: Limit): Promise<void> {
+    const slow = await this.#run.work(this.#handlers(), this.#deadline.limit("slowHandlers"));
+    this.#node.subsystems.requests?.handlers.refuseKeys(slow);
+    await this.#endWork(slow, limit);
+  }
+
+  /** The only instance that stays may have started so recently that it is no member yet. A node searches only once. */
+  findSuccessor(limit: Limit): Promise<unknown> | undefined {
+    const { subsystems } = this.#node;
+    const { readiness, maps } = subsystems;
+    const groups = subsystems.need("groups");
+    const { seeds, membership } = this.#node.need();
+    const isNeeded = maps?.hasDataInMemory === true || groups.hasDataInMemory;
+    const isReady = (readiness.by ?? "alone") !== "alone" && !groups.isLeaving;
+    if (isNeeded && isReady && seeds.findSuccessor !== undefined) {
+      const known = [...membership.members(), ...membership.gone(this.#context.clock.now())];
+      const departed = known.filter(({ state }) => state === "dead" || state === "left");
+      readiness.successorSearch ??= seeds
+        .findSuccessor(departed.map(({ address }) => address))
+        .then((missed) => void this.#context.missedSuccessors.push(...missed));
+    }
+    return readiness.successorSearch && this.#deadline.wait(readiness.successorSearch, limit);
+  }
+
+  endJobs(limit: Limit): Promise<void> | undefined {
+    const { subsystems } = this.#node;
+    const jobs = [
+      ...subsystems.need("singles").endAll(),
+      ...subsystems.need("locks").endAll(),
+      ...(subsystems.need("rings").rowTicks?.endAll() ?? []),
+    ];
+    if (jobs.length === 0) return undefined;
+    return this.#endWork(jobs, limit);
+  }
+
+  /** Runs the hooks one after the other. If a hook is stuck, the remaining hooks run concurrently. */
+  async runHooks(limit: Limit): Promise<void> {
+    const inOrderMs = this.#run.method === "stop" ? STOP_HOOKS_IN_ORDER_MS : Infinity;
+    const inOrder = this.#deadline.limit("hooksInOrder", inOrderMs);
+    const late: Work[] = [];
+    for (const hook of this.#context.endHooks())
+      late.push(...(late.length > 0 ? [hook] : await this.#run.work([hook], inOrder)));
+    await this.#endWork(late, limit);
+  }
+
+  async flushPublications(limit: Limit): Promise<void> {
+    const { topics } = this.#node.subsystems;
+    if (topics === undefined || (await this.#deadline.wait(topics.handOn(), limit))) return;
+    this.#run.timedOut(topics.unconfirmed());
+  }
+
+  async flushSessions(limit: Limit): Promise<void> {
+    const channels = this.#node.subsystems.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    if (await this.#deadline.wait(Promise.all(flushes), limit)) return;
+    this.#run.timedOut(channels.unflushed().map((member) => `messages to ${member}`));
+  }
+
+  /** Reports no timeout, because `closeChannels` names the channels that still have messages. */
+  flushChannels(limit: Limit): Promise<unknown> {
+    return this.#deadline.wait(this.#node.subsystems.need("channels").handOn(), limit);
+  }
+
+  async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {
+    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
+    if (unconfirmed === undefined) return;
+    // The maps have their own timeout, after which they name the unconfirmed ones.
+    const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
+    this.#run.timedOut(isDone ? await unconfirmed : ["the latest writes to maps"]);
+  }
+
+  flushEarlierWrites(limit: Limit): Promise<void> {
+    return this.flushWrites(limit, "begin");
+  }
+
+  flushLastWrites(limit: Limit): Promise<void> {
+    return this.flushWrites(limit, "last");
+  }
+
+  awaitJoin(limit: Limit): Promise<unknown> | undefined {
+    const joined = this.#node.firstJoin();
+    return joined && this.#deadline.wait(joined, limit);
+  }
+
+  giveUpKeys(): void {
+    this.#node.subsystems.need("rings").leave();
+  }
+
+  awaitHandlers(limit: Limit): Promise<unknown> {
+    return this.#run.work(this.#handlers(), limit);
+  }
+
+  /** The node takes part in its own removal, so that it costs the others no vote. */
+  async leaveRings(limit: Limit): Promise<void> {
+    const groups = this.#node.subsystems.need("groups");
+    if (!groups.hasLease) this.#limitWithoutLease = limit;
+    const left = groups.leave();
+    if (left === undefined) return;
+    if (!(await this.#deadline.wait(left, limit))) {
+      return this.#run.timedOut(
+        groups.unconfirmed().map((name) => `the leave from ring ${JSON.stringify(name)}`),
+      );
+    }
+    // The last member of a ring tells all others that it is over.
+    const channels = this.#node.subsystems.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    await this.#deadline.wait(
+      Promise.all(flushes),
+      this.#deadline.limit("lastMessages", ROUND_TRIP_MS),
+    );
+  }
+
+  /** Serf agents consider a member failed if it has not announced its intent to leave. */
+  announceIntent(limit: Limit): Promise<void> | undefined {
+    const { serf } = this.#node.need();
+    this.#node.subsystems.aggregates?.leave();
+    const announced = serf && this.#node.request("serf", (id) => ({ type: "announceLeave", id }));
+    return announced && this.#run.wait(announced, limit, "the leave message to Serf agents");
+  }
+
+  async announceLeave(limit: Limit): Promise<void> {
+    const isKnown = this.#node.request("membership", (id) => ({ type: "leave", id }));
+    if (await this.#deadline.wait(isKnown, limit)) this.isLeaveKnown = (await isKnown) === true;
+    else this.#run.timedOut(["the goodbye"]);
+  }
+
+  /** A missed successor matters only if no other member stays. */
+  reportMissedSuccessors(): void {
+    if (this.#context.missedSuccessors.length === 0) return;
+    const peers = this.#node.running?.membership.livingPeers() ?? [];
+    if (peers.every(({ isForming }) => isForming))
+      this.#run.timedOut(this.#context.missedSuccessors.splice(0));
+  }
+
+  async sendLastResponses(limit: Limit): Promise<void> {
+    try {
+      await this.#drainRequests(limit);
+    } catch (error) {
+      // A node that was stopped meanwhile has left all the same.
+      if (this.#run.method !== "leave" || this.#node.running !== undefined) throw error;
+    }
+  }
+
+  async closeChannels(limit: Limit): Promise<void> {
+    const channels = this.#node.subsystems.need("channels");
+    if (await this.#deadline.wait(channels.closeAll(), limit)) return;
+    this.#run.timedOut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
+  }
+
+  withdrawFromDiscovery(limit: Limit): Promise<unknown> | undefined {
+    const withdrawn = this.#node.running?.seeds.withdraw?.();
+    return withdrawn && this.#deadline.wait(withdrawn, limit);
+  }
+
+  saveSnapshots(limit: Limit): Promise<void> | undefined {
+    const saved = this.#node.subsystems.maps?.save();
+    return saved && this.#run.wait(saved, limit, "the snapshots of maps");
+  }
+
+  async #drainRequests(limit: Limit): Promise<void> {
+    const { requests } = this.#node.subsystems;
+    if (requests === undefined) return;
+    const seen = new Set<Work>();
+    const fresh = (): Work[] => this.#handlers().filter((work) => !seen.has(work));
+    // Requests that were in flight can begin while the node drains.
+    do {
+      const handlers = fresh();
+      for (const work of handlers) seen.add(work);
+      this.#run.timedOut((await this.#run.work(handlers, limit)).map(({ name }) => name));
+      const left = this.#handlers().filter((work) => seen.has(work));
+      // After `leave` the handlers may still respond, and their callers still wait.
+      if (!this.#context.isClosing() && left.length > 0) return;
+      for (const work of left) work.giveUp();
+      await this.#deadline.wait(
+        requests.drain(),
+        this.#deadline.limit("lastMessages", RESPONSE_MS),
+      );
+    } while (fresh().length > 0 && this.#deadline.leftMs(limit) > 0);
+    this.#run.timedOut(fresh().map(({ name }) => name));
+  }
+
+  async #endWork(all: readonly Work[], limit: Limit): Promise<void> {
+    const stuck = await this.#run.work(all, limit);
+    this.#run.timedOut(stuck.map(({ name }) => name));
+    for (const work of stuck) work.giveUp();
+  }
+
+  /** The running handlers of requests. */
+  #handlers(): Work[] {
+    return this.#node.subsystems.requests?.handlers.running() ?? [];
+  }
+}
