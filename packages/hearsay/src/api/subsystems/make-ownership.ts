@@ -70,5 +70,6 @@ export function makeOwnership(
   });
   const singles = new Singles(rings);
   const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
-  return { groups, rings, singles, halts, locks: new Locks(rings), readiness };
+  // Subsystems close in this order. Locks come first, so that their calls fail because of the shutdown, not of a closed ring.
+  return { locks: new Locks(rings), groups, rings, singles, halts, readiness };
 }

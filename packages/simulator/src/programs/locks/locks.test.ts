@@ -231,3 +231,12 @@ test("a lock takes the options of its ring, also the weights", async () => {
   a.ring("work", { ...MAJORITY, weightTag: "cores" });
   expect(await cluster.run(() => a.lock("x", () => 7, { ring: "work" }))).toBe(7);
 });
+
+test("a call that waits for a lock rejects with ERR_STATE when its node is killed", async () => {
+  const { cluster, nodes } = await start();
+  await cluster.run(() => nodes[0].acquireLock("x"));
+  const outcome = nodes[1].lock("x", () => {}).catch((error: unknown) => error);
+  await cluster.sleep(100);
+  await cluster.kill("b");
+  expect(await outcome).toMatchObject({ code: "ERR_STATE" });
+});
