@@ -114,7 +114,7 @@ function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) 
       drain: () => call("responses"),
       handlers: {
         running: () => [...handlers],
-        refuseKeys: (slow: Work[]) => slow.length > 0 && note("refuse keys"),
+        refuseKeys: (late: Work[]) => late.length > 0 && note("refuse keys"),
       },
     },
   };
