@@ -189,6 +189,8 @@ describe("a map", () => {
     const file = join(directory, "flags.map");
     const bytes = readFileSync(file);
     writeFileSync(file, bytes.subarray(0, bytes.length - 2000));
+    // A snapshot that was saved during the writes would supply some of the missing keys.
+    rmSync(`${file}.previous`, { force: true });
     const troubles: unknown[] = [];
     const seeds = { seeds: [] };
     const b = createNode({
