@@ -274,10 +274,13 @@ describe("commands to an agent", () => {
   });
 
   it("two agents cannot have one HTTP port", async () => {
+    const before = process.listeners("beforeExit");
     const { status, stderr } = await run(`agent --bind 127.0.0.1:0 --http ${server.address}`);
     expect({ status, stderr }).toEqual({
       status: 1,
       stderr: `hearsay: --http: cannot listen on ${server.address}: the address is in use; choose another\n`,
     });
+    // A node that is neither started nor stopped would print a warning at the exit.
+    expect(process.listeners("beforeExit").filter((one) => !before.includes(one))).toEqual([]);
   });
 });

@@ -179,7 +179,11 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   });
   const isSerfs = file?.node !== undefined;
   const mayMove = isSerfs && !hasOption("http", { flags, env, file });
-  const http = await openApi(api, settings.http, mayMove, logger);
+  const http = await openApi(api, settings.http, mayMove, logger).catch(async (error: unknown) => {
+    // Otherwise the node warns that it was never started.
+    await node.stop();
+    throw error;
+  });
   let rpc: RpcServer | undefined;
   let hasLeft = false;
   const applied = { node: tagged, logger, shown, eventHandlers };
