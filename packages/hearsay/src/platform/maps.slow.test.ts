@@ -293,10 +293,12 @@ describe("a map", () => {
 
   test("is not there before the node starts, and takes nothing then", async () => {
     const node = createNode({ name: "a", bind: "127.0.0.1:0" });
+    const withoutMaps = createNode({ name: "a", maps: false });
+    nodes.push(node, withoutMaps);
     const map = node.map("flags");
     expect([map.get("x"), map.size, [...map.entries()]]).toEqual([undefined, 0, []]);
     await expect(map.set("x", 1)).rejects.toMatchObject({ code: "ERR_STATE" });
-    expect(() => createNode({ name: "a", maps: false }).map("x")).toThrow(/maps: false/);
+    expect(() => withoutMaps.map("x")).toThrow(/maps: false/);
     expect(() => createNode({ name: "a", maps: { snapshots: "" } })).toThrow(/maps.snapshots/);
   });
 
