@@ -16,13 +16,14 @@ const [newVersion, checkout] = process.env["HEARSAY_NEW_BASELINE"]?.split("=") ?
 
 /** Takes a lock and claims ticks under an arbiter, and registers in the table of nodes. It runs unchanged with every version. */
 const PROGRAM = `
-import { createNode } from "hearsay";
-import { kubernetesArbiter, postgresArbiter } from "hearsay/arbiters";
-import { postgresDiscovery } from "hearsay/discovery";
 import pg from "pg";
 
 const { postgres, kubernetes, name, address, ticks, wallClock } = JSON.parse(process.argv[1]);
 if (wallClock !== undefined) Date.now = () => Date.parse(wallClock);
+// The library keeps the clock that it finds when it is imported.
+const { createNode } = await import("hearsay");
+const { kubernetesArbiter, postgresArbiter } = await import("hearsay/arbiters");
+const { postgresDiscovery } = await import("hearsay/discovery");
 const cluster = "naïve 鍵";
 const pool = postgres && new pg.Pool(postgres);
 const arbiter = pool

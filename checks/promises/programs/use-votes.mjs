@@ -1,11 +1,12 @@
 // Three voters keep their votes in the given directory. They run one tick and take one lock, print
 // the outcome, and crash: a voter that shuts down gracefully gives up its vote.
 import { join } from "node:path";
-import { createNode } from "hearsay";
 
 const [directory = "", wallClock] = process.argv.slice(2);
 // A new ring takes its first token from the wall clock. With a clock in the past, only the votes can give a greater token.
 if (wallClock !== undefined) Date.now = () => Date.parse(wallClock);
+// The library keeps the clock that it finds when it is imported.
+const { createNode } = await import("hearsay");
 
 /** @type {import("hearsay").HearsayNode[]} */
 const nodes = [];
