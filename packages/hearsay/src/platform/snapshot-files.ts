@@ -134,8 +134,9 @@ export class SnapshotFiles implements SnapshotStore {
   async delete(map: string): Promise<void> {
     await this.#prepare();
     const path = this.#path(map);
-    await disk.rm(path, { force: true });
+    // In this order, so that a crash in between cannot bring back the previous contents.
     await disk.rm(previousOf(path), { force: true });
+    await disk.rm(path, { force: true });
     await this.#syncDirectory();
   }
 

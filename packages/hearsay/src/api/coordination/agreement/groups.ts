@@ -27,6 +27,7 @@ import { noop } from "../../noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { DrainingMembers } from "./draining-members.ts";
 import { Group } from "./group.ts";
+import { ObsoleteVotes } from "./obsolete-votes.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
 
@@ -68,6 +69,7 @@ export class Groups implements Subsystem {
   /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
   sent: Promise<void> | undefined;
   readonly #files: VoterFiles;
+  readonly #obsolete: ObsoleteVotes | undefined;
   readonly #leaseMs: number;
   readonly #entries = new LazyMap<string, Entry>();
   readonly #dismissals = new LazyMap<number, (isKnown: boolean) => void>();
@@ -90,6 +92,9 @@ export class Groups implements Subsystem {
     this.clock = clock;
     this.readiness = readiness;
     this.#files = new VoterFiles(storage, (error) => host.trouble(error));
+    const isInUse = (ring: string): boolean =>
+      this.#entries.has(ring) || this.announcedRule(ring) !== undefined;
+    this.#obsolete = storage && new ObsoleteVotes(this.#files, clock, isInUse);
     this.#leaseMs = leaseMs;
   }
 
@@ -250,6 +255,7 @@ export class Groups implements Subsystem {
   close(): void {
     this.#isOver = true;
     this.#files.end();
+    this.#obsolete?.end();
     for (const { group, file, arbiter } of this.#entries.values()) {
       group.close();
       file?.end();
@@ -271,6 +277,7 @@ export class Groups implements Subsystem {
     this.#files.readAll(
       (ring, bytes) => {
         if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+        this.#obsolete?.consider(ring);
       },
       () => this.command({ type: "readingVotes", isReading: false }),
     );
@@ -338,6 +345,7 @@ export class Groups implements Subsystem {
     for (const [name, { group, file, arbiter }] of this.#entries) {
       if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
       this.#entries.delete(name);
+      if (file !== undefined) this.#obsolete?.consider(name);
       file?.end();
       arbiter?.end();
     }

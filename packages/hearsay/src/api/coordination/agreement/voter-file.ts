@@ -166,6 +166,23 @@ export class VoterFile {
     });
   }
 
+  /** Deletes the file if its state passes the test, with no access in between. Resolves with `false` after a failure, which it reports. */
+  deleteIf(isObsolete: (state: Uint8Array) => boolean): Promise<boolean> {
+    return this.#enqueue(async () => {
+      try {
+        const state = await this.#load();
+        if (state !== undefined && isObsolete(state)) await this.#store.delete?.(this.#name);
+        return true;
+      } catch (cause) {
+        this.#report(
+          `cannot be cleaned up (${describeThrown(cause).message}). Check the disk`,
+          cause,
+        );
+        return false;
+      }
+    });
+  }
+
   /** Edits the state of a ring that is not open. A failure is reported, and not retried. */
   amend(edit: (state: Uint8Array) => Uint8Array | undefined): void {
     void this.#enqueue(async () => {

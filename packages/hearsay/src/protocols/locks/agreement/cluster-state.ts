@@ -198,6 +198,11 @@ export class ClusterState {
     return failed.map(([name]) => name).filter((name) => !this.exitedMembers.has(name));
   }
 
+  /** Whether a member has failed or crashed since then, and has not returned. */
+  hasFailureSince(since: number): boolean {
+    return [...this.departed.values()].some(({ how, at }) => how === "failed" && at >= since);
+  }
+
   hintOf(ring: string): RingHint | undefined {
     return this.hints.get(ring);
   }

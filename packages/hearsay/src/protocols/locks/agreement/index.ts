@@ -38,5 +38,6 @@ export {
   needsOtherVoters,
   storedRingName,
   storedRingOf,
+  votesObsoleteAtMs,
   withSuccessors,
 } from "./consensus/voter-state.ts";

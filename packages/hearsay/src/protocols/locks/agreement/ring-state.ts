@@ -94,6 +94,8 @@ export interface RoleState {
 export interface AcceptorState {
   voterId: number;
   formerVoterId: number;
+  /** Whether an absent member may still count on the former voter. The vote file is then kept. */
+  mayBeAwaited: boolean;
   /** The node accepts nothing of an earlier term. */
   term: number;
   ledger: Ledger | undefined;
@@ -502,6 +504,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     hasLeft: false,
     voterId: drawId(rng),
     formerVoterId: 0,
+    mayBeAwaited: false,
     term: 0,
     ledger: undefined,
     successors: undefined,

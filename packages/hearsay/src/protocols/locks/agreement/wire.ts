@@ -300,6 +300,8 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly recordedAtMs: number;
   /** From an announcement that came after the node had left. */
   readonly successors?: RingSuccessors | undefined;
+  /** See `AcceptorState.mayBeAwaited`. */
+  readonly mayBeAwaited?: boolean | undefined;
 }
 
 /**
@@ -528,5 +530,6 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     promisedTo: optional(holder),
     recordedAtMs: count,
     successors: optional(successors),
+    mayBeAwaited: optional(bool()),
   },
 );

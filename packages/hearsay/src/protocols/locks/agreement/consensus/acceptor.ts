@@ -73,7 +73,8 @@ export function discardLedger(state: AcceptorState): void {
 }
 
 /** A voter that has discarded its ledger must not count as the same voter. */
-export function replaceVoterId(state: AcceptorState, voterId: number): void {
+export function replaceVoterId(state: AcceptorState, voterId: number, mayBeAwaited: boolean): void {
+  state.mayBeAwaited = mayBeAwaited;
   state.formerVoterId = state.voterId;
   state.voterId = voterId;
 }
@@ -82,6 +83,7 @@ export function replaceVoterId(state: AcceptorState, voterId: number): void {
 export function restoreAcceptor(state: AcceptorState, stored: VoterState): void {
   state.voterId = stored.voterId;
   state.formerVoterId = stored.formerVoterId;
+  state.mayBeAwaited = stored.mayBeAwaited === true;
   state.term = stored.term;
   state.ledger = stored.ledger && applyChange(emptyLedger(), stored.ledger);
   state.successors = stored.successors;

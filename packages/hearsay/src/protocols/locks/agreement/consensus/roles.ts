@@ -18,10 +18,11 @@ import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
 import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
 import { keepsLedger } from "../recovery/kept-ledgers.ts";
 import { abandonRecords } from "../recovery/later-ledger.ts";
-import { drawId, persist } from "../ring-state.ts";
+import { drawId, DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
 import { discardLedger, replaceVoterId } from "./acceptor.ts";
 import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.ts";
+import { isPlaceholder, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { sendStatus } from "./status-messages.ts";
 
@@ -93,14 +94,14 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
  * Gives up the ledger, and with it the voter id: a voter that has forgotten must not count as the same
  * one. The node keeps the ticks and the last token for the next ring.
  */
-function endLedger(step: RingStep): void {
+function endLedger(step: RingStep, mayBeAwaited: boolean): void {
   const { ring } = step;
   const state: RoleState = ring;
   becomeLeaderless(step);
   if (ring.ledger === undefined) return;
   raiseTokenFloor(ring, ring.ledger.lastToken);
   keepOwnTicks(step);
-  replaceVoterId(ring, drawId(step.rng));
+  replaceVoterId(ring, drawId(step.rng), mayBeAwaited);
   discardLedger(ring);
   endRetirement(ring);
   dropLeases(ring);
@@ -112,9 +113,16 @@ function endLedger(step: RingStep): void {
 /** The node has left the ring gracefully, or the ring has ended. */
 export function leaveRing(step: RingStep): void {
   step.cluster.lentRings.delete(step.ring.name);
-  if (!keepsLedger(step.ring)) return endLedger(step);
+  if (!keepsLedger(step.ring)) return endLedger(step, mayLackVoter(step));
   setLeft(step.ring, true);
   becomeLeaderless(step);
+}
+
+/** Whether a voter may be away with an old ledger. An evicted voter need not be in the view, so any failure since the bootstrap counts. */
+function mayLackVoter({ ring: { ledger, disk, wallOrigin }, cluster }: RingStep): boolean {
+  if (ledger === undefined || !disk.isUsed) return false;
+  const bootstrappedAt = ledger.position.historyId / DRAWS_PER_MS - wallOrigin;
+  return viewsOf(ledger).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
 }
 
 /** A ring that the node has left takes no more messages, and is removed after its last write. */
@@ -141,7 +149,7 @@ export function abandonHistory(step: RingStep, winner: string): void {
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
   if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
   if (hasActed) abandonRecords(step);
-  endLedger(step);
+  endLedger(step, true);
   for (const name of followers) denyLeadership(step, name);
   if (hasActed) markFloorForeign(step.ring);
   reviewClaims(step);

@@ -2,7 +2,7 @@
  * What a voter keeps on a disk: its voter id, its term and its ledger. With them, a restarted process is the same voter.
  * @module
  */
-import { DecodeError } from "../../../../core/kernel/index.ts";
+import { DecodeError, HOUR_MS } from "../../../../core/kernel/index.ts";
 import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
 import { keepTicks, restoreTicks } from "../grants/tick-memory.ts";
 import { raiseTokenFloor, restoreTokenFloor } from "../grants/token-floor.ts";
@@ -39,6 +39,7 @@ export function saveVoter({ ring, notify }: RingStep): void {
     promisedTo: ring.promise?.holder,
     recordedAtMs,
     successors: ring.successors,
+    mayBeAwaited: ring.mayBeAwaited,
   } as const;
   disk.asked = disk.count;
   notify({ type: "ringSave", count: disk.count, bytes: encodeVoterState(state) });
@@ -139,6 +140,19 @@ export function needsOtherVoters(
     name === self || voterId === state.voterId || voterId === state.formerVoterId;
   const views = viewsOf(applyChange(emptyLedger(), state.ledger));
   return views.some((view) => !isQuorum(rule, votersOf(view, isOwn)));
+}
+
+/**
+ * From when the file of an ended ring has nothing that a later ring needs, in ms since 1970;
+ * `undefined` if never. A later ring starts its tokens at the wall clock of any member, so the last
+ * token is kept for much longer than clocks may differ.
+ */
+export function votesObsoleteAtMs(name: string, bytes: Uint8Array): number | undefined {
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== name || state.ledger !== undefined || state.formerVoterId === 0)
+    return undefined;
+  if (state.ticks.length > 0 || state.mayBeAwaited === true) return undefined;
+  return state.floor / DRAWS_PER_MS + HOUR_MS;
 }
 
 /** The name of the ring whose state a file has. */
