@@ -102,6 +102,8 @@ async function useAllServices({ arbiter, claimTick, discovery, findMistake, rows
   assert.deepEqual((await rows.read(expected)).items, expected);
   assert.deepEqual(new Set((await rows.load("m", undefined, 10)).items), new Set(expected));
   assert.deepEqual(new Set((await rows.changes(cursor, 10)).items), new Set(expected));
+  const { items: changed } = await rows.changedKeys(cursor, 10);
+  assert.deepEqual(new Set(changed.map(({ key }) => key)), new Set(STRINGS));
   await rows.cleanUp(0);
   for (const key of STRINGS) {
     const claim = (claimant) => claimTick({ ring: "cron", key, claimant, keepMs: 3_600_000 });
