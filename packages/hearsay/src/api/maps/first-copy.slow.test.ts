@@ -24,14 +24,7 @@ async function copy(keys: number) {
   return { values, batches: [...counts.values()] };
 }
 
-test("a large map begins with small messages, which grow", async () => {
-  const { values, batches } = await copy(20_000);
-  expect(values.size).toBe(20_000);
-  expect(batches[0]).toBeLessThan(64);
-  expect(Math.max(...batches)).toBe(256);
-});
-
-test("a small map comes in full messages, and each value has a buffer of its own", async () => {
+test("a map comes in full messages, and each value has a buffer of its own", async () => {
   const { values, batches } = await copy(1000);
   expect(batches[0]).toBe(256);
   const seen = Array.from({ length: 1000 }, (_, i) => values.get(`${i}`)?.buffer);

@@ -4,8 +4,11 @@ import { isNightly } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-/** With so few rows in a message, a copy of `KEYS` takes about 3 s. */
 const maps = { antiEntropy: { maxWordsRows: 128 } };
+/** A round has room for the largest message and about 1,000 rows, so a copy of `KEYS` takes 2 to 3 s. */
+const slowSource = {
+  maps: { antiEntropy: { ...maps.antiEntropy, maxRoundBytes: (256 + 24) << 10 } },
+};
 const KEYS = 3000;
 
 interface Stage {
@@ -38,9 +41,9 @@ async function duringCopy(
   olds = 1,
   keys = KEYS,
 ): Promise<[newcomer: HearsayNode, old: HearsayNode, ...more: HearsayNode[]]> {
-  const old = await launch("old");
+  const old = await launch("old", slowSource);
   const more: HearsayNode[] = [];
-  for (let i = 1; i < olds; i++) more.push(await launch(`old-${i}`));
+  for (let i = 1; i < olds; i++) more.push(await launch(`old-${i}`, slowSource));
   await Promise.all([old, ...more].map((node) => node.map("m").ready()));
   await fill(old, keys);
   const newcomer = await launch("new");

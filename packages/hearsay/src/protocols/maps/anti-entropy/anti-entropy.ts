@@ -38,7 +38,6 @@ import type {
   Channel,
   DirectoryInput,
   DirectoryView,
-  ExchangeInput,
   Instant,
   PeerId,
   Peers,
@@ -61,7 +60,7 @@ import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas } from "./listed-replicas.ts";
 import { LostReplicas } from "./lost-replicas.ts";
-import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
+import type { AntiEntropyMessage, TalkPart } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
@@ -147,7 +146,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#replicas = new ListedReplicas(directory, peers);
     this.#epoch = epoch;
     this.hosted = new HostedStores(make, config.maxStores);
-    this.throttled = new ThrottledSender(config, peers);
+    this.throttled = new ThrottledSender(config, peers, {
+      answer: (part, count, poster, context) => this.#answersTo(part, context, poster, count),
+      streamed: (store, isOpen, hasCome, now) =>
+        this.store(store)?.streamed?.(isOpen, hasCome, now),
+    });
     const parts: AntiEntropyParts = {
       name: options.name ?? `${epoch}`,
       config,
@@ -171,7 +174,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   get deadline(): Instant {
     const usual = earlier(earlier(this.roundAt, this.searches.deadline), this.changes.deadline);
     const handOvers = earlier(this.handOvers.deadline, this.handOverAnswers.deadline);
-    return earlier(earlier(usual, handOvers), this.tendAt);
+    return earlier(earlier(usual, handOvers), earlier(this.tendAt, this.throttled.deadline));
   }
 
   /** Names of the stores of this node. */
@@ -241,6 +244,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "timeout":
         if (now >= this.roundAt) this.#round(context);
         if (now >= this.tendAt) this.#tendNext(context);
+        if (now >= this.throttled.deadline) this.throttled.step(context);
         this.searches.timeout(context);
         this.handOvers.timeout(context);
         this.handOverAnswers.timeout(context);
@@ -250,9 +254,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "accepted":
       case "opened":
       case "chunk":
+      case "writable":
       case "ended":
       case "failed":
-        return this.#onStream(input, context);
+        return this.throttled.onStream(input, context);
       case "signal":
         if (input.signal.type === "peerDown") {
           this.searches.onGone(input.signal.peer, input.signal.reason === "failed", context);
@@ -341,12 +346,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "handOverHint":
         return this.handOvers.onHint(message);
       case "talk":
-        this.throttled.sendParts(
-          this.#answersTo(message, context, isPosted ? peer : NO_PEER),
-          peer,
-          isPosted,
-          context.effects,
-        );
+        if (isPosted) this.throttled.onPosted(message, peer, context);
+        else {
+          const answers = message.parts.flatMap((part) => this.#answersTo(part, context) ?? []);
+          this.throttled.sendParts(answers, peer, false, context.effects);
+        }
         if (this.#replicas.hasDirectory) return;
         for (const { store, step } of message.parts) {
           if (step <= 1) changes.onUnlistedReplica(store, peer, context);
@@ -355,25 +359,6 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       default:
         assertNever(message);
     }
-  }
-
-  /** On a busy node, a large message takes long to arrive, so its store learns that the sender is alive. */
-  #onStream(input: ExchangeInput, context: InputContext): void {
-    const { throttled } = this;
-    const before = throttled.comparisonOn(input.exchange);
-    throttled.onStream(input, context.effects, (message) => this.#onStreamed(message, context));
-    const after = throttled.comparisonOn(input.exchange);
-    const name = (after ?? before)?.store;
-    if (name === undefined) return;
-    const hasCome = input.type === "chunk" && after?.continues === true;
-    this.store(name)?.streamed?.(throttled.hasStream(name), hasCome, context.now);
-  }
-
-  /** Returns the answer. Streams carry only comparisons. */
-  #onStreamed(message: AntiEntropyMessage, context: InputContext): Talk | undefined {
-    if (message.type !== "talk") return void context.effects.drop("unasked");
-    const parts = this.#answersTo(message, context);
-    return parts.length === 0 ? undefined : { type: "talk", parts };
   }
 
   #onCommand(command: AntiEntropyCommand, context: InputContext): void {
@@ -483,7 +468,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { intervalMs, storesPerRound } = this.#config;
     this.roundAt = later(context.now, intervalMs);
     this.changes.renew();
-    this.throttled.renew(context.effects, (message) => this.#onStreamed(message, context));
+    this.throttled.renew(context);
     const chosen = this.hosted.takeTurns(storesPerRound);
     for (const name of chosen) this.#tend(name, context);
     this.summaries.round(context);
@@ -523,22 +508,32 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }
 
-  /** `poster` is the sender, if the message came in a session. */
-  #answersTo({ parts }: Talk, context: InputContext, poster: PeerId = NO_PEER): TalkPart[] {
-    const answers: TalkPart[] = [];
-    for (const { store, step, words } of parts) {
-      const row = this.hosted.get(store);
-      if (row === undefined) reportUnknown(store, context);
-      else if (step + 1 >= this.#config.maxSteps) context.effects.drop("talkTooLong");
-      else if (this.#mayCompare(store, poster) && this.throttled.mayAnswer(context.effects)) {
-        const turn = this.#turn(store, context, this.#config.packetBytes, step);
-        const answer = guarded(context, () => row.comparison.answer(bytesOf(words), turn));
-        if (answer !== undefined) answers.push({ store, step: step + 1, words: answer });
-        this.searches.review(store, context);
-        this.handOverAnswers.review(store, context);
+  /**
+   * `poster` is the sender, if the message came in a session. A message on a connection may have
+   * `count` answers. Returns `undefined` if the comparison ends.
+   */
+  #answersTo(
+    { store, step, words }: TalkPart,
+    context: InputContext,
+    poster: PeerId = NO_PEER,
+    count?: number,
+  ): TalkPart[] | undefined {
+    const comparison = this.hosted.get(store)?.comparison;
+    if (comparison === undefined) return void reportUnknown(store, context);
+    if (step + 1 >= this.#config.maxSteps) return void context.effects.drop("talkTooLong");
+    if (!this.#mayCompare(store, poster)) return undefined;
+    if (count === undefined && !this.throttled.mayAnswer(context.effects)) return undefined;
+    const turn = this.#turn(store, context, this.#config.packetBytes, step);
+    const answers = guarded(context, () => {
+      if (count !== undefined && comparison.answerOrdered !== undefined) {
+        return comparison.answerOrdered(bytesOf(words), turn, count);
       }
-    }
-    return answers;
+      const answer = comparison.answer(bytesOf(words), turn);
+      return answer && [answer];
+    });
+    this.searches.review(store, context);
+    this.handOverAnswers.review(store, context);
+    return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
   }
 
   /** A hand-over cannot wait until the search of either store has begun. */

@@ -44,7 +44,8 @@ export interface AntiEntropyConfig {
   readonly maxWordsBytes: number;
   /**
    * The maximum number of rows that this node sends in one message of a comparison. A lower value
-   * blocks the event loop for less time, but needs more round trips.
+   * blocks the event loop for less time. With a peer of 0.4.1 or earlier, each message takes a
+   * round trip.
    * @default 256
    */
   readonly maxWordsRows: number;
@@ -56,14 +57,14 @@ export interface AntiEntropyConfig {
    */
   readonly maxRoundBytes: number;
   /**
-   * The maximum number of messages answered in one round. Further messages are ignored
-   * (`tooManyAnswers`).
+   * The maximum number of datagrams and summaries answered in one round. Further messages are
+   * ignored (`tooManyAnswers`). Comparisons on connections are limited by `maxRoundBytes`.
    * @default 1024
    */
   readonly maxAnswers: number;
   /**
-   * The maximum number of messages in one comparison, from both sides together. Further messages
-   * are ignored (`talkTooLong`).
+   * The maximum length of a chain of messages and answers in one comparison. Further messages are
+   * ignored (`talkTooLong`).
    * @default 32768
    */
   readonly maxSteps: number;
@@ -79,7 +80,7 @@ export interface AntiEntropyConfig {
  * A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic.
  * The fanout is that of memberlist, and eight hops reach thousands. A message holds four of the
  * largest values, and a packet fits IPv6's least MTU of 1,280. A node merges 256 rows in a few
- * milliseconds, and one comparison copies four million. The other limits bound what one peer can
+ * milliseconds, and one comparison copies at least four million. The other limits bound what one peer can
  * make this node do.
  */
 export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<AntiEntropyConfig>(

@@ -35,6 +35,7 @@ export type {
 export {
   ANTI_ENTROPY_CHANNEL,
   ANTI_ENTROPY_MESSAGES,
+  MAX_IN_FLIGHT_BYTES,
   MAX_STORE_NAME,
   isComparisonAt,
   ROW_RANGES,
@@ -57,6 +58,7 @@ export type {
   Talk,
   TalkPart,
 } from "./messages.ts";
+export { RangeBacklog } from "./range-backlog.ts";
 export { RangeComparison } from "./range-comparison.ts";
 export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
 export type { RangeStore } from "./range-answer.ts";

@@ -25,6 +25,8 @@ export interface RangeStore<E> {
   readonly tree: FingerprintTree;
   /** Items on the wire. */
   readonly field: Field<readonly E[]>;
+  /** Items in a compact message, never larger than in `field`. @default `field` @internal */
+  readonly compactField?: Field<readonly E[]>;
   /** The item of a slot. */
   at(slot: number): E;
   /** The fingerprint of an item, the same at every node. */
@@ -45,12 +47,14 @@ const SCANS = 4;
  * than the answer may have, again and again. Two sums cost about as much time as a row.
  */
 const BYTES_PER_ROW = 32;
+/** Enough for the sums or versions that answer one question. */
+const QUESTION_BYTES = 512;
 
 export class RangeAnswer<E> {
   readonly #store: RangeStore<E>;
   readonly #strategy: number;
-  readonly #gives: boolean;
-  readonly #wants: boolean;
+  readonly gives: boolean;
+  readonly wants: boolean;
   readonly #sums: RangeSum[] = [];
   readonly #have: RangeVersions[] = [];
   readonly #ask: RangeVersions[] = [];
@@ -75,8 +79,8 @@ export class RangeAnswer<E> {
   ) {
     this.#store = store;
     this.#strategy = strategy;
-    this.#gives = gives;
-    this.#wants = wants;
+    this.gives = gives;
+    this.wants = wants;
     this.#room = maxBytes - OVERHEAD_BYTES - SUM_BYTES;
     this.#left = this.#room;
     this.#rowsLeft = maxRows;
@@ -91,6 +95,20 @@ export class RangeAnswer<E> {
   /** Whether it has put a range off, and has no room for another sum. */
   get isFull(): boolean {
     return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
+  }
+
+  /** Whether it has put nothing off, and the answer to a further question is likely to fit. */
+  get hasRoom(): boolean {
+    return this.#putOff === undefined && this.#fits(QUESTION_BYTES);
+  }
+
+  get isEmpty(): boolean {
+    return !this.isOpen && this.#whole.length + this.#entries.length === 0;
+  }
+
+  /** An upper bound of the message's size. */
+  get reservedBytes(): number {
+    return OVERHEAD_BYTES + SUM_BYTES + this.#room - this.#left;
   }
 
   sumOf({ from, last }: Range): Sum {
@@ -149,9 +167,14 @@ export class RangeAnswer<E> {
 
   /**
    * Adds the items of a range whose versions are requested, leaf by leaf. Returns the position at
-   * which the space has ended, or the one after the range.
+   * which the space has ended, or the one after the range. `sent` lists the versions of the current
+   * leaf that were added, so that a further call continues even if a leaf exceeds a message.
    */
-  giveWhere({ from, last }: Range, isWanted: (version: number) => boolean): number {
+  giveWhere(
+    { from, last }: Range,
+    isWanted: (version: number) => boolean,
+    sent: number[] = [],
+  ): number {
     const { tree } = this.#store;
     let at = from;
     while (at <= last) {
@@ -159,11 +182,13 @@ export class RangeAnswer<E> {
       for (let slot = tree.firstNear(at); slot !== NO_SLOT; slot = tree.nextNear(slot)) {
         const position = tree.positionOf(slot);
         if (position < at || position >= end) continue;
-        if (!isWanted(versionKey(tree.highOf(slot), tree.lowOf(slot)))) continue;
+        const version = versionKey(tree.highOf(slot), tree.lowOf(slot));
+        if (!isWanted(version) || sent.includes(version)) continue;
         const item = this.#store.at(slot);
-        if (this.#add(item) || this.#store.field.sizeOf([item]) > this.#room) continue;
-        return at;
+        if (!this.#add(item) && this.#store.field.sizeOf([item]) <= this.#room) return at;
+        sent.push(version);
       }
+      sent.length = 0;
       at = end;
     }
     return at;
@@ -192,14 +217,12 @@ export class RangeAnswer<E> {
     this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
   }
 
-  /** `undefined` if it is empty. */
-  words(): RangeMessage<E> | undefined {
+  /** Ends the answer. */
+  toMessage(): RangeMessage<E> {
     if (this.#putOff !== undefined) this.#sums.push(this.#summed(this.#putOff));
     const [sums, have, ask] = [this.#sums, this.#have, this.#ask];
     const [whole, rest, entries] = [this.#whole, this.#rest, this.#entries];
-    const isEmpty = [sums, have, ask, whole, rest, entries].every((part) => part.length === 0);
-    if (isEmpty) return undefined;
-    const [strategy, gives, wants] = [this.#strategy, this.#gives, this.#wants];
+    const [strategy, gives, wants] = [this.#strategy, this.gives, this.wants];
     return { strategy, gives, wants, sums, have, ask, whole, rest, entries };
   }
 

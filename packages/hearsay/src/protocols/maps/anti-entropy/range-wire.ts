@@ -11,12 +11,14 @@
  *
  * @module
  */
-import { bool, bytes, int, list, record, uint32 } from "../../../core/codec/index.ts";
+import { bool, bytes, int, list, Reader, record, uint32 } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError } from "../../../core/kernel/index.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 import { MAX_BYTES } from "./wire.ts";
+
+export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;
 
 /** Positions from `from` to `last`, both included. */
 export interface Range {
@@ -109,9 +111,9 @@ export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeM
   });
 }
 
-/** A version as one number: 53 of its 64 bits. */
+/** A version as one number: the 48 of its 64 bits that the compact encoding keeps. */
 export function versionKey(high: number, low: number): number {
-  return (high & 0x1f_ffff) * POSITIONS + low;
+  return (high & 0xffff) * POSITIONS + low;
 }
 
 export class VersionList {
@@ -124,7 +126,7 @@ export class VersionList {
   }
 
   toBytes(): Uint8Array {
-    return Uint8Array.from(this.#bytes);
+    return new Uint8Array(this.#bytes);
   }
 }
 
@@ -133,10 +135,11 @@ export function readVersions({ versions }: RangeVersions): Map<number, Fingerpri
   const raw = versions ?? new Uint8Array(0);
   if (raw.length % LISTED_VERSION_BYTES !== 0)
     throw new DecodeError("malformed", "incomplete version");
-  const view = new DataView(raw.buffer, raw.byteOffset, raw.length);
+  const reader = new Reader(raw);
   const read = new Map<number, Fingerprint>();
-  for (let at = 0; at < raw.length; at += LISTED_VERSION_BYTES) {
-    const [high, low] = [view.getUint32(at), view.getUint32(at + 4)];
+  while (reader.left > 0) {
+    const high = reader.uint32();
+    const low = reader.uint32();
     read.set(versionKey(high, low), { high, low });
   }
   return read;

@@ -9,7 +9,8 @@
  *
  * A store is data that merges. A comparison finds the differences of two stores by messages in
  * turn. Each answer depends only on the message and the store, so nodes keep no state about a
- * comparison, and one that breaks off costs nothing. Both use bytes, which only they read.
+ * comparison, and one that breaks off costs nothing. Only large comparisons of maps keep state, to
+ * have several messages in flight. Stores and comparisons use bytes, which only they read.
  *
  * For a store of your own, implement `DigestStore` with digest, delta and merge, and compare with
  * `ByDigest`.
@@ -269,6 +270,13 @@ export interface Comparison {
    * @throws DecodeError when the bytes are no message
    */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Replaces `answer` for a message on a connection, where messages keep their order. Returns up to
+   * `count` answers. The comparison continues even if there are none, and ends with `undefined`.
+   * @throws DecodeError when the bytes are no message
+   * @internal
+   */
+  answerOrdered?(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
   /** @default the store is compared by itself in each round */
   readonly summary?: StoreSummary;
   /** @default the store is complete when it is opened */

@@ -3,7 +3,7 @@
  *
  *     messages of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
  *
- * A comparison on a stream stays there. The two sides send messages in turn:
+ * A comparison on a stream stays there. A side that ends the comparison also ends the stream:
  *
  *     dialed     ── dial, message ──▶   ◀── answer ──   ── message ──▶   ◀── end     end ──▶
  *     accepted                                                           has no answer
@@ -11,16 +11,27 @@
  * A node opens no second stream for the same store and peer while the first is in use, because both
  * would carry the same data and delay each other.
  *
+ * Many messages can arrive on a connection at once. One input handles only a _step_ of them, so that
+ * the host can run other work. The next step follows when a stream is writable, or after 1 ms.
+ *
  * Only a session can route around a broken link, so comparisons use the session while it is relayed.
  * @module
  */
 import { NO_BYTES, StreamReader } from "../../../core/codec/index.ts";
 import type { Reader } from "../../../core/codec/index.ts";
-import { DecodeError, LazyMap } from "../../../core/kernel/index.ts";
+import {
+  DecodeError,
+  earlier,
+  later,
+  LazyMap,
+  NEVER,
+  NO_PEER,
+} from "../../../core/kernel/index.ts";
 import type {
   Address,
   ExchangeId,
   ExchangeInput,
+  Instant,
   PeerId,
   Peers,
 } from "../../../core/kernel/index.ts";
@@ -29,6 +40,7 @@ import type { InputContext } from "./input-context.ts";
 import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
 import {
   ENVELOPE_BYTES,
+  MAX_IN_FLIGHT_BYTES,
   MAX_TALKS,
   readFrame,
   sizeOfMessage,
@@ -39,19 +51,26 @@ import {
 
 type Effects = InputContext["effects"];
 
-/** Handles a message from a stream, and returns its answer, if any. */
-type Answer = (message: AntiEntropyMessage) => AntiEntropyMessage | undefined;
-
-/** A stream on which a store is compared. */
-interface StreamedComparison {
-  readonly store: string;
-  /** Whether this node has answered in it, and can answer again. */
-  readonly continues: boolean;
+/** Handles what arrives on connections. */
+export interface ComparisonHandler {
+  /** Returns up to `count` answers, or `undefined` to end the comparison. `poster` is `NO_PEER` on a stream. */
+  answer(
+    part: TalkPart,
+    count: number,
+    poster: PeerId,
+    context: InputContext,
+  ): TalkPart[] | undefined;
+  /** See `Store.streamed`. */
+  streamed(store: string, isOpen: boolean, hasCome: boolean, now: Instant): void;
 }
 
 interface Stream {
   readonly reader: StreamReader;
   isFinished: boolean;
+  /** Whether the peer has ended its side. */
+  hasEnded: boolean;
+  /** Whether received messages may be waiting for a step. */
+  isWaiting: boolean;
   /** The store that is compared, once the first bytes have arrived. */
   store: string | undefined;
   /** The address that this node dialed. */
@@ -65,12 +84,28 @@ const COMPARISON_FLOW = 2;
 /** Bytes of a frame around its message. */
 const FRAME_BYTES = 4;
 /**
- * Bytes of a stream that are received at once, in addition to two messages. With more, the stream
+ * Bytes of a stream that are received at once, in addition to the bytes in flight and two messages. With more, the stream
  * is closed (`tooLarge`). The limit is 16 times what Node.js reads at once.
  */
 const MAX_CHUNK_BYTES = 1 << 20;
 
+/**
+ * Bytes of comparisons from sessions that wait to be processed. Further messages make the node
+ * process the oldest immediately, which slows the senders down.
+ */
+const MAX_QUEUED_COMPARISON_BYTES = 16 << 20;
+/**
+ * A step ends when it has read and written this many bytes for each row of `maxWordsRows`. That is
+ * one message of small rows on a stream, and about two in sessions, whose steps wait for a timer.
+ */
+const STEP_BYTES_PER_ROW = { stream: 16, sessions: 48 } as const;
+/** With two answers to each message, the bytes in flight double in each round trip, as in TCP's slow start. */
+const ANSWERS_PER_MESSAGE = 2;
+
 export class ThrottledSender {
+  /** When the next step is due. */
+  deadline: Instant = NEVER;
+  readonly #handler: ComparisonHandler;
   readonly #config: AntiEntropyConfig;
   readonly #peers: Peers;
   readonly #maxFrame: number;
@@ -81,18 +116,47 @@ export class ThrottledSender {
   private readonly streams = new LazyMap<ExchangeId, Stream>();
   private readonly open = { dialed: 0, accepted: 0 };
   private lastDialed = 0;
+  /** Messages from sessions that wait for a step, the oldest first. */
+  private readonly queue: { readonly part: TalkPart; readonly peer: PeerId }[] = [];
+  private queuedBytes = 0;
+  /** The work of the sessions' current step. Each message is an input of its own, so only a timeout starts a new step. */
+  private sessionStepBytes = 0;
 
-  constructor(config: AntiEntropyConfig, peers: Peers) {
+  constructor(config: AntiEntropyConfig, peers: Peers, handler: ComparisonHandler) {
+    this.#handler = handler;
     this.#config = config;
     this.#peers = peers;
     this.#maxFrame = config.maxWordsBytes + FRAME_BYTES;
     this.#readFrame = (reader) => readFrame(reader, config.maxWordsBytes);
   }
 
-  /** A new round has a new budget. Streams that have waited for it continue. */
-  renew(effects: Effects, answer: Answer): void {
+  /** A new round has a new budget. Messages that have waited for it continue. */
+  renew(context: InputContext): void {
     this.answers = this.bytes = 0;
-    for (const id of Array.from(this.streams.keys())) this.#read(id, NO_BYTES, effects, answer);
+    this.step(context);
+  }
+
+  /** Does one step for the sessions, and one for the stream that has waited longest. */
+  step(context: InputContext): void {
+    this.deadline = NEVER;
+    this.sessionStepBytes = 0;
+    this.#readQueue(context);
+    const [next, ...others] = Array.from(this.streams).filter(([, { isWaiting }]) => isWaiting);
+    if (next === undefined) return;
+    const [exchange, stream] = next;
+    this.streams.delete(exchange);
+    this.streams.set(exchange, stream);
+    this.onStream({ type: "writable", exchange }, context);
+    if (others.length > 0) this.#stepSoon(context);
+  }
+
+  /** Comparisons have arrived in a session. */
+  onPosted({ parts }: Talk, peer: PeerId, context: InputContext): void {
+    for (const part of parts) {
+      this.queue.push({ part, peer });
+      this.queuedBytes += TALK_PART.sizeOf(part);
+    }
+    this.#readQueue(context);
   }
 
   /** Whether one more answer may be computed in this round. */
@@ -149,24 +213,24 @@ export class ThrottledSender {
   }
 
   /** If the round has no room for an answer, a stream waits for the next round. */
-  onStream(input: ExchangeInput, effects: Effects, answer: Answer): void {
-    const { exchange } = input;
-    switch (input.type) {
-      case "accepted":
-        if (this.open.accepted < this.#config.maxStreams) return this.#remember(exchange);
-        effects.drop("tooManyTalks");
-        return effects.abort(exchange);
-      case "chunk":
-        return this.#read(exchange, input.bytes, effects, answer);
-      case "ended":
-        this.#read(exchange, NO_BYTES, effects, answer, true);
-        this.#finish(exchange, effects);
-        return this.#forget(exchange);
-      case "failed":
-        return this.#forget(exchange);
-      default:
-        return;
+  onStream(input: ExchangeInput, context: InputContext): void {
+    const { exchange, type } = input;
+    const { effects, now } = context;
+    if (type === "accepted") {
+      if (this.open.accepted < this.#config.maxStreams) return this.#remember(exchange);
+      effects.drop("tooManyTalks");
+      return effects.abort(exchange);
     }
+    const stream = this.streams.get(exchange);
+    if (stream === undefined || (type === "writable" && !stream.isWaiting)) return;
+    stream.hasEnded ||= type === "ended";
+    if (type === "failed") this.#forget(exchange);
+    else this.#read(exchange, stream, type === "chunk" ? input.bytes : NO_BYTES, context);
+    if (stream.store === undefined) return;
+    // On a busy node, a large message takes long to arrive, so its store learns that the sender is alive.
+    const continues = this.streams.has(exchange) && stream.messages > 0 && !stream.isFinished;
+    const isOpen = this.#hasStream(stream.store);
+    this.#handler.streamed(stream.store, isOpen, type === "chunk" && continues, now);
   }
 
   /** Whether this node has dialed a stream for the store to the peer, which is still in use. */
@@ -178,15 +242,8 @@ export class ThrottledSender {
     return false;
   }
 
-  /** The comparison on this stream, once its store is known. */
-  comparisonOn(id: ExchangeId): StreamedComparison | undefined {
-    const stream = this.streams.get(id);
-    if (stream?.store === undefined) return undefined;
-    return { store: stream.store, continues: stream.messages > 0 && !stream.isFinished };
-  }
-
   /** Whether there is a stream for the store on which this node can still answer. */
-  hasStream(store: string): boolean {
+  #hasStream(store: string): boolean {
     for (const one of this.streams.values())
       if (one.store === store && !one.isFinished) return true;
     return false;
@@ -201,11 +258,33 @@ export class ThrottledSender {
     return isAllowed;
   }
 
-  /** Whether the budget allows an answer of the greatest size. It always allows the first. */
-  #hasRoom(): boolean {
-    const { maxAnswers, maxRoundBytes, maxWordsBytes } = this.#config;
-    if (this.answers >= maxAnswers) return false;
-    return this.bytes === 0 || this.bytes + maxWordsBytes <= maxRoundBytes;
+  /** How many answers of the greatest size the budget allows for one message. It always allows the first of a round. */
+  #allowedAnswers(): number {
+    const { maxRoundBytes, maxWordsBytes } = this.#config;
+    const fitting = Math.floor((maxRoundBytes - this.bytes) / maxWordsBytes);
+    return Math.min(ANSWERS_PER_MESSAGE, Math.max(fitting, Number(this.bytes === 0)));
+  }
+
+  /** Without a budget, the next round does the step. */
+  #stepSoon({ now }: InputContext): void {
+    if (this.#allowedAnswers() > 0) this.deadline = earlier(this.deadline, later(now, 1));
+  }
+
+  #readQueue(context: InputContext): void {
+    const stepBytes = STEP_BYTES_PER_ROW.sessions * this.#config.maxWordsRows;
+    for (let next; (next = this.queue[0]) !== undefined;) {
+      const count = this.#allowedAnswers();
+      const mustWait = count === 0 || this.sessionStepBytes >= stepBytes;
+      if (mustWait && this.queuedBytes <= MAX_QUEUED_COMPARISON_BYTES) break;
+      const { part, peer } = next;
+      const [size, before] = [TALK_PART.sizeOf(part), this.bytes];
+      this.queue.shift();
+      this.queuedBytes -= size;
+      const answers = this.#handler.answer(part, Math.max(1, count), peer, context) ?? [];
+      if (this.#peers.has(peer)) this.sendParts(answers, peer, true, context.effects);
+      this.sessionStepBytes += size + this.bytes - before;
+    }
+    if (this.sessionStepBytes >= stepBytes) this.#stepSoon(context);
   }
 
   #dial(peer: PeerId, message: Talk, effects: Effects): boolean {
@@ -223,29 +302,31 @@ export class ThrottledSender {
     return true;
   }
 
-  /** With `hasEnded`, the remaining messages cannot wait for the next round. */
-  #read(
-    id: ExchangeId,
-    bytes: Uint8Array,
-    effects: Effects,
-    answer: Answer,
-    hasEnded = false,
-  ): void {
-    const stream = this.streams.get(id);
-    if (stream === undefined) return;
+  /** Adds received bytes, and does one step. */
+  #read(id: ExchangeId, stream: Stream, bytes: Uint8Array, context: InputContext): void {
+    const { effects } = context;
+    const { reader } = stream;
+    const stepBytes = STEP_BYTES_PER_ROW.stream * this.#config.maxWordsRows;
     try {
-      stream.reader.push(bytes);
-      stream.store ??= stream.reader.peek(storeOfFrame);
-      for (;;) {
-        if (!hasEnded && !this.#hasRoom()) return;
-        const message = stream.reader.tryRead(this.#readFrame, this.#maxFrame);
-        if (message === undefined) return;
+      reader.push(bytes);
+      stream.store ??= reader.peek(storeOfFrame);
+      const [unread, spent] = [reader.available, this.bytes];
+      stream.isWaiting = false;
+      while (reader.available > 0) {
+        const work = unread - reader.available + this.bytes - spent;
+        stream.isWaiting = work >= stepBytes || this.#allowedAnswers() === 0;
+        if (stream.isWaiting) {
+          const awaitsWritable = this.bytes > spent && !stream.isFinished;
+          return awaitsWritable ? undefined : this.#stepSoon(context);
+        }
+        const message = reader.tryRead(this.#readFrame, this.#maxFrame);
+        if (message === undefined) break;
         stream.messages++;
-        const reply = answer(message);
-        const isAllowed = reply !== undefined && this.#spend(sizeOfMessage(reply), effects);
-        if (isAllowed && !stream.isFinished) effects.write(id, streamFrame(reply));
-        else this.#finish(id, effects);
+        if (!this.#answerOn(id, stream, message, context)) this.#finish(id, effects);
       }
+      if (!stream.hasEnded) return;
+      this.#finish(id, effects);
+      this.#forget(id);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       effects.drop(error.reason);
@@ -254,10 +335,36 @@ export class ThrottledSender {
     }
   }
 
+  /** Returns whether the comparison continues. */
+  #answerOn(
+    id: ExchangeId,
+    stream: Stream,
+    message: AntiEntropyMessage,
+    context: InputContext,
+  ): boolean {
+    const { effects } = context;
+    if (message.type !== "talk") {
+      effects.drop("unasked");
+      return false;
+    }
+    const count = this.#allowedAnswers();
+    let continues = false;
+    for (const part of message.parts) {
+      const answers = this.#handler.answer(part, count, NO_PEER, context);
+      continues ||= answers !== undefined;
+      for (const answer of answers ?? []) {
+        const reply: Talk = { type: "talk", parts: [answer] };
+        if (stream.isFinished || !this.#spend(sizeOfMessage(reply), effects)) return false;
+        effects.write(id, streamFrame(reply));
+      }
+    }
+    return continues;
+  }
+
   #remember(id: ExchangeId, store?: string, to?: Address): void {
-    // Waiting data is never more than one message and the rest of the same chunk.
-    const reader = new StreamReader(2 * this.#maxFrame + MAX_CHUNK_BYTES);
-    this.streams.set(id, { reader, isFinished: false, store, to, messages: 0 });
+    const reader = new StreamReader(MAX_IN_FLIGHT_BYTES + 2 * this.#maxFrame + MAX_CHUNK_BYTES);
+    const state = { isFinished: false, hasEnded: false, isWaiting: false };
+    this.streams.set(id, { reader, store, to, messages: 0, ...state });
     this.open[id > 0 ? "dialed" : "accepted"]++;
   }
 

@@ -19,7 +19,7 @@
  *     08 65 0d [store, ticket, state]           handOverAnswer
  *     08 65 0e [store, ticket, member]          handOverHint
  *
- *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison, both sides in turn
+ *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
  *
  * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-wire.ts, research/, and wire.ts of `replication`.
  * @module
@@ -85,6 +85,12 @@ export const MAX_TALKS = 256;
  * how much a node reads. The limit is the greatest value of that option.
  */
 export const MAX_BYTES: number = 16 << 20;
+/**
+ * Unacknowledged bytes that one side of a comparison has sent. Further messages wait. The limit
+ * equals the window of a session, and allows 13 MB/s at a round trip of 80 ms.
+ * @internal
+ */
+export const MAX_IN_FLIGHT_BYTES: number = 1 << 20;
 /**
  * Lanes of the checksums in a summary. A summary with more is invalid (`tooMany`). The limit is
  * four times what `MAX_BUCKETS` needs.

@@ -50,5 +50,5 @@ export type { SavedStability } from "./stability.ts";
 export type { ValueField, ValueOptions } from "./values.ts";
 export { VersionedMap } from "./versioned-map.ts";
 export type { Versioned } from "./versioned-map.ts";
-export { contextField, deltaField, rowsField } from "./wire.ts";
+export { compactRowsField, contextField, deltaField, rowsField } from "./wire.ts";
 export type { DeletedKeys } from "./row-table.ts";

@@ -128,6 +128,58 @@ export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<re
   return list(named, MAX_ROWS);
 }
 
+/** The greatest integer that msgpack encodes in one byte. */
+const LAST_FIXINT = 0x7f;
+
+/** Like `rowsField`, but a replica that was already named is given by its place among the names. @internal */
+export function compactRowsField<V>(
+  value: ValueField<V>,
+  limits: CrdtLimits,
+): Field<readonly Row<V>[]> {
+  const name = text(limits.maxKeyBytes);
+  const row = rowField<V, string | number>(value, limits, {
+    ...NEVER_EMPTY,
+    zero: "",
+    read: (reader) =>
+      (reader.bytes[reader.at] ?? 0) <= LAST_FIXINT ? reader.uint8() : name.read(reader),
+    write: (writer, one) => (typeof one === "number" ? writer.uint8(one) : name.write(writer, one)),
+    sizeOf: (one) => (typeof one === "number" ? 1 : name.sizeOf(one)),
+  });
+  return {
+    ...NEVER_EMPTY,
+    zero: [],
+    read(reader) {
+      const names: string[] = [];
+      const rows: Row<V>[] = [];
+      for (let left = readArrayHeader(reader, MAX_ROWS); left > 0; left--) {
+        const one = row.read(reader);
+        if (typeof one.writer === "string") names.push(one.writer);
+        const replica = typeof one.writer === "string" ? one.writer : names[one.writer];
+        if (replica === undefined) throw new DecodeError("malformed", "a row has no replica");
+        rows.push(rowOf(one, replica));
+      }
+      return rows;
+    },
+    write(writer, rows) {
+      const places = new Map<string, number>();
+      writeArrayHeader(writer, rows.length);
+      for (const one of rows) row.write(writer, wireRowOf(one, placeOrName(one, places)));
+    },
+    sizeOf(rows) {
+      const places = new Map<string, number>();
+      let size = containerHeaderSize(rows.length);
+      for (const one of rows) size += row.sizeOf(wireRowOf(one, placeOrName(one, places)));
+      return size;
+    },
+  };
+}
+
+function placeOrName({ replica }: Row<unknown>, places: Map<string, number>): string | number {
+  const place = places.get(replica);
+  if (place === undefined && places.size <= LAST_FIXINT) places.set(replica, places.size);
+  return place ?? replica;
+}
+
 const NEVER_EMPTY = { mandatory: false, isEmpty: (): boolean => false };
 
 function placesIn(context: DotRuns): ReadonlyMap<string, number> | undefined {

@@ -474,6 +474,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   tend(turn: StoreTurn): void {
     const { now } = turn;
     this.loading.tend(turn);
+    this.transfer.prune(now);
     if (!this.#lacksRoom()) this.room.lacked = 0;
     if (this.isReportedFull) this.#reportFull(turn);
     for (const [node, at] of this.replicas) {

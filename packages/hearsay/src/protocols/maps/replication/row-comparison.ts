@@ -6,13 +6,15 @@
  *     ◀── fingerprints of the parts                  of those that differ: which rows there are
  *     rows, which rows ──▶  ◀── rows                 in pieces, each complete in itself
  *
+ * The nodes take turns until an answer on a connection exceeds one message. They then continue in a `Pipeline`.
+ *
  * Nothing depends on the number or the names of writers. Every message names its sender and shows
  * the sender's wall clock. From time to time a node asks what the other has seen, to recognise
  * deletions: see `Forgetting`.
  * @see protocols/maps/anti-entropy/range-comparison.ts
  * @module
  */
-import { HASHER, RangeComparison } from "../anti-entropy/index.ts";
+import { HASHER, RangeBacklog, RangeComparison } from "../anti-entropy/index.ts";
 import type {
   Comparison,
   RangeStore,
@@ -25,8 +27,9 @@ import type { DotRuns, Row } from "../crdt/index.ts";
 import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
+import { Pipeline } from "./pipeline.ts";
 import { ROW_HEAD_BYTES, wallOf } from "./wire.ts";
-import type { RowMessage } from "./wire.ts";
+import type { PipelineHead, RowMessage } from "./wire.ts";
 import { rowVersion } from "./row-index.ts";
 
 /** 16 sums, or 32 versions, take 256 bytes and fit a packet. */
@@ -38,16 +41,16 @@ const RANGES = { fanOutBits: 4, branching: 16, listed: 32 } as const;
  */
 const ROW_MARGIN_BYTES = 4096;
 /**
- * The first rows of a process take ten times as long as later rows, because V8 has not compiled the code yet. So the first copy of a
- * large map begins with small messages.
+ * Bytes of unanswered questions in one comparison. With more, the comparison ends (`tooLarge`), and
+ * the next one continues. The limit is about the size of the versions of a million rows.
  */
-const LARGE_COPY = { rows: 16_384, firstRows: 40, rowsPerStep: 3 } as const;
+const MAX_BACKLOG_BYTES = 8 << 20;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
 
 /** The comparison that a message belongs to. */
-interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId"> {
+interface ComparisonHead extends Pick<RowMessage, "to" | "comparisonId" | "pipeline"> {
   /** Whether the sender takes rows. */
   readonly takes: boolean;
   /**
@@ -104,6 +107,16 @@ export class RowComparison implements Comparison {
 
   /** @throws DecodeError */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    return this.#answer(words, turn, undefined)?.[0];
+  }
+
+  /** @throws DecodeError @internal */
+  answerOrdered(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined {
+    return this.#answer(words, turn, count);
+  }
+
+  /** `count` is the number of allowed answers on a connection. */
+  #answer(words: Uint8Array, turn: StoreTurn, count: number | undefined): Uint8Array[] | undefined {
     const store = this.#store;
     const heard = this.#renumbered(store.codec.readRowMessage(words), turn);
     const { sender, asks, asksContext, ranges, total } = heard;
@@ -114,30 +127,111 @@ export class RowComparison implements Comparison {
     if (heard.context !== undefined)
       store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
     if (store.rests(turn)) return undefined;
+    const isLarge = words.length > turn.packetBytes;
+    if (heard.pipeline !== undefined) {
+      if (count === undefined) return void turn.drop("unasked");
+      return this.#answerPipelined(heard, heard.pipeline, isLarge, turn, count);
+    }
     if (ranges === undefined) {
       this.#hasEverythingOf(heard, turn);
       return undefined;
     }
     const context = asksContext ? store.map.seenWithin(this.#roomForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
-    const takes = !store.map.isFull;
-    if (!takes) store.forgetting.refused();
-    const isLargeCopy = asks && store.index.tree.size > LARGE_COPY.rows;
-    const room = roomFor(turn, contextBytes, isLargeCopy);
+    const takes = this.#takesRows();
+    const room = roomFor(turn, contextBytes);
     const { changes } = store;
-    const reply = this.#ranges.reply(ranges.subarray(1), room, takes);
-    // A newcomer returns outdated rows of busy keys. Its source must not take them for a transfer, and stop serving others.
-    const hasBrought = reply.brought > 0 && (store.search.isOn || store.changes !== changes);
+    // A context renumbers the comparison, so no other message may be in flight with it.
+    const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
+    const reply =
+      heard.canPipeline === true
+        ? this.#ranges.replyCompactly(ranges, room, takes, backlog)
+        : this.#ranges.reply(ranges.subarray(1), room, takes);
     if (reply.isComplete) this.#hasEverythingOf(heard, turn);
-    else if (this.#isRedundant(heard, turn)) return undefined;
-    else if (words.length > turn.packetBytes && hasBrought) {
-      store.transfer.goesOn(sender, heard.comparisonId, turn.now);
-    } else store.transfer.answers(sender, heard.comparisonId, turn.now);
+    else if (!this.#continues(heard, isLarge && reply.brought > 0, changes, turn)) return undefined;
+    if (count !== undefined && backlog?.isEmpty === false) {
+      const pipeline = new Pipeline(turn.rng.below(TWO_32), backlog);
+      const first = this.#pipelined(heard, pipeline, reply.words, turn);
+      return [first, ...this.#proceed(heard, pipeline, turn, count - 1)];
+    }
     // A message without ranges tells the other node that it lacks nothing, which is unknown if it has asked for no rows.
     const isOver = reply.words === undefined && !(asks && reply.gives) && !asksContext;
     const head = { to: heard.replica, comparisonId: heard.comparisonId, takes };
     const isPull = this.#isPull(heard);
-    return isOver ? undefined : this.#message(turn, { ...head, isPull }, reply.words, context);
+    return isOver ? undefined : [this.#message(turn, { ...head, isPull }, reply.words, context)];
+  }
+
+  #answerPipelined(
+    heard: RowMessage,
+    head: PipelineHead,
+    isLarge: boolean,
+    turn: StoreTurn,
+    count: number,
+  ): Uint8Array[] | undefined {
+    const { transfer, changes } = this.#store;
+    const { sender, ranges } = heard;
+    const known = transfer.takePipeline(sender, head.id);
+    if (known === undefined && ranges === undefined) return undefined;
+    // A new pipeline accepts only the first message of the side that has started it.
+    const pipeline = known ?? new Pipeline(head.id, new RangeBacklog());
+    if (!pipeline.receive(head, ranges !== undefined)) return void turn.drop("talkInterrupted");
+    const { backlog } = pipeline;
+    const brought =
+      ranges === undefined ? 0 : this.#ranges.receive(ranges, turn, this.#takesRows(), backlog);
+    if (backlog.bytes > MAX_BACKLOG_BYTES) return void turn.drop("tooLarge");
+    if (pipeline.isComplete) {
+      if (backlog.wants) this.#hasEverythingOf(heard, turn);
+      return ranges && [this.#pipelined(heard, pipeline, undefined, turn)];
+    }
+    if (!this.#continues(heard, isLarge && brought > 0, changes, turn)) return undefined;
+    const answers = this.#proceed(heard, pipeline, turn, count);
+    const needsAck = ranges !== undefined && answers.length === 0;
+    return needsAck ? [this.#pipelined(heard, pipeline, undefined, turn)] : answers;
+  }
+
+  /** Returns the next messages that the window allows, and keeps the pipeline. */
+  #proceed(heard: RowMessage, pipeline: Pipeline, turn: StoreTurn, count: number): Uint8Array[] {
+    const messages: Uint8Array[] = [];
+    while (messages.length < count && pipeline.maySend) {
+      const ranges = this.#ranges.proceed(pipeline.backlog, roomFor(turn));
+      messages.push(this.#pipelined(heard, pipeline, ranges, turn));
+    }
+    this.#store.transfer.keepPipeline(heard.sender, pipeline, turn.now);
+    return messages;
+  }
+
+  #pipelined(
+    { replica, comparisonId }: RowMessage,
+    pipeline: Pipeline,
+    ranges: Uint8Array | undefined,
+    turn: StoreTurn,
+  ): Uint8Array {
+    const takes = pipeline.backlog.wants;
+    const head = { to: replica, comparisonId, takes, pipeline: pipeline.send(ranges) };
+    return this.#message(turn, head, ranges);
+  }
+
+  /** A full map takes no rows, so the peer's context must not count either. */
+  #takesRows(): boolean {
+    const { map, forgetting } = this.#store;
+    if (map.isFull) forgetting.refused();
+    return !map.isFull;
+  }
+
+  /** Records the progress of an unfinished comparison. Returns false if the comparison is redundant. */
+  #continues(
+    heard: RowMessage,
+    hasManyRows: boolean,
+    changesBefore: number,
+    turn: StoreTurn,
+  ): boolean {
+    const { search, changes, transfer } = this.#store;
+    if (this.#isRedundant(heard, turn)) return false;
+    // A newcomer returns outdated rows of busy keys. Its source must not take them for a transfer, and stop serving others.
+    if (hasManyRows && (search.isOn || changes !== changesBefore)) {
+      transfer.goesOn(heard.sender, heard.comparisonId, turn.now);
+    } else transfer.answers(heard.sender, heard.comparisonId, turn.now);
+    return true;
   }
 
   /** Up to half of a message, and always room for the largest row beside it. */
@@ -191,12 +285,13 @@ export class RowComparison implements Comparison {
    */
   #message(
     turn: StoreTurn,
-    { to, comparisonId, takes, isFirst = false, isPull = false }: ComparisonHead,
+    { to, comparisonId, takes, pipeline, isFirst = false, isPull = false }: ComparisonHead,
     ranges: Uint8Array | undefined,
     context?: DotRuns,
   ): Uint8Array {
     const { search, isInStep, isLoading, transfer, forgetting, folding, codec, map } = this.#store;
-    const mayAsk = takes && ranges !== undefined;
+    // Both sides of a pipeline learn of its end without asking.
+    const mayAsk = takes && ranges !== undefined && pipeline === undefined;
     const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen nothing.
@@ -214,6 +309,8 @@ export class RowComparison implements Comparison {
       asksContext,
       context,
       total: folding?.totalName,
+      canPipeline: true,
+      pipeline,
     };
     return codec.writeRowMessage({ ...head, ranges });
   }
@@ -223,11 +320,8 @@ function ordinaryId({ rng }: StoreTurn): number {
   return Math.max(PULL_IDS, rng.below(TWO_32));
 }
 
-function roomFor(turn: StoreTurn, contextBytes = 0, isLargeCopy = false): StoreTurn {
-  const { maxRows = Infinity, step = 0 } = turn;
-  const rows = isLargeCopy ? LARGE_COPY.firstRows + LARGE_COPY.rowsPerStep * step : Infinity;
-  const maxBytes = turn.maxBytes - ROW_HEAD_BYTES - contextBytes;
-  return { ...turn, maxBytes, maxRows: Math.min(maxRows, rows) };
+function roomFor(turn: StoreTurn, contextBytes = 0): StoreTurn {
+  return { ...turn, maxBytes: turn.maxBytes - ROW_HEAD_BYTES - contextBytes };
 }
 
 /** A map as comparisons by ranges see it. */
@@ -238,6 +332,7 @@ function rangesOf(store: MapStore): RangeStore<Row<unknown>> {
       return index.tree;
     },
     field: codec.viewedRows,
+    compactField: codec.compactRows,
     at: (slot) => index.at(slot),
     versionOf: rowVersion,
     takeAll: (rows, turn) => {

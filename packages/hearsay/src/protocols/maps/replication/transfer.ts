@@ -7,14 +7,17 @@
  * A node takes parts in one comparison at a time. When that one is silent, any other can take its place.
  * @module
  */
-import { later } from "../../../core/kernel/index.ts";
+import { later, LazyMap, MINUTE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
+import type { Pipeline } from "./pipeline.ts";
 
 /**
  * After this time without a message, the other node counts as silent. A stream that waits for the
  * next round is silent for 1 s.
  */
 const SILENCE_MS = 1500;
+/** Pipelined comparisons of one map. Beyond the limit, the comparison that has been silent longest ends. */
+const MAX_PIPELINES = 64;
 
 export class Transfer {
   /** The comparisons whose end this node awaits, by the name of the other node. */
@@ -25,6 +28,32 @@ export class Transfer {
   private until: Instant = 0 as Instant;
   /** When a stream was last heard of; `undefined` if none carries a comparison. */
   private streamedAt: Instant | undefined;
+
+  /** By peer and id, the most recently active last. */
+  private readonly pipelines = new LazyMap<string, Pipeline>();
+
+  /** Removes a pipeline while its message is handled, so that any failure ends the pipeline. @internal */
+  takePipeline(peer: string, id: number): Pipeline | undefined {
+    const key = `${id} ${peer}`;
+    const pipeline = this.pipelines.get(key);
+    this.pipelines.delete(key);
+    return pipeline;
+  }
+
+  /** Keeps a pipeline for its next message. @internal */
+  keepPipeline(peer: string, pipeline: Pipeline, now: Instant): void {
+    pipeline.heardAt = now;
+    this.pipelines.set(`${pipeline.id} ${peer}`, pipeline);
+    this.prune(now);
+  }
+
+  /** Forgets the pipelines that their peers have abandoned. @internal */
+  prune(now: Instant): void {
+    for (const [key, { heardAt }] of this.pipelines) {
+      if (this.pipelines.size <= MAX_PIPELINES && now - heardAt < MINUTE_MS) return;
+      this.pipelines.delete(key);
+    }
+  }
 
   /** A part has come, and there is more. */
   goesOn(from: string, comparisonId: number, now: Instant): void {

@@ -1,7 +1,9 @@
 /**
  * The messages of a comparison of two replicas.
  *
- *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total] · message about ranges, or nothing
+ *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total, can pipeline, pipeline]
+ *                   · message about ranges, or nothing
+ *     pipeline   [id, sent, received, is idle]
  *
  * See `RowComparison`.
  * @module
@@ -19,7 +21,7 @@ import {
 import type { Field } from "../../../core/codec/index.ts";
 import { writeField } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
-import { contextField, deltaField, rowsField } from "../crdt/index.ts";
+import { compactRowsField, contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
 import { DecodeError, Slab } from "../../../core/kernel/index.ts";
 import { MAX_NAME_BYTES } from "../../membership/swim/index.ts";
@@ -52,6 +54,22 @@ interface RowHead {
   readonly context: DotRuns | undefined;
   /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
   readonly total?: string | undefined;
+  /** Whether the sender reads pipelines and the compact encoding of ranges. Nodes up to 0.4.1 do not. @internal */
+  readonly canPipeline?: boolean | undefined;
+  /** @internal */
+  readonly pipeline?: PipelineHead | undefined;
+}
+
+/** The place of a message in a `Pipeline`. @internal */
+export interface PipelineHead {
+  /** Chosen at random by the side that starts the pipeline. */
+  readonly id: number;
+  /** The messages with ranges that the sender has sent, including this message. */
+  readonly sent: number;
+  /** The messages with ranges that the sender has merged. */
+  readonly received: number;
+  /** Whether the sender has answered all questions of those messages. */
+  readonly isIdle: boolean;
 }
 
 /** The first byte of a message about rows. */
@@ -68,7 +86,7 @@ const LAST_WALL_MS = 4_000_000_000_000;
 /** Bytes of a replica's name. Nodes generate names of up to eleven bytes. */
 const MAX_REPLICA_BYTES = 64;
 /** Bytes before the message about ranges, at most. */
-export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 38;
+export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 56;
 
 /** More than a packet has. */
 const LATEST_BYTES = 2048;
@@ -80,6 +98,8 @@ export class MapCodec<V> {
   readonly rows: Field<readonly Row<V>[]>;
   /** The same, but the values may be views of the message. @internal */
   readonly viewedRows: Field<readonly Row<V>[]>;
+  /** Like `viewedRows`, in the compact encoding. @internal */
+  readonly compactRows: Field<readonly Row<V>[]>;
   readonly delta: Field<Delta<V>>;
   readonly context: Field<DotRuns>;
   readonly #head: Field<RowHead>;
@@ -92,6 +112,7 @@ export class MapCodec<V> {
     this.context = contextField(limits);
     this.rows = rowsField(value, limits);
     this.viewedRows = viewed === undefined ? this.rows : rowsField(viewed, limits);
+    this.compactRows = compactRowsField(viewed ?? value, limits);
     this.#head = record<RowHead>(
       {
         sender: text(MAX_NAME_BYTES),
@@ -104,8 +125,17 @@ export class MapCodec<V> {
         asksContext: bool(),
         context: optional(this.context),
         total: optional(text(SUM_NAME_BYTES)),
+        canPipeline: optional(bool()),
+        pipeline: optional(
+          record<PipelineHead>({
+            id: uint32(),
+            sent: uint32(),
+            received: uint32(),
+            isIdle: bool(),
+          }),
+        ),
       },
-      1,
+      3,
     );
   }
 
