@@ -88,6 +88,20 @@ test("the window limits the bytes in flight, and no row is sent twice if a leaf 
   expect(connection.bytes).toBeLessThan(600 * 7100);
 });
 
+test("on a slow link, only a few messages queue up", () => {
+  const { scene, copy, connection } = firstCopy(100, 7000);
+  let most = 0;
+  while (!connection.isQuiet) {
+    connection.deliver(1);
+    most = Math.max(most, connection.queues[0].length);
+    scene.now += 100;
+    connection.deliver(0);
+  }
+  // Three messages arrive in time, and the queue doubles once more before the fourth is acknowledged.
+  expect(most).toBe(7);
+  expect(copy.store.isInStep).toBe(true);
+});
+
 test.each([
   ["lost", (queue: Uint8Array[]) => queue.shift()],
   ["repeated", (queue: Uint8Array[]) => queue.unshift(queue[0]!)],

@@ -3,8 +3,11 @@
  *
  *     1 ──▶  2 ──▶                   messages about ranges are numbered
  *            ◀── received 1          every message acknowledges; one without ranges does nothing else
- *     3 ──▶  4, idle ──▶             while fewer than `MAX_IN_FLIGHT_BYTES` are unacknowledged
+ *     3 ──▶  4, idle ──▶             while the window has room
  *            ◀── received 4, idle    no question is open on either side: the comparison is complete
+ *
+ * The window is `MAX_IN_FLIGHT_BYTES`, but shrinks while acknowledgements are late. On a slow link, a full window would delay probes
+ * and the other messages of the session by seconds.
  *
  * A node sends only in reply to a message, so a pipeline needs no timer. Nothing is retransmitted: a gap in the numbers ends the
  * pipeline, and the next comparison finds the remaining differences.
@@ -17,6 +20,16 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { ROW_HEAD_BYTES } from "./wire.ts";
 import type { PipelineHead } from "./wire.ts";
 
+/** An acknowledgement is late after twice the shortest round trip plus this time, which allows for garbage collections. */
+const SLACK_MS = 100;
+
+interface SentMessage {
+  readonly bytes: number;
+  readonly at: Instant;
+  /** The bytes in flight when the message was sent, including its own. */
+  readonly inFlightBytes: number;
+}
+
 /** @internal */
 export class Pipeline {
   static {
@@ -28,9 +41,11 @@ export class Pipeline {
   heardAt = 0 as Instant;
   private sent = 0;
   private received = 0;
-  /** The sizes of the unacknowledged messages, the oldest first. */
-  private readonly inFlight: number[] = [];
+  /** The unacknowledged messages, the oldest first. */
+  private readonly inFlight: SentMessage[] = [];
   private inFlightBytes = 0;
+  private windowBytes = MAX_IN_FLIGHT_BYTES;
+  private shortestMs: number | undefined = undefined;
   private isPeerIdle = false;
 
   constructor(id: number, backlog: RangeBacklog) {
@@ -40,7 +55,7 @@ export class Pipeline {
 
   /** Whether a message about ranges is due, and the window has room for it. */
   get maySend(): boolean {
-    return !this.backlog.isEmpty && this.inFlightBytes < MAX_IN_FLIGHT_BYTES;
+    return !this.backlog.isEmpty && this.inFlightBytes < this.windowBytes;
   }
 
   /** Whether both sides have answered all questions, and all answers have arrived. */
@@ -49,25 +64,35 @@ export class Pipeline {
   }
 
   /** Returns false if the message is out of sequence. */
-  receive({ sent, received, isIdle }: PipelineHead, hasRanges: boolean): boolean {
+  receive({ sent, received, isIdle }: PipelineHead, hasRanges: boolean, now: Instant): boolean {
     const acknowledged = received - (this.sent - this.inFlight.length);
     if (sent !== this.received + Number(hasRanges)) return false;
     if (acknowledged < 0 || received > this.sent) return false;
-    for (const bytes of this.inFlight.splice(0, acknowledged)) this.inFlightBytes -= bytes;
+    for (const message of this.inFlight.splice(0, acknowledged)) this.acknowledge(message, now);
     this.received = sent;
     this.isPeerIdle = isIdle;
     return true;
   }
 
   /** Counts a message, and returns its head. */
-  send(ranges: Uint8Array | undefined): PipelineHead {
+  send(ranges: Uint8Array | undefined, now: Instant): PipelineHead {
     if (ranges !== undefined) {
       invariant(this.inFlightBytes < MAX_IN_FLIGHT_BYTES, "a pipeline exceeds its window");
       const bytes = ROW_HEAD_BYTES + ranges.length;
       this.sent++;
-      this.inFlight.push(bytes);
       this.inFlightBytes += bytes;
+      this.inFlight.push({ bytes, at: now, inFlightBytes: this.inFlightBytes });
     }
     return { id: this.id, sent: this.sent, received: this.received, isIdle: this.backlog.isEmpty };
+  }
+
+  /** After a late acknowledgement, the window is what the link would have delivered in time. */
+  private acknowledge({ bytes, at, inFlightBytes }: SentMessage, now: Instant): void {
+    const ms = now - at;
+    this.inFlightBytes -= bytes;
+    this.shortestMs = Math.min(this.shortestMs ?? ms, ms);
+    const lateMs = 2 * this.shortestMs + SLACK_MS;
+    const timelyBytes = ms > lateMs ? (inFlightBytes * lateMs) / ms : Infinity;
+    this.windowBytes = Math.min(MAX_IN_FLIGHT_BYTES, timelyBytes);
   }
 }

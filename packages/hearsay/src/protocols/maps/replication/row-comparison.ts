@@ -174,7 +174,8 @@ export class RowComparison implements Comparison {
     if (known === undefined && ranges === undefined) return undefined;
     // A new pipeline accepts only the first message of the side that has started it.
     const pipeline = known ?? new Pipeline(head.id, new RangeBacklog());
-    if (!pipeline.receive(head, ranges !== undefined)) return void turn.drop("talkInterrupted");
+    if (!pipeline.receive(head, ranges !== undefined, turn.now))
+      return void turn.drop("talkInterrupted");
     const { backlog } = pipeline;
     const brought =
       ranges === undefined ? 0 : this.#ranges.receive(ranges, turn, this.#takesRows(), backlog);
@@ -207,7 +208,7 @@ export class RowComparison implements Comparison {
     turn: StoreTurn,
   ): Uint8Array {
     const takes = pipeline.backlog.wants;
-    const head = { to: replica, comparisonId, takes, pipeline: pipeline.send(ranges) };
+    const head = { to: replica, comparisonId, takes, pipeline: pipeline.send(ranges, turn.now) };
     return this.#message(turn, head, ranges);
   }
 
