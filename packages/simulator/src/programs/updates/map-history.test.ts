@@ -16,6 +16,22 @@ class Instances {
     });
   }
 
+  /** Each write of a vote file takes 50 ms, so a map closes well before its ring. */
+  async startWithSlowVotes(name: string): Promise<void> {
+    const files = new Map<string, Uint8Array>();
+    const snapshots = {
+      isExclusive: true,
+      maps: async () => [...files.keys()],
+      read: async (file: string) => files.get(file),
+      write: async (file: string, pieces: Iterable<Uint8Array>) => {
+        const bytes = Uint8Array.from(Array.from(pieces, (piece) => [...piece]).flat());
+        if (file.startsWith("~ring~")) await this.cluster.sleep(50);
+        files.set(file, bytes);
+      },
+    };
+    await this.cluster.form([name], { discovery: "auto", maps: { snapshots } });
+  }
+
   map(name: string) {
     return this.cluster.node(name).map<number>("orders", { policy: "majority" });
   }
@@ -91,6 +107,40 @@ test("a new replica waits for a successor that has left, until an operator remov
     await all.each("restart", "b");
     await all.add("b");
     expect(all.losses).toEqual(["c dismissed", "b recoveredApart"]);
+  }));
+
+test("a crashed replica that has not opened the map is waited for after it has left", () =>
+  run(async (all) => {
+    await all.start("a", "b");
+    await all.add("a");
+    await all.each("kill", "a", "b");
+    await all.each("restart", "a", "b");
+    all.map("b");
+    await all.cluster.sleep("2s");
+    await all.cluster.node("a").close();
+    await expect(all.add("b")).rejects.toHaveProperty("code");
+    await all.each("restart", "a");
+    expect([await all.add("a"), await all.add("b"), all.losses]).toEqual([2, 3, []]);
+  }));
+
+test("the next ring has an update that was committed after the last snapshot", () =>
+  run(async (all) => {
+    await all.startWithSlowVotes("a");
+    await all.add("a");
+    const last = all.add("a");
+    await all.cluster.sleep(10);
+    await all.close("a");
+    await all.start("b");
+    expect([await last, await all.add("b"), all.losses]).toEqual([2, 3, []]);
+  }));
+
+test("tokens stay valid if the last replica opens the map again while its ring ends", () =>
+  run(async (all) => {
+    await all.startWithSlowVotes("a");
+    await all.add("a");
+    await all.map("a").close();
+    await all.cluster.sleep(10);
+    expect(await all.map("a").take("number")).toBe(1);
   }));
 
 test("a ring that yields to a rival after a crash keeps the updates that only its ledger has", () =>

@@ -52,6 +52,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
   "ringRuleDiffers",
   "ringSave",
   "ringContinued",
+  "votesNeeded",
   "arbiterCall",
   "memberDismissed",
   "oldMembersChanged",
@@ -295,6 +296,10 @@ export class Groups implements Subsystem {
     if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
     if (event.type === "standbyWanted") return this.#standBy(ring, event.rule);
     const entry = this.#entries.get(ring);
+    if (event.type === "votesNeeded") {
+      const read = this.storedVotes(ring)?.read();
+      return void read?.then((bytes) => this.command({ ...event, type: "votesRead", bytes }));
+    }
     if (event.type === "ringContinued") {
       const file = entry?.file ?? this.storedVotes(ring);
       return file?.amend((state) => withSuccessors(ring, state, event.successors));

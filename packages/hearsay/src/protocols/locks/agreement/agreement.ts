@@ -39,11 +39,11 @@ import { ClusterState } from "./cluster-state.ts";
 import { setSuccessors } from "./consensus/acceptor.ts";
 import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
 import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
-import { isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
+import { isAhead, isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
 import { Notices } from "./consensus/notices.ts";
 import { isInvited } from "./consensus/standby-voters.ts";
 import { closedStatus, noticeOf } from "./consensus/status-messages.ts";
-import { restoreVoter, saveVoter } from "./consensus/voter-state.ts";
+import { restoreVoter, saveVoter, voterFileOf } from "./consensus/voter-state.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./grants/follower-leases.ts";
 import { haltOf, mayAct } from "./grants/halt.ts";
@@ -57,6 +57,7 @@ import {
   storedLedgerOf,
   storedStatus,
   unreadStatus,
+  withRecords,
 } from "./recovery/stored-ledgers.ts";
 import type { StoredLedger } from "./recovery/stored-ledgers.ts";
 import {
@@ -245,6 +246,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (message.type === "noticed") return this.notices.onEcho(peer, message, context);
     if (message.type === "notice") return this.#onNotice(peer, message, context);
     if (message.type === "announce") this.cluster.onAnnouncement(from, message);
+    if (message.type === "status" && message.attempt === 0 && message.crashed !== undefined)
+      return this.cluster.noteCrashedLedger(message.ring, message.crashed);
     const ring = this.rings.get(message.ring);
     if (ring?.disk.isFailing === true) return this.#abstain(ring, peer, message, context);
     if (ring !== undefined && !ring.hasLeft)
@@ -257,8 +260,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const attempt = message.type === "canvass" ? message.attempt : 0;
     const closed = closedStatus(message.ring, attempt, this.cluster, this.#timing, now);
-    const status = message.type === "canvass" ? this.#answerFromDisk(message, closed) : closed;
-    if (status !== undefined) effects.post(peer, status);
+    if (message.type === "canvass") this.#answerFromDisk(peer, message, closed, effects);
+    else effects.post(peer, closed);
   }
 
   #noteSuccessors(announcement: RingAnnouncement | Notice, effects: Context["effects"]): void {
@@ -270,11 +273,29 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     effects.notify<AgreementEvent>({ type: "ringContinued", ring, successors });
   }
 
-  #answerFromDisk(request: VoteRequest, closed: RingStatus): RingStatus | undefined {
-    const stored = this.unopened.get(request.ring);
-    if (request.rule !== stored?.rule)
-      return this.isReadingVotes ? unreadStatus(request, closed) : closed;
-    return storedStatus(stored, this.cluster.lentRings.has(request.ring), request.position, closed);
+  #answerFromDisk(
+    peer: PeerId,
+    request: VoteRequest,
+    closed: RingStatus,
+    effects: Context["effects"],
+  ): void {
+    const { ring, rule, position, attempt, term } = request;
+    const leaving = this.rings.get(ring);
+    const stored = leaving ? keptLedgerOf(leaving) : this.unopened.get(ring);
+    if (rule !== stored?.rule) {
+      const status = this.isReadingVotes ? unreadStatus(request, closed) : closed;
+      return status && effects.post(peer, status);
+    }
+    const status = storedStatus(stored, this.cluster.lentRings.has(ring), position, closed);
+    if (status === undefined) {
+      // This counts as no answer. It makes the candidate wait for this disk even if this process exits.
+      const crashed = { name: this.#self, rule, position: stored.copy.position };
+      if (stored.end === "crashed" && attempt > 0)
+        effects.post(peer, { ...closed, attempt: 0, crashed });
+    } else if (term > 0 && isAhead(stored.copy.position, position)) {
+      const candidate = this.#peers.nameOf(peer);
+      effects.notify<AgreementEvent>({ type: "votesNeeded", ring, candidate, status });
+    } else effects.post(peer, status);
   }
 
   /** With a failing disk, the node does not vote, and answers as if it had not opened the ring yet. */
@@ -321,6 +342,12 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       const ledger = isOutdated ? undefined : storedLedgerOf(command.ring, command.bytes);
       if (ledger !== undefined) this.unopened.set(command.ring, ledger);
       return;
+    }
+    if (command.type === "votesRead") {
+      const peer = this.cluster.peerOf(command.candidate);
+      // The answer is outdated if the ring has been opened meanwhile.
+      if (peer === NO_PEER || known?.hasLeft === false) return;
+      return context.effects.post(peer, withRecords(command.status, command.bytes));
     }
     if (command.type === "lent") return void this.cluster.lentRings.add(command.ring);
     if (command.type === "discard") this.unopened.delete(command.ring);
@@ -444,6 +471,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     let relinked: Set<string> | undefined;
     let isChanged = false;
     let hasNotice = false;
+    let isReopened = false;
     const report = (event: AgreementEvent): void => effects.notify(event);
     const step: RingStep = {
       self: this.#self,
@@ -472,13 +500,24 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       this.rings.delete(ring.name);
       const kept = keptLedgerOf(ring);
       if (kept !== undefined) this.unopened.set(ring.name, kept);
-      report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
+      isReopened = kept !== undefined && !ring.wanted.isClosing;
+      if (!isReopened) report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });
     } else if (isChanged) report({ type: "ringChanged", ring: ring.name });
     const deadline = ring.hasLeft ? NEVER : deadlineOf(ring);
     if (deadline === NEVER) this.deadlines.delete(ring.name);
     else this.deadlines.set(ring.name, deadline);
     if (hasNotice) this.notices.spread(ring.name, { now, effects });
     if (relinked !== undefined) for (const name of relinked) this.#relink(name, effects);
+    if (isReopened) this.#resume(ring, { now, rng, effects });
+  }
+
+  /** The ring has ended although the program has opened it again. It continues as if that call had come after the end. */
+  #resume(ended: RingState, context: Context): void {
+    const { name: ring, rule, dropsUnlisted, wallOrigin } = ended;
+    const { isEligible, weight } = ended.wanted;
+    const settings = { rule, dropsUnlisted, isEligible, weight, isDormant: false };
+    const memory = { wallMs: wallOrigin + context.now, hasDisk: true, saved: voterFileOf(ended) };
+    this.#open({ type: "open", ring, ...settings, ...memory }, context);
   }
 
   /**

@@ -16,11 +16,12 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
+import { isAhead } from "./consensus/ledger.ts";
 import type { ViewMember } from "./consensus/ledger.ts";
 import { keepRecent } from "./recent-entries.ts";
 import { InstanceList } from "./recovery/instance-list.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
-import type { Notice, RingAnnouncement, Witnesses } from "./wire.ts";
+import type { CrashedLedger, Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint extends Witnesses {
@@ -55,6 +56,8 @@ export class ClusterState {
   readonly instances: InstanceList = new InstanceList();
   /** Rings whose map this node has lent to another node since it last had the ring open. */
   readonly lentRings: Set<string> = new LazySet();
+  /** For each ring without a leader, the most advanced one that a member has shown. */
+  readonly crashedLedgers: Map<string, CrashedLedger> = new LazyMap();
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
   /** All other members that the failure detector counts as alive. */
@@ -207,9 +210,16 @@ export class ClusterState {
     return this.hints.get(ring);
   }
 
+  noteCrashedLedger(ring: string, shown: CrashedLedger): void {
+    const known = this.crashedLedgers.get(ring);
+    if (known?.rule !== shown.rule || !isAhead(known.position, shown.position))
+      keepRecent(this.crashedLedgers, ring, shown);
+  }
+
   /** A leader's own announcements come in order. */
   onAnnouncement(leaderName: string, announcement: RingAnnouncement): void {
     const { ring, historyId, term, isOver } = announcement;
+    this.crashedLedgers.delete(ring);
     if (isOver) this.forgetHint(ring);
     else keepRecent(this.hints, ring, hintOf(leaderName, announcement));
     const order = { historyId, term, leaderName, serial: isOver ? Infinity : 0 };
@@ -222,6 +232,7 @@ export class ClusterState {
     const { ring, historyId, term, leaderName, serial } = notice;
     const order = { historyId, term, leaderName, serial };
     if (this.#isLate(ring, order)) return false;
+    this.crashedLedgers.delete(ring);
     keepRecent(this.hints, ring, hintOf(leaderName, notice));
     keepRecent(this.orders, ring, order);
     return true;

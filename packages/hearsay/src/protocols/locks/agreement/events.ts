@@ -5,7 +5,7 @@
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
 import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./consensus/ledger.ts";
 import type { QuorumRule } from "./consensus/quorums.ts";
-import type { KeyClaim, RingSuccessors } from "./wire.ts";
+import type { KeyClaim, RingStatus, RingSuccessors } from "./wire.ts";
 
 export interface OpenRingCommand {
   readonly type: "open";
@@ -91,8 +91,17 @@ export type RingCommand =
   /** The store of the records is being deleted, so the ledger must not outlive the following `close`. */
   | { readonly type: "discard"; readonly ring: string };
 
+/** An answer to a candidate that waits for the records in this node's vote file. */
+interface HeldAnswer {
+  readonly ring: string;
+  readonly candidate: string;
+  readonly status: RingStatus;
+}
+
 export type AgreementCommand =
   | RingCommand
+  /** The outcome of `votesNeeded`. */
+  | ({ readonly type: "votesRead"; readonly bytes: Uint8Array | undefined } & HeldAnswer)
   /** Whether `stored` commands may still come for the rings of maps. */
   | { readonly type: "readingVotes"; readonly isReading: boolean }
   /** The disk has these bytes of an earlier process, for a ring that is not open yet. */
@@ -170,6 +179,7 @@ export type RingEvent =
 
 export type AgreementEvent =
   | (RingEvent & { readonly ring: string })
+  | ({ readonly type: "votesNeeded" } & HeldAnswer)
   /** A member that runs hearsay 0.1 or 0.2 has joined, has gone, or was upgraded. */
   | { readonly type: "oldMembersChanged" }
   | { readonly type: "memberDismissed"; readonly id: number; readonly isKnown: boolean };

@@ -115,6 +115,15 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly processes: readonly string[];
   /** Set if the node has left the ring, and has kept its ledger. Version 0.4 ignores it. */
   readonly copy?: StoredCopy | undefined;
+  /** With the attempt 0 and a ring that is not open, this is the sender's own ledger. Version 0.4 ignores it. */
+  readonly crashed?: CrashedLedger | undefined;
+}
+
+/** The ledger of a crashed process, on the disk of a member that has not opened the ring again. */
+export interface CrashedLedger {
+  readonly name: string;
+  readonly rule: string;
+  readonly position: LedgerPosition;
 }
 
 /** Voters with disks that have continued a ring without this node, and a term in which they did. */
@@ -129,6 +138,8 @@ export interface StoredCopy {
   /** The id of its ledger's epoch. */
   readonly epoch: number | undefined;
   readonly successors: RingSuccessors;
+  /** For a candidate that continues this copy. A map closes before its ring, so its snapshot can lack the last records. */
+  readonly records?: readonly LedgerRecord[] | undefined;
 }
 
 /** What members outside a ring know of its voters. */
@@ -449,7 +460,15 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     memoryMs: count,
     floor: count,
     processes: names,
-    copy: optional(record<StoredCopy>({ position, epoch: optional(count), successors })),
+    copy: optional(
+      record<StoredCopy>({
+        position,
+        epoch: optional(count),
+        successors,
+        records: optional(list(entry, MAX_RECORDS)),
+      }),
+    ),
+    crashed: optional(record<CrashedLedger>({ name, rule, position })),
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,

@@ -246,8 +246,6 @@ export class ModelMap implements ReplicaOutputs {
     if (checkpointsOf(ledger).base !== "") properties.reached.add("checkpoint");
     if (ledger.members.every((member) => member.voterId !== voterId || isPlaceholder(member)))
       return;
-    // A member pulls the rows of a continued history before it decides, which its answers show.
-    if (ledger.origin !== undefined) return;
     const { store } = this.replicas[i]!;
     for (const key of this.#answers.keys) {
       if (ledger.records.has(`=${key}`)) continue;

@@ -355,7 +355,10 @@ export class ModelState implements NodeOutputs {
     around.separate &&= afterEvent(around.separate, i, node, event);
     if (this.isPromised) this.properties.checkGrant(around.history, node, event);
     if (event.type === "ringSave") network.send(DISK, i, event);
-    else if (event.type === "arbiterCall") {
+    else if (event.type === "votesNeeded") {
+      const command = { ...event, type: "votesRead", bytes: around.hosts[i]!.file } as const;
+      network.send(DISK, i, { type: "command", command });
+    } else if (event.type === "arbiterCall") {
       this.updateHost(i, { call: { id: event.id, failsAt: around.time + CALL_LIMIT_MS } });
       network.send(i, ARBITER, event);
     } else if (event.type === "claimEnded") {

@@ -103,7 +103,7 @@ function onRingEnd(step: RingStep, leader: string): void {
 
 function endRing(step: RingStep): void {
   leaveRing(step);
-  setLeft(step.ring, step.ring.told.isClosing);
+  if (step.ring.told.isClosing) setLeft(step.ring, true);
 }
 
 function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnouncement): void {
@@ -117,6 +117,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
   enterTerm(ring, term);
   adoptMemory(step, memoryMs);
   stopAwaiting(ring);
+  step.cluster.crashedLedgers.delete(ring.name);
   forgetAttempts(ring);
   step.relink(leader);
   step.notify({ type: "ringChanged" });

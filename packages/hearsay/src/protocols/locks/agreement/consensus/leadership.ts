@@ -171,6 +171,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
       : ledger.origin;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { historyId: historyId === 0 ? newHistoryId : historyId, ...next };
+    for (const record of predecessor?.records ?? []) setRecord(ledger, record);
     for (const tick of ring.ticks) {
       if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
       else limitMemory(step, now);

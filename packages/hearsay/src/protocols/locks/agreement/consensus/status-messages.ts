@@ -45,6 +45,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     memoryMs: reportedMemoryMs(step),
     floor: reportedFloor(step),
     copy: ring.successors && ring.ledger && storedCopyOf(ring.ledger, ring.successors),
+    crashed: attempt > 0 ? cluster.crashedLedgers.get(ring.name) : undefined,
   });
 }
 

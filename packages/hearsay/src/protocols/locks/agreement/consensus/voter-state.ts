@@ -22,8 +22,14 @@ import { votersOf } from "./vote-count.ts";
 
 /** Asks for a write, if something has changed and none is in flight. */
 export function saveVoter({ ring, notify }: RingStep): void {
-  const { disk, name, term, voterId, formerVoterId, floor, ticks, recordedAtMs } = ring;
+  const { disk } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
+  disk.asked = disk.count;
+  notify({ type: "ringSave", count: disk.count, bytes: voterFileOf(ring) });
+}
+
+export function voterFileOf(ring: RingState): Uint8Array {
+  const { name, term, voterId, formerVoterId, floor, ticks, recordedAtMs } = ring;
   const ledger = ring.ledger && snapshotOf(ring.ledger);
   const rule = String(ring.rule);
   const state = {
@@ -41,8 +47,7 @@ export function saveVoter({ ring, notify }: RingStep): void {
     successors: ring.successors,
     mayBeAwaited: ring.mayBeAwaited,
   } as const;
-  disk.asked = disk.count;
-  notify({ type: "ringSave", count: disk.count, bytes: encodeVoterState(state) });
+  return encodeVoterState(state);
 }
 
 /** The file of a ring that is not open, with these successors; `undefined` if the file has no ledger of that ring. */

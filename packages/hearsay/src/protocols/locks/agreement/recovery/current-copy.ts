@@ -8,7 +8,7 @@
  */
 import { isAhead } from "../consensus/ledger.ts";
 import type { LedgerPosition } from "../consensus/ledger.ts";
-import type { StoredCopy } from "../wire.ts";
+import type { CrashedLedger, StoredCopy } from "../wire.ts";
 
 interface CurrentCopy {
   /** The copy whose history the candidate continues; `undefined` if no copy is ahead of its own ledger. */
@@ -17,17 +17,26 @@ interface CurrentCopy {
   readonly successors: readonly string[];
 }
 
-/** @param own the position of the candidate's ledger */
-export function currentCopy(own: LedgerPosition, copies: readonly StoredCopy[]): CurrentCopy {
+/**
+ * @param own the position of the candidate's ledger
+ * @param crashed ledgers that only their own voters can continue
+ */
+export function currentCopy(
+  own: LedgerPosition,
+  copies: readonly StoredCopy[],
+  crashed: readonly CrashedLedger[] = [],
+): CurrentCopy {
   let predecessor: StoredCopy | undefined;
   for (const copy of copies) {
     // A ledger never changes its history id. A rival's ledger competes when its ring opens.
     const isRival = own.historyId !== 0 && own.historyId !== copy.position.historyId;
     if (!isRival && isAhead(copy.position, predecessor?.position ?? own)) predecessor = copy;
   }
-  const { historyId, term } = predecessor?.position ?? own;
+  const current = predecessor?.position ?? own;
+  const { historyId, term } = current;
   const knowsMore = (copy: StoredCopy): boolean =>
     copy === predecessor || (copy.position.historyId === historyId && copy.successors.term > term);
   const names = copies.filter(knowsMore).flatMap(({ successors }) => successors.names);
+  for (const { name, position } of crashed) if (isAhead(position, current)) names.push(name);
   return { predecessor, successors: [...new Set(names)] };
 }

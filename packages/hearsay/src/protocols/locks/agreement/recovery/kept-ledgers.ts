@@ -23,7 +23,13 @@ export function storedCopyOf(
 
 /** Whether a node that closes the ring keeps its ledger. */
 export function keepsLedger(ring: RingState): boolean {
-  return ring.told.isClosing && isKeptOnDisks(ring);
+  return (ring.told.isClosing || isReopenedTooLate(ring)) && isKeptOnDisks(ring);
+}
+
+/** Whether one of the last members has opened the ring again while its end was being committed. */
+function isReopenedTooLate({ told, ledger, isCommitted, run }: RingState): boolean {
+  const hasEnded = isCommitted && ledger?.members.length === 0;
+  return hasEnded && told.isEligible && ledger.prior?.some((one) => one.run === run) === true;
 }
 
 /** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */

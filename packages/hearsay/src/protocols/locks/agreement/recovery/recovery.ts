@@ -88,8 +88,10 @@ export function decideRecovery(
   if (!votes.isUnanimous) return { row: "not unanimous" };
   if (ledger !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
-  const copies = [...election.answers.values()].flatMap(({ copy }) => copy ?? []);
-  const { predecessor, successors } = currentCopy(ledgerPositionOf(ring), copies);
+  const answers = [...election.answers.values()];
+  const ledgers = answers.flatMap(({ crashed }) => (crashed?.rule === String(rule) ? crashed : []));
+  const copies = answers.flatMap(({ copy }) => copy ?? []);
+  const { predecessor, successors } = currentCopy(ledgerPositionOf(ring), copies, ledgers);
   const awaited = successors.filter((name) => mayShowLedger(facts, election, name));
   if (awaited.length > 0) return wait("outdated copies", awaited);
   const decision = restart(facts, election, votes, lostSuccessors(election, successors));

@@ -13,6 +13,7 @@ import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
 import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../consensus/ledger.ts";
 import type { LedgerPosition } from "../consensus/ledger.ts";
 import type { RingState } from "../ring-state.ts";
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { decodeVoterState } from "../consensus/voter-state.ts";
 import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
@@ -53,6 +54,15 @@ export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | 
   const ledger = applyChange(emptyLedger(), state.ledger);
   const end = ledger.members.some((member) => member.voterId === voterId) ? "crashed" : "left";
   return { rule, voterId, copy: storedCopyOf(ledger, successors), end };
+}
+
+/** An answer with the records of its copy, unless the vote file has lost that copy's ledger. */
+export function withRecords(status: RingStatus, bytes: Uint8Array | undefined): RingStatus {
+  const { copy } = status;
+  const ledger = bytes && decodeVoterState(bytes)?.ledger;
+  if (copy === undefined || ledger?.position.id !== copy.position.id) return status;
+  const records = ledger.records.filter(({ key }) => key !== CHECKPOINTS_KEY);
+  return { ...status, copy: { ...copy, records } };
 }
 
 /** The successors of a stored ledger that an announcement shows; `undefined` if they are the known successors. */
