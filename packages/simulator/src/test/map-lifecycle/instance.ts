@@ -18,6 +18,9 @@ const COPIES = {
   "set everywhere": { copies: "all" },
 } as const;
 
+/** Changes each map that an instance opens, to show that a checker can fail. */
+export type PlantedMapBug = (map: ReplicatedMap<number>, instance: string) => unknown;
+
 /** A map between `node.map()` and `map.close()`. */
 interface Handle {
   readonly map: ReplicatedMap<number>;
@@ -65,9 +68,10 @@ export class LifecycleInstance {
   }
 
   /** @param sources the instances with a ready replica */
-  open(sources: readonly LifecycleInstance[]): void {
+  open(sources: readonly LifecycleInstance[], plant?: PlantedMapBug): void {
     const map = this.node.map<number>("data", MAP_OPTIONS[this.#history.plan.level]);
-    const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
+    plant?.(map, this.node.name);
+const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
     this.#handle = handle;
     map.watch(({ key, value }) => void handle.watched.set(key, value));
     const replicas = sources.map(({ replica }) => replica as Handle);

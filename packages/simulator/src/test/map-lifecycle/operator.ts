@@ -5,10 +5,10 @@
  * operator skips the steps that would break those conditions, so the checkers need no exceptions.
  * @module
  */
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster, VirtualDatabase } from "../../programs/index.ts";
 import { LifecycleHistory } from "./history.ts";
 import { LifecycleInstance } from "./instance.ts";
+import type { PlantedMapBug } from "./instance.ts";
 import type { LifecyclePlan, LifecycleStep, WriteVerb } from "./plan.ts";
 
 /** The manual: a leader that stops answering is replaced within about 6 s. */
@@ -18,16 +18,15 @@ const PATIENCE_MS = 90_000;
 const POLL_MS = 250;
 const FRESHNESS_MS = 3000;
 
-/** Changes each node before it starts. */
-type Plant = (node: HearsayNode) => void;
 
-export function runLifecycle(plan: LifecyclePlan, plant?: Plant): Promise<LifecycleHistory> {
+
+export function runLifecycle(plan: LifecyclePlan, plant?: PlantedMapBug): Promise<LifecycleHistory> {
   return new Operator(plan, plant).run();
 }
 
 class Operator {
   readonly #plan: LifecyclePlan;
-  readonly #plant: Plant | undefined;
+  readonly #plant: PlantedMapBug | undefined;
   readonly #cluster: VirtualCluster;
   readonly #database: VirtualDatabase | undefined;
   readonly #history: LifecycleHistory;
@@ -37,7 +36,7 @@ class Operator {
   #changedMs = 0;
   #crashedMs = -Infinity;
 
-  constructor(plan: LifecyclePlan, plant: Plant | undefined) {
+  constructor(plan: LifecyclePlan, plant: PlantedMapBug | undefined) {
     this.#plan = plan;
     this.#plant = plant;
     this.#history = new LifecycleHistory(plan);
@@ -53,9 +52,8 @@ class Operator {
       for (const step of this.#plan.steps) {
         if (step.afterMs > 0) await this.#cluster.sleep(step.afterMs);
         const result = this.#perform(step);
-        // Steps without a delay share one synchronous block, as consecutive calls of a program do.
-        if (typeof result === "boolean" ? result : await result)
-          this.#history.performed.add(step.verb);
+// Steps without a delay share one synchronous block, as consecutive calls of a program do.
+if (typeof result === "boolean" ? result : await result) this.#history.performed.add(step.verb);
       }
       await this.#finish();
     };
@@ -99,7 +97,9 @@ class Operator {
         return this.#open(instance);
       case "close map":
         return this.#closeMap(instance);
-      case "reopen":
+      case "close all maps":
+return this.#all.map((one) => this.#closeMap(one)).includes(true);
+case "reopen":
         return this.#closeMap(instance) && this.#open(instance);
       case "join":
         instance.join(machines[id % machines.length] as string);
@@ -119,13 +119,19 @@ class Operator {
       case "update":
       case "take":
       case "latest":
-        return instance.update(verb, id);
+        return this.#callerFor(instance, id).update(verb, id);
       default:
-        return this.#write(instance, verb, id);
+        return this.#write(this.#callerFor(instance, id), verb, id);
     }
   }
 
-  #write(instance: LifecycleInstance, verb: WriteVerb, id: number): boolean {
+  /** Most calls that would find no open map go to another instance, as behind a load balancer. */
+#callerFor(instance: LifecycleInstance, id: number): LifecycleInstance {
+if (instance.replica !== undefined || instance.state !== "running" || id % 4 === 0) return instance;
+return this.#all.find(({ replica }) => replica) ?? instance;
+}
+
+#write(instance: LifecycleInstance, verb: WriteVerb, id: number): boolean {
     if (!instance.write(verb, id)) return false;
     // An instance that is shutting down may have no successor.
     if (instance.replica === undefined) this.#noteOrphans(false);
@@ -145,7 +151,6 @@ class Operator {
         ...(this.#database && { database: this.#database }),
       });
       this.#cluster.disk(name).delayMs = diskMs?.[all.indexOf(name)] ?? 1;
-      this.#plant?.(node);
       const instance = new LifecycleInstance(node, this.#cluster, this.#history);
       this.#instances.set(name, instance);
       return instance;
@@ -158,7 +163,7 @@ class Operator {
     if (instance.state !== "running" || instance.replica !== undefined) return false;
     // The data may be only on the disk of a machine that is down.
     if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
-    instance.open(this.#ready);
+    instance.open(this.#ready, this.#plant);
     this.#changedMs = this.#cluster.now();
     return true;
   }

@@ -8,7 +8,7 @@ const LEVELS = ["memory", "quorum", "database", "quorum"] as const;
 const WRITES = ["set", "set with a copy", "set everywhere", "delete"] as const;
 const UPDATES = ["add", "add", "update", "take", "latest"] as const;
 const GRACEFUL = [
-  "close map",
+  "close map", "close all maps",
   "reopen",
   "join",
   "leave",
@@ -55,22 +55,29 @@ export function planLifecycle(seed: number): LifecyclePlan {
   const disks = pick([undefined, [1], [5, 20], [1, 20, 150]]);
   // Omitting some verbs makes long sequences of the remaining verbs likely.
   const enabled = [...GRACEFUL, ...pick([[], CRASHES, CRASHES])].filter(() => rng.below(2) === 0);
-  const verbs = [[...enabled, "reopen"], ["open", "open", "start"], WRITES, UPDATES] as const;
+  const opensAtStart = rng.below(3) === 0;
+// With few replicas, the map often moves between instances through their disks.
+const closings = opensAtStart ? (["reopen"] as const) : (["close map", "close all maps"] as const);
+const verbs = [[...enabled, ...closings], ["open", "open", "start"], pick([WRITES, WRITES, UPDATES]), UPDATES] as const;
   const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
     id: i + 1,
     afterMs: rng.below(pick([1, 1, 5, 5, 30, 30, 30, 200, 200, 2000])),
     machine: pick(machines),
     verb: pick<LifecycleStep["verb"]>(pick(verbs)),
   }));
-  return {
-    seed,
+  // A final power failure shows what the disks really have.
+if (disks !== undefined && rng.below(2) === 0) {
+steps.push({ id: steps.length + 1, afterMs: rng.below(2000), machine: "a", verb: "kill all" });
+}
+return {
+seed,
     level,
     machines,
     diskMs: disks && machines.map(() => pick(disks)),
     databaseMs: pick([1, 10, 80]),
     latencyMs: [1, pick([1, 5, 40])],
     hasDiscovery: rng.below(3) > 0,
-    opensAtStart: rng.below(2) === 0,
+    opensAtStart,
     isCareful: level !== "database" && rng.below(3) > 0,
     steps,
   };
