@@ -12,6 +12,7 @@ const MAP_OPTIONS = {
   quorum: { policy: "majority" },
   database: { durable: true },
 } as const;
+const DELIVERY_MS = 1000;
 const COPIES = {
   set: {},
   "set with a copy": { copies: 1 },
@@ -75,7 +76,9 @@ const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: f
     this.#handle = handle;
     map.watch(({ key, value }) => void handle.watched.set(key, value));
     const replicas = sources.map(({ replica }) => replica as Handle);
-    const keys = this.#history.writes.map(({ key }) => key);
+    // A node that serves its snapshot to others is a ready replica already, with writes in flight.
+const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
+const keys = this.#history.writes.flatMap(({ key, call }) => (call.calledMs <= beforeMs ? key : []));
     const common = keys.filter((key) => replicas.every((replica) => replica.map.has(key)));
     // Opening a map that is still closing keeps the replica, so nothing is copied.
     const isCopied = this.#mapClose?.outcome !== "pending";

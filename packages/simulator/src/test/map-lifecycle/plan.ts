@@ -59,9 +59,10 @@ export function planLifecycle(seed: number): LifecyclePlan {
 // With few replicas, the map often moves between instances through their disks.
 const closings = opensAtStart ? (["reopen"] as const) : (["close map", "close all maps"] as const);
 const verbs = [[...enabled, ...closings], ["open", "open", "start"], pick([WRITES, WRITES, UPDATES]), UPDATES] as const;
-  const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
+  const gapsMs = pick([[1, 1, 5, 30, 30, 200], [1, 5, 30, 200, 200, 2000]]);
+const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
     id: i + 1,
-    afterMs: rng.below(pick([1, 1, 5, 5, 30, 30, 30, 200, 200, 2000])),
+    afterMs: rng.below(rng.below(40) === 0 ? 15_000 : pick(gapsMs)),
     machine: pick(machines),
     verb: pick<LifecycleStep["verb"]>(pick(verbs)),
   }));
