@@ -18,7 +18,19 @@ function planOf(script: string, setup: Partial<LifecyclePlan> = {}): LifecyclePl
     const [ms, machine, ...verb] = step.split(" ");
     return { id: i + 1, afterMs: Number(ms), machine, verb: verb.join(" ") } as LifecycleStep;
   });
-  return { seed: 1, level: "quorum", machines: ["a", "b"], diskMs: undefined, databaseMs: 1, latencyMs: [1, 1], hasDiscovery: true, opensAtStart: true, isCareful: true, steps, ...setup };
+  return {
+    seed: 1,
+    level: "quorum",
+    machines: ["a", "b"],
+    diskMs: undefined,
+    databaseMs: 1,
+    latencyMs: [1, 1],
+    hasDiscovery: true,
+    opensAtStart: true,
+    isCareful: true,
+    steps,
+    ...setup,
+  };
 }
 
 async function expectGuarantees(plan: LifecyclePlan): Promise<void> {
@@ -31,16 +43,30 @@ test.each(seeds(24, 2000))("the history of seed %i keeps all guarantees", (seed)
   return expectGuarantees(planLifecycle(seed));
 });
 
-const SAMPLE = planOf("500 a set, 0 a update, 500 a take, 100 b take, 100 b close map, 500 b open");
+const SAMPLE = planOf(
+  "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
+);
 
 test("the sample history passes without a planted bug", () => expectGuarantees(SAMPLE));
 
 test.each<[string, string, PlantedMapBug]>([
-  ["no internal error", "close() hits a bug", (map) => (map.close = () => Promise.reject(new HearsayError("ERR_INTERNAL", "planted")))],
+  [
+    "no internal error",
+    "close() hits a bug",
+    (map) => (map.close = () => Promise.reject(new HearsayError("ERR_INTERNAL", "planted"))),
+  ],
   ["calls settle", "close() hangs", (map) => (map.close = () => new Promise(() => {}))],
-  ["failures have causes", "updates never resume", (map) => (map.add = () => Promise.reject(new HearsayError("ERR_TIMEOUT", "planted")))],
+  [
+    "failures have causes",
+    "updates never resume",
+    (map) => (map.add = () => Promise.reject(new HearsayError("ERR_TIMEOUT", "planted"))),
+  ],
   ["complete copy", "ready() does not wait", (map) => (map.ready = async () => {})],
-  ["replicas converge", "each replica has a key of its own", (map, name) => (map[Symbol.iterator] = () => new Map([[name, 1]]).entries())],
+  [
+    "replicas converge",
+    "each replica has a key of its own",
+    (map, name) => (map[Symbol.iterator] = () => new Map([[name, 1]]).entries()),
+  ],
   ["watchers agree", "a watcher gets no changes", (map) => (map.watch = () => () => {})],
   ["kept writes", "set() stores nothing", (map) => Object.assign(map, { set: async () => {} })],
   ["linearizable updates", "add() repeats a number", (map) => (map.add = async () => 1)],

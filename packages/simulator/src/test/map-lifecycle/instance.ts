@@ -72,13 +72,15 @@ export class LifecycleInstance {
   open(sources: readonly LifecycleInstance[], plant?: PlantedMapBug): void {
     const map = this.node.map<number>("data", MAP_OPTIONS[this.#history.plan.level]);
     plant?.(map, this.node.name);
-const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
+    const handle: Handle = { map, watched: new Map(map), isReady: false, isClosed: false };
     this.#handle = handle;
     map.watch(({ key, value }) => void handle.watched.set(key, value));
     const replicas = sources.map(({ replica }) => replica as Handle);
     // A node that serves its snapshot to others is a ready replica already, with writes in flight.
-const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
-const keys = this.#history.writes.flatMap(({ key, call }) => (call.calledMs <= beforeMs ? key : []));
+    const beforeMs = this.#cluster.now() - (this.#history.plan.diskMs ? DELIVERY_MS : 0);
+    const keys = this.#history.writes.flatMap(({ key, call }) =>
+      call.calledMs <= beforeMs ? key : [],
+    );
     const common = keys.filter((key) => replicas.every((replica) => replica.map.has(key)));
     // Opening a map that is still closing keeps the replica, so nothing is copied.
     const isCopied = this.#mapClose?.outcome !== "pending";

@@ -18,9 +18,10 @@ const PATIENCE_MS = 90_000;
 const POLL_MS = 250;
 const FRESHNESS_MS = 3000;
 
-
-
-export function runLifecycle(plan: LifecyclePlan, plant?: PlantedMapBug): Promise<LifecycleHistory> {
+export function runLifecycle(
+  plan: LifecyclePlan,
+  plant?: PlantedMapBug,
+): Promise<LifecycleHistory> {
   return new Operator(plan, plant).run();
 }
 
@@ -52,8 +53,9 @@ class Operator {
       for (const step of this.#plan.steps) {
         if (step.afterMs > 0) await this.#cluster.sleep(step.afterMs);
         const result = this.#perform(step);
-// Steps without a delay share one synchronous block, as consecutive calls of a program do.
-if (typeof result === "boolean" ? result : await result) this.#history.performed.add(step.verb);
+        // Steps without a delay share one synchronous block, as consecutive calls of a program do.
+        if (typeof result === "boolean" ? result : await result)
+          this.#history.performed.add(step.verb);
       }
       await this.#finish();
     };
@@ -98,8 +100,8 @@ if (typeof result === "boolean" ? result : await result) this.#history.performed
       case "close map":
         return this.#closeMap(instance);
       case "close all maps":
-return this.#all.map((one) => this.#closeMap(one)).includes(true);
-case "reopen":
+        return this.#all.map((one) => this.#closeMap(one)).includes(true);
+      case "reopen":
         return this.#closeMap(instance) && this.#open(instance);
       case "join":
         instance.join(machines[id % machines.length] as string);
@@ -126,12 +128,13 @@ case "reopen":
   }
 
   /** Most calls that would find no open map go to another instance, as behind a load balancer. */
-#callerFor(instance: LifecycleInstance, id: number): LifecycleInstance {
-if (instance.replica !== undefined || instance.state !== "running" || id % 4 === 0) return instance;
-return this.#all.find(({ replica }) => replica) ?? instance;
-}
+  #callerFor(instance: LifecycleInstance, id: number): LifecycleInstance {
+    if (instance.replica !== undefined || instance.state !== "running" || id % 4 === 0)
+      return instance;
+    return this.#all.find(({ replica }) => replica) ?? instance;
+  }
 
-#write(instance: LifecycleInstance, verb: WriteVerb, id: number): boolean {
+  #write(instance: LifecycleInstance, verb: WriteVerb, id: number): boolean {
     if (!instance.write(verb, id)) return false;
     // An instance that is shutting down may have no successor.
     if (instance.replica === undefined) this.#noteOrphans(false);

@@ -8,7 +8,8 @@ const LEVELS = ["memory", "quorum", "database", "quorum"] as const;
 const WRITES = ["set", "set with a copy", "set everywhere", "delete"] as const;
 const UPDATES = ["add", "add", "update", "take", "latest"] as const;
 const GRACEFUL = [
-  "close map", "close all maps",
+  "close map",
+  "close all maps",
   "reopen",
   "join",
   "leave",
@@ -56,22 +57,32 @@ export function planLifecycle(seed: number): LifecyclePlan {
   // Omitting some verbs makes long sequences of the remaining verbs likely.
   const enabled = [...GRACEFUL, ...pick([[], CRASHES, CRASHES])].filter(() => rng.below(2) === 0);
   const opensAtStart = rng.below(3) === 0;
-// With few replicas, the map often moves between instances through their disks.
-const closings = opensAtStart ? (["reopen"] as const) : (["close map", "close all maps"] as const);
-const verbs = [[...enabled, ...closings], ["open", "open", "start"], pick([WRITES, WRITES, UPDATES]), UPDATES] as const;
-  const gapsMs = pick([[1, 1, 5, 30, 30, 200], [1, 5, 30, 200, 200, 2000]]);
-const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
+  // With few replicas, the map often moves between instances through their disks.
+  const closings = opensAtStart
+    ? (["reopen"] as const)
+    : (["close map", "close all maps"] as const);
+  const verbs = [
+    [...enabled, ...closings],
+    ["open", "open", "start"],
+    pick([WRITES, WRITES, UPDATES]),
+    UPDATES,
+  ] as const;
+  const gapsMs = pick([
+    [1, 1, 5, 30, 30, 200],
+    [1, 5, 30, 200, 200, 2000],
+  ]);
+  const steps = Array.from({ length: 20 + rng.below(40) }, (_, i) => ({
     id: i + 1,
     afterMs: rng.below(rng.below(40) === 0 ? 15_000 : pick(gapsMs)),
     machine: pick(machines),
     verb: pick<LifecycleStep["verb"]>(pick(verbs)),
   }));
   // A final power failure shows what the disks really have.
-if (disks !== undefined && rng.below(2) === 0) {
-steps.push({ id: steps.length + 1, afterMs: rng.below(2000), machine: "a", verb: "kill all" });
-}
-return {
-seed,
+  if (disks !== undefined && rng.below(2) === 0) {
+    steps.push({ id: steps.length + 1, afterMs: rng.below(2000), machine: "a", verb: "kill all" });
+  }
+  return {
+    seed,
     level,
     machines,
     diskMs: disks && machines.map(() => pick(disks)),
