@@ -85,7 +85,8 @@ const CHECKERS = {
   *"linearizable updates"(history) {
     const { level, isCareful } = history.plan;
     if (level !== "database" && !(isCareful && (level === "quorum" || !history.hasCrash))) return;
-    const illegal = firstIllegalCall(updatesOf(history));
+    const calls = updatesOf(history).filter((call) => !isRefusedToken(call, history));
+    const illegal = firstIllegalCall(calls);
     if (illegal !== undefined) yield `no order explains ${JSON.stringify(illegal)}`;
   },
 
@@ -127,6 +128,22 @@ function updatesOf({ updates }: LifecycleHistory): Call[] {
         : { ...update, process: instance, calledMs, returnedMs };
     },
   );
+}
+
+/** The manual: `take` refuses older tokens when another instance continues a map that all replicas had closed. */
+function isRefusedToken(take: Call, { plan, vacatedMs, updates }: LifecycleHistory): boolean {
+  if (plan.level !== "quorum" || take.f !== "take" || take.seen !== 0) return false;
+  const sinceMs = vacatedMs.findLast((ms) => ms <= (take.returnedMs ?? Infinity));
+  if (sinceMs === undefined) return false;
+  return !updates.some(({ f, call: { outcome, wasOpen, calledMs, settledMs = Infinity } }) => {
+    return (
+      f === "update" &&
+      outcome === "resolved" &&
+      wasOpen &&
+      calledMs > sinceMs &&
+      settledMs < take.calledMs
+    );
+  });
 }
 
 function differences(a: MapContents, b: MapContents): string {

@@ -35,6 +35,7 @@ class Operator {
   readonly #instances = new Map<string, LifecycleInstance>();
   /** When a replica was last opened or removed. */
   #changedMs = 0;
+  #removals = 0;
   #crashedMs = -Infinity;
 
   constructor(plan: LifecyclePlan, plant: PlantedMapBug | undefined) {
@@ -52,10 +53,13 @@ class Operator {
       await this.#start(this.#plan.machines);
       for (const step of this.#plan.steps) {
         if (step.afterMs > 0) await this.#cluster.sleep(step.afterMs);
+        const removals = this.#removals;
         const result = this.#perform(step);
         // Steps without a delay share one synchronous block, as consecutive calls of a program do.
-        if (typeof result === "boolean" ? result : await result)
-          this.#history.performed.add(step.verb);
+        if (result instanceof Promise) await result;
+        if (this.#removals > removals && this.#ready.length === 0 && !this.#reopens(step)) {
+          this.#history.vacatedMs.push(this.#cluster.now());
+        }
       }
       await this.#finish();
     };
@@ -82,6 +86,12 @@ class Operator {
 
   get #areAllRunning(): boolean {
     return this.#all.every(({ state }) => state === "running");
+  }
+
+  /** Whether the instances that the step has removed open the map again at once. */
+  #reopens({ verb, machine }: LifecycleStep): boolean {
+    if (verb === "reopen") return this.#instances.get(machine)?.replica !== undefined;
+    return this.#plan.opensAtStart && (verb === "restart all" || verb === "kill all");
   }
 
   /** Returns whether the step was possible. */
@@ -234,6 +244,7 @@ class Operator {
   }
 
   #removed(isCrash: boolean): void {
+    this.#removals++;
     this.#changedMs = this.#cluster.now();
     if (isCrash) this.#crashedMs = this.#changedMs;
     this.#history.hasCrash ||= isCrash;
