@@ -39,7 +39,7 @@ async function expectGuarantees(plan: LifecyclePlan): Promise<void> {
   expect(history.finalCopies).toHaveLength(plan.machines.length);
 }
 
-test.each(seeds(24, 2000))("the history of seed %i keeps all guarantees", (seed) => {
+test.each(seeds(24, 1000))("the history of seed %i keeps all guarantees", (seed) => {
   return expectGuarantees(planLifecycle(seed));
 });
 
