@@ -12,12 +12,13 @@ import { interleave, printMachine, spread, table, variantAsked } from "../harnes
 
 const PAIRS = [
   ["3 waiters", "9000 waiters"],
+  ["3 waiters", "9000 waiters grouped"],
   ["0 ticks", "36000 ticks"],
 ];
 const OPERATIONS = 9000;
 
 /** Starts the callers, and returns a function that waits for `OPERATIONS` hand-overs. */
-async function queueForLock(cluster, nodes, waiters) {
+async function queueForLock(cluster, nodes, waiters, isGrouped) {
   let grants = 0;
   let onRound;
   const hold = () => void (++grants % OPERATIONS === 0 && onRound());
@@ -25,9 +26,9 @@ async function queueForLock(cluster, nodes, waiters) {
     for (;;) await node.lock("stock", hold, { ring: "busy" });
   };
   const first = await nodes[0].acquireLock("stock", { ring: "busy" });
-  // The nodes alternate in the queue, so that both sizes send the same messages.
-  for (let i = 0; i < waiters; i += nodes.length) {
-    for (const node of nodes) void call(node);
+  // The nodes alternate in the queue, or the waiters of each node form one group.
+  for (let i = 0; i < waiters; i++) {
+    void call(nodes[isGrouped ? Math.floor((i * nodes.length) / waiters) : i % nodes.length]);
     await cluster.sleep(2);
   }
   await first.release();
@@ -49,13 +50,13 @@ async function rememberTicks(cluster, rings, remembered) {
   };
 }
 
-async function measure(cluster, size, kind) {
+async function measure(cluster, size, kind, order) {
   const nodes = await cluster.form(["a", "b", "c"], { discovery: "auto" });
   const rings = nodes.map((node) => node.ring("busy", { policy: "majority" }));
   await cluster.sleep("5s");
   const round = await (kind === "ticks"
     ? rememberTicks(cluster, rings, size)
-    : queueForLock(cluster, nodes, size));
+    : queueForLock(cluster, nodes, size, order === "grouped"));
   // The warm-up and the measurement each pass once through the longest queue.
   await round();
   const before = process.cpuUsage();
@@ -68,7 +69,7 @@ const variant = variantAsked();
 if (variant === undefined) {
   const at = process.argv.indexOf("--rounds");
   const rounds = Number(at < 0 ? 3 : process.argv[at + 1]);
-  const figures = interleave(fileURLToPath(import.meta.url), PAIRS.flat(), rounds);
+  const figures = interleave(fileURLToPath(import.meta.url), [...new Set(PAIRS.flat())], rounds);
   const rows = PAIRS.map((pair) => {
     const [empty, busy] = pair.map((name) => figures.get(name).map(({ us }) => us));
     const ratio = Math.min(...busy) / Math.min(...empty);
@@ -78,8 +79,8 @@ if (variant === undefined) {
   printMachine();
   table(["backlog", "µs without", "µs with", "ratio of the best runs"], rows);
 } else {
-  const [size, kind] = variant.split(" ");
+  const [size, kind, order] = variant.split(" ");
   const cluster = new VirtualCluster({ seed: 1 });
-  const us = await cluster.run(() => measure(cluster, Number(size), kind), { within: "2h" });
+  const us = await cluster.run(() => measure(cluster, Number(size), kind, order), { within: "2h" });
   console.log(JSON.stringify({ us }));
 }
