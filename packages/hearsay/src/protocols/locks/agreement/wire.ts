@@ -171,7 +171,7 @@ export interface RingAnnouncement extends OfTerm<"announce">, Witnesses {
   readonly ticks: readonly Grant[];
 }
 
-export interface Registration extends OfTerm<"enrol"> {
+export interface RingRegistration extends OfTerm<"enrol"> {
   readonly voterId: number;
   readonly run: number;
   readonly settings: MemberSettings;
@@ -201,7 +201,7 @@ export interface LeaseRequest {
   readonly holder: LeaseHolder;
 }
 
-export interface Heartbeat extends OfTerm<"beat"> {
+export interface RingHeartbeat extends OfTerm<"beat"> {
   readonly round: number;
   /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
   readonly stamp: number | undefined;
@@ -242,12 +242,17 @@ type Release = OfTerm<"release"> & { readonly id: number };
 type Refusal = OfTerm<"refusal"> & { readonly id: number };
 
 /** What a follower sends its leader. */
-export type FollowerMessage = Registration | SettingsMessage | ClaimMessage | Release | Accepted;
+export type FollowerMessage =
+  | RingRegistration
+  | SettingsMessage
+  | ClaimMessage
+  | Release
+  | Accepted;
 /** What a leader sends its followers. */
 export type LeaderMessage =
   | Publish
   | LedgerCommit
-  | Heartbeat
+  | RingHeartbeat
   | Refusal
   | OfTerm<"takeOver">
   | OfTerm<"farewell">;
@@ -482,7 +487,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     ticks: list(grant, MAX_GRANTS),
     wantsVoters: bool(),
   }),
-  channelMessage<Registration>(channel, 35, "enrol", {
+  channelMessage<RingRegistration>(channel, 35, "enrol", {
     ...head,
     voterId: count,
     run: count,
@@ -507,7 +512,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     version: count,
     isPriorOnly: bool(),
   }),
-  channelMessage<Heartbeat>(channel, 41, "beat", {
+  channelMessage<RingHeartbeat>(channel, 41, "beat", {
     ...head,
     round: count,
     stamp: optional(float64()),

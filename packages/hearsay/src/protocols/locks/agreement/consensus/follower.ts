@@ -17,7 +17,13 @@ import { isKeptOnDisks } from "../recovery/kept-ledgers.ts";
 import { noteChange } from "../recovery/later-ledger.ts";
 import { ledgerPositionOf, persist, sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
-import type { Heartbeat, LeaderMessage, LedgerCommit, Publish, RingAnnouncement } from "../wire.ts";
+import type {
+  RingHeartbeat,
+  LeaderMessage,
+  LedgerCommit,
+  Publish,
+  RingAnnouncement,
+} from "../wire.ts";
 import {
   dropPrior,
   enterTerm,
@@ -218,7 +224,7 @@ export function reportRecords({ ring, notify }: RingStep): void {
   notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
 }
 
-function onHeartbeat(step: RingStep, from: string, heartbeat: Heartbeat): void {
+function onHeartbeat(step: RingStep, from: string, heartbeat: RingHeartbeat): void {
   const { ring } = step;
   const { read } = heartbeat;
   if (ledgerPositionOf(ring).term !== ring.term) return;

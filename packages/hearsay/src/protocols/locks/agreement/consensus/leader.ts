@@ -24,7 +24,7 @@ import { sendTo, sendToEach } from "../ring-state.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import type {
   Accepted,
-  Registration,
+  RingRegistration,
   FollowerMessage,
   ReportedClaim,
   RingStatus,
@@ -127,7 +127,7 @@ function registerFollower(
   step: RingStep,
   lead: LeaderState,
   name: string,
-  registration: Registration,
+  registration: RingRegistration,
 ): void {
   const { ring, now } = step;
   const { voterId, run, settings, id, floor, stamp } = registration;

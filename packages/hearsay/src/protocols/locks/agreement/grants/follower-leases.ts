@@ -10,10 +10,10 @@ import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { ledgerPositionOf, persist } from "../ring-state.ts";
 import type { FollowerLeases, RingStep } from "../ring-state.ts";
-import type { Heartbeat, LeaseHolder } from "../wire.ts";
+import type { RingHeartbeat, LeaseHolder } from "../wire.ts";
 import { reviewClaims } from "./own-claims.ts";
 
-export function noteHeartbeat(step: RingStep, { round, graceMs }: Heartbeat): void {
+export function noteHeartbeat(step: RingStep, { round, graceMs }: RingHeartbeat): void {
   const state: FollowerLeases = step.ring;
   state.lastHeartbeat = { term: step.ring.term, round };
   state.graceMs = Math.max(state.graceMs, graceMs);
@@ -21,7 +21,7 @@ export function noteHeartbeat(step: RingStep, { round, graceMs }: Heartbeat): vo
 }
 
 /** Takes the lease that a heartbeat grants, if any. */
-export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: Heartbeat): void {
+export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: RingHeartbeat): void {
   const { ring, now } = step;
   const state: FollowerLeases = ring;
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
