@@ -34,15 +34,18 @@ test.each([
   { isExclusive: true, options: {}, isKept: false },
   { isExclusive: true, options: { keepSnapshot: true }, isKept: true },
   { isExclusive: false, options: {}, isKept: true },
-])("a successor has the last write when close resolves: %j", async ({ isExclusive, options, isKept }) => {
-  const { cluster, a, b, files, troubles } = await savedMap(isExclusive);
-  await cluster.run(async () => {
-    await b.map("m").ready();
-    void a.map("m").set("last", 2);
-    await a.map("m").close(options);
-    expect([b.map("m").get("last"), files.has("m"), troubles]).toEqual([2, isKept, []]);
-  });
-});
+])(
+  "a successor has the last write when close resolves: %j",
+  async ({ isExclusive, options, isKept }) => {
+    const { cluster, a, b, files, troubles } = await savedMap(isExclusive);
+    await cluster.run(async () => {
+      await b.map("m").ready();
+      void a.map("m").set("last", 2);
+      await a.map("m").close(options);
+      expect([b.map("m").get("last"), files.has("m"), troubles]).toEqual([2, isKept, []]);
+    });
+  },
+);
 
 test("a map that is opened while it drains keeps its contents, and confirms writes again", async () => {
   const { cluster, a, b } = await savedMap();
@@ -56,18 +59,21 @@ test("a map that is opened while it drains keeps its contents, and confirms writ
   });
 });
 
-test.each([false, true])("a closed map serves its snapshot, and stays only if the program opens it: %s", async (isOpened) => {
-  const { cluster, a, b, files, disk } = await savedMap();
-  await cluster.run(async () => {
-    await a.map("m").close();
-    await b.map("m").ready();
-    expect(b.map("m").get("saved")).toBe(1);
-    if (isOpened) await a.map("m").ready();
-    await cluster.sleep("5s");
-    expect(b.map("m").view().holders).toEqual(isOpened ? ["a"] : []);
-    expect([files.has("m"), disk.listings]).toEqual([true, 1]);
-  });
-});
+test.each([false, true])(
+  "a closed map serves its snapshot, and stays only if the program opens it: %s",
+  async (isOpened) => {
+    const { cluster, a, b, files, disk } = await savedMap();
+    await cluster.run(async () => {
+      await a.map("m").close();
+      await b.map("m").ready();
+      expect(b.map("m").get("saved")).toBe(1);
+      if (isOpened) await a.map("m").ready();
+      await cluster.sleep("5s");
+      expect(b.map("m").view().holders).toEqual(isOpened ? ["a"] : []);
+      expect([files.has("m"), disk.listings]).toEqual([true, 1]);
+    });
+  },
+);
 
 test("a silent replica is no successor: the node reports that, and saves the map", async () => {
   const { cluster, a, b, files, troubles } = await savedMap();
@@ -75,7 +81,10 @@ test("a silent replica is no successor: the node reports that, and saves the map
     await b.map("m").ready();
     const before = files.get("m");
     cluster.partition(["a"], ["b"]);
-    const write = a.map("m").set("last", 2, { copies: 1 }).catch((error: unknown) => error);
+    const write = a
+      .map("m")
+      .set("last", 2, { copies: 1 })
+      .catch((error: unknown) => error);
     await a.map("m").close();
     expect(await write).toMatchObject({ code: "ERR_STATE" });
     expect(troubles).toEqual(["ERR_TIMEOUT"]);

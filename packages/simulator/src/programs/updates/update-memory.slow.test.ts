@@ -163,14 +163,18 @@ test.each(["all", "majority"] as const)(
     });
     const parts = [...texts.values()].flat();
     let answers = 0;
+    let actions = 0;
     for (const text of parts) {
       const { replayer } = replayNode(readRecording(text));
       for (let step; (step = replayer.step()) !== undefined;) {
         expect(step.difference).toBeUndefined();
         answers += step.events.filter(({ type }) => type === "updateSettled").length;
+        actions += step.events.filter(({ type }) => type === "replicaAction").length;
       }
     }
     expect(parts.length).toBeGreaterThan(NAMES.length);
     expect(answers).toBeGreaterThan(390);
+    // Each replica is created, searches, and becomes ready.
+    expect(actions).toBe(3 * NAMES.length);
   },
 );

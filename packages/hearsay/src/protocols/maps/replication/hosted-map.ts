@@ -316,7 +316,9 @@ export class HostedMap {
     if (phase !== "joining" && phase !== "syncing") return;
     const cancel = this.#host.after(ms, () => {
       this.#checkAfter(Math.min(ms + ASK_MS, LONGEST_PAUSE_MS));
-      this.hurry();
+      // A needless input would cost an overloaded node another wake-up.
+      const { maySearch, store } = this.#facts();
+      if (phase === "joining" ? maySearch : store?.isSearching !== true) this.hurry();
     });
     this.#check = { phase, cancel };
   }
