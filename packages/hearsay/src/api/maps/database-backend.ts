@@ -9,12 +9,14 @@ import {
   optionError,
   within,
 } from "../../core/kernel/index.ts";
+import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { DurableResult, DurableTable, Version } from "../../protocols/maps/durable/index.ts";
 import type { NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
 import { deadlineAfter } from "./closing-maps.ts";
 import type { DurableCommands } from "./durable-commands.ts";
 import { DurableUpdates } from "./durable-updates.ts";
+import { checkMapKey } from "./entry-checks.ts";
 import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { KeyUpdates } from "./own-updates.ts";
@@ -82,7 +84,8 @@ export class DatabaseBackend implements MapBackend {
       throw optionError("durable", "true, with which the map was opened", durable);
   }
 
-  checkKey(key: string): void {
+  checkKey(key: string, limits: CrdtLimits): void {
+    checkMapKey(key, limits);
     if (LONE_SURROGATE.test(key)) throw optionError("key", "a well-formed string", key);
   }
 

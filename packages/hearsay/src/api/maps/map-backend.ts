@@ -8,6 +8,7 @@
  *
  * @module
  */
+import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { DurableTable } from "../../protocols/maps/durable/index.ts";
 import type { MapEvent, MapStore } from "../../protocols/maps/replication/index.ts";
 import type { ResolvedRingOptions } from "../options/ring-options.ts";
@@ -54,7 +55,7 @@ export interface MapBackend {
    * Rejects the keys that only this backend cannot store.
    * @throws HearsayError `ERR_OPTION`
    */
-  checkKey?(key: string): void;
+  checkKey?(key: string, limits: CrdtLimits): void;
   /** Returns a promise if there is something to wait for. */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */

@@ -20,8 +20,9 @@ describe.each<MapOptions<number>>([{}, { policy: "majority" }, { durable: true }
               map.delete(key),
               map.update(key, fn),
               map.add(key),
-              map.latest(key),
-              map.take(key),
+              ...(options.durable || typeof key !== "string"
+                ? [map.latest(key), map.take(key)]
+                : []),
             ])
             .map(failureOf),
           "ERR_OPTION fn": [failureOf(map.update("k", 1 as never))],
@@ -88,6 +89,18 @@ test.each<MapOptions<number>>([{}, { policy: "majority" }])(
       expect([await sum, durable.view().isMigrating]).toEqual([3, false]);
     }),
 );
+
+test("a token that is too long for a key is missing, so a client cannot make take reject", () =>
+  simulate(async ({ node }) => {
+    const maps = [await node("a"), await node("b")].map((one) =>
+      one.map("m", { policy: "majority" }),
+    );
+    const key = "k".repeat(5000);
+    for (const map of maps) {
+      await map.ready();
+      expect([await map.latest(key), await map.take(key)]).toEqual([undefined, undefined]);
+    }
+  }));
 
 test("a map that is only held follows its program to the database", () =>
   simulate(async ({ cluster, node, replica }) => {

@@ -126,7 +126,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   latest(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     return this.ports.calls.run(async () => {
-      this.ports.checkKey(key);
+      this.ports.checkLookupKey(key);
       const checked = READ_OPTIONS.resolve(options);
       const all = await this.#inOrder(checked, () => this.ports.updates().read(key, checked));
       const outcomes = valueOf(await this.#changes.inTime(this.#decodeAll(all)));
@@ -275,7 +275,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   take(key: string, options: ReadOptions = {}): Promise<V | undefined> {
     return this.ports.calls.run(async () => {
-      this.ports.checkKey(key);
+      this.ports.checkLookupKey(key);
       const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
       this.checkOpen();
       if (!this.ports.isLinearizable()) {

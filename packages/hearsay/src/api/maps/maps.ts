@@ -26,7 +26,7 @@ import { ReplicatedCounter } from "./counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
 import type { DurablePorts } from "./durable-commands.ts";
-import { checkMapKey, checkMapValue } from "./entry-checks.ts";
+import { checkMapKey, checkMapValue, checkText } from "./entry-checks.ts";
 import { HeldMaps } from "./held-maps.ts";
 import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.ts";
 import { MapBackends } from "./map-backends.ts";
@@ -488,7 +488,11 @@ export class Maps implements Subsystem {
       kind: kind.label,
       checkKey: (key) => {
         checkMapKey(key, this.#limits);
-        open().backend.checkKey?.(key);
+        open().backend.checkKey?.(key, this.#limits);
+      },
+      checkLookupKey: (key) => {
+        checkText("key", key);
+        open().backend.checkKey?.(key, this.#limits);
       },
       checkValue: (bytes) => checkMapValue(bytes, this.#limits),
       write: (asked, options) => open().backend.write(asked, options),

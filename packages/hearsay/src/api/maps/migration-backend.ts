@@ -6,6 +6,7 @@
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
+import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type {
   DurableCommand,
   DurableEvent,
@@ -123,8 +124,8 @@ export class MigrationBackend implements MapBackend {
     );
   }
 
-  checkKey(key: string): void {
-    this.database.checkKey(key);
+  checkKey(key: string, limits: CrdtLimits): void {
+    this.database.checkKey(key, limits);
   }
 
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite {

@@ -78,6 +78,11 @@ export interface SharedPorts {
   readonly kind: KindLabel;
   /** @throws HearsayError `ERR_OPTION` */
   checkKey(key: string): void;
+  /**
+   * For `latest` and `take`. In memory, an overlong key is simply missing, as it is for `get`.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  checkLookupKey(key: string): void;
   /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE` */
   checkValue(bytes: Uint8Array): void;
   /**
