@@ -206,10 +206,12 @@ function answersOfChild() {
     },
     async write({ keys, bytes, every }) {
       const value = `${version++}`.padEnd(bytes, "x");
+      const writes = [];
       for (let i = 0; i < keys; i += every) {
-        await map.set(`key${FIRST_KEY + i}`, value);
-        if (i % 1000 === 0) await nextIteration();
+        if (writes.push(map.set(`key${FIRST_KEY + i}`, value)) < 1000) continue;
+        await Promise.all([...writes.splice(0), nextIteration()]);
       }
+      await Promise.all(writes);
     },
     expect({ changed }) {
       repaired = new Promise((resolve) => {

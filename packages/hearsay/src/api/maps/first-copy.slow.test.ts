@@ -24,7 +24,13 @@ async function copy(keys: number) {
   return { values, batches: [...counts.values()] };
 }
 
-test("a map comes in full messages, and each value has a buffer of its own", async () => {
+test("a large map begins with small messages", async () => {
+  const { values, batches } = await copy(20_000);
+  expect(values.size).toBe(20_000);
+  expect(batches[0]).toBeLessThan(64);
+});
+
+test("a small map comes in full messages, and each value has a buffer of its own", async () => {
   const { values, batches } = await copy(1000);
   expect(batches[0]).toBe(256);
   const seen = Array.from({ length: 1000 }, (_, i) => values.get(`${i}`)?.buffer);

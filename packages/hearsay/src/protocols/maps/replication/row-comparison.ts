@@ -45,6 +45,11 @@ const ROW_MARGIN_BYTES = 4096;
  * the next one continues. The limit is about the size of the versions of a million rows.
  */
 const MAX_BACKLOG_BYTES = 8 << 20;
+/**
+ * The first rows of a process take ten times as long as later rows, because V8 has not compiled the code yet. So the first copy of a
+ * large map begins with small messages. The number of messages doubles regardless, so that costs almost no time.
+ */
+const LARGE_COPY = { rows: 16_384, firstRows: 40, rowsPerStep: 16 } as const;
 const TWO_32 = 0x1_0000_0000;
 /** Pulls have low numbers, so that they take the place of other comparisons: see `Transfer`. */
 const PULL_IDS = 0x1_0000;
@@ -139,7 +144,7 @@ export class RowComparison implements Comparison {
     const context = asksContext ? store.map.seenWithin(this.#roomForContext(turn)) : undefined;
     const contextBytes = context === undefined ? 0 : store.codec.writeContext(context).length;
     const takes = this.#takesRows();
-    const room = roomFor(turn, contextBytes);
+    const room = this.#roomForAnswer(heard, turn, contextBytes);
     const { changes } = store;
     // A context renumbers the comparison, so no other message may be in flight with it.
     const backlog = count === undefined || asksContext ? undefined : new RangeBacklog();
@@ -194,7 +199,7 @@ export class RowComparison implements Comparison {
   #proceed(heard: RowMessage, pipeline: Pipeline, turn: StoreTurn, count: number): Uint8Array[] {
     const messages: Uint8Array[] = [];
     while (messages.length < count && pipeline.maySend) {
-      const ranges = this.#ranges.proceed(pipeline.backlog, roomFor(turn));
+      const ranges = this.#ranges.proceed(pipeline.backlog, this.#roomForAnswer(heard, turn));
       messages.push(this.#pipelined(heard, pipeline, ranges, turn));
     }
     this.#store.transfer.keepPipeline(heard.sender, pipeline, turn.now);
@@ -233,6 +238,14 @@ export class RowComparison implements Comparison {
       transfer.goesOn(heard.sender, heard.comparisonId, turn.now);
     } else transfer.answers(heard.sender, heard.comparisonId, turn.now);
     return true;
+  }
+
+  #roomForAnswer({ asks }: RowMessage, turn: StoreTurn, contextBytes = 0): StoreTurn {
+    const room = roomFor(turn, contextBytes);
+    if (!asks || this.#store.index.tree.size <= LARGE_COPY.rows) return room;
+    const { maxRows = Infinity, step = 0 } = turn;
+    const rows = Math.max(LARGE_COPY.firstRows, LARGE_COPY.rowsPerStep * step);
+    return { ...room, maxRows: Math.min(maxRows, rows) };
   }
 
   /** Up to half of a message, and always room for the largest row beside it. */
