@@ -43,6 +43,28 @@ test.each(seeds(24, 1000))("the history of seed %i keeps all guarantees", (seed)
   return expectGuarantees(planLifecycle(seed));
 });
 
+test.each<[string, string, Partial<LifecyclePlan>]>([
+  [
+    "tokens stay valid if the only replica closes and opens the map at once",
+    "0 b open, 300 b update, 3000 b reopen, 2000 b take",
+    {},
+  ],
+  [
+    "tokens stay valid if all replicas open the map again while its ring ends",
+    "2000 a update, 1500 a close map, 0 b reopen, 25 b take, 20 c reopen, 0 a open",
+    { opensAtStart: true, diskMs: [20, 20, 5], latencyMs: [1, 40] },
+  ],
+])("%s", (_, script, setup) => {
+  const common = {
+    machines: ["a", "b", "c"],
+    diskMs: [1, 1, 1],
+    latencyMs: [1, 5],
+    hasDiscovery: false,
+    opensAtStart: false,
+  } as const;
+  return expectGuarantees(planOf(script, { ...common, ...setup }));
+});
+
 const SAMPLE = planOf(
   "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
 );

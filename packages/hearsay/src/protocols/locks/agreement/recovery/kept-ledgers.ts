@@ -27,9 +27,10 @@ export function keepsLedger(ring: RingState): boolean {
 }
 
 /** Whether one of the last members has opened the ring again while its end was being committed. */
-function isReopenedTooLate({ told, ledger, isCommitted, run }: RingState): boolean {
+function isReopenedTooLate({ wanted, ledger, isCommitted, run }: RingState): boolean {
   const hasEnded = isCommitted && ledger?.members.length === 0;
-  return hasEnded && told.isEligible && ledger.prior?.some((one) => one.run === run) === true;
+  // A retired member tells the leader that it is eligible only after this commit.
+  return hasEnded && wanted.isEligible && ledger.prior?.some((one) => one.run === run) === true;
 }
 
 /** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
