@@ -138,8 +138,11 @@ test("tokens stay valid if the last replica opens the map again while its ring e
   run(async (all) => {
     await all.startWithSlowVotes("a");
     await all.add("a");
-    await all.map("a").close();
+    // The end of the ring is published after this update, just before the ring opens again.
+    const last = all.add("a", "other");
     await all.cluster.sleep(10);
+    await all.map("a").close();
+    await Promise.all([last, all.map("a").ready(), all.cluster.sleep("1s")]);
     expect(await all.map("a").take("number")).toBe(1);
   }));
 

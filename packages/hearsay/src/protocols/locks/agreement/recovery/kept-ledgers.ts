@@ -27,10 +27,11 @@ export function keepsLedger(ring: RingState): boolean {
 }
 
 /** Whether one of the last members has opened the ring again while its end was being committed. */
-function isReopenedTooLate({ wanted, ledger, isCommitted, run }: RingState): boolean {
+function isReopenedTooLate({ wanted, hasLeft, ledger, isCommitted, run }: RingState): boolean {
   const hasEnded = isCommitted && ledger?.members.length === 0;
-  // A retired member tells the leader that it is eligible only after this commit.
-  return hasEnded && wanted.isEligible && ledger.prior?.some((one) => one.run === run) === true;
+  // The decision stands while the last write is in flight.
+  const isWanted = wanted.isEligible || hasLeft;
+  return hasEnded && isWanted && ledger.prior?.some((one) => one.run === run) === true;
 }
 
 /** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
