@@ -24,8 +24,6 @@ import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 
 /** The default timeout of a write. */
 const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;
-/** UTF-8 cannot encode half of a surrogate pair, so other nodes would get another key. */
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 export class DatabaseBackend implements MapBackend {
   readonly needsHandOver: boolean = false;
@@ -84,9 +82,8 @@ export class DatabaseBackend implements MapBackend {
       throw optionError("durable", "true, with which the map was opened", durable);
   }
 
-  checkKey(key: string, limits: CrdtLimits): void {
+  checkLookupKey(key: string, limits: CrdtLimits): void {
     checkMapKey(key, limits);
-    if (LONE_SURROGATE.test(key)) throw optionError("key", "a well-formed string", key);
   }
 
   write(asked: AskedWrite, { copies, strict, timeoutMs }: CheckedWriteOptions): PendingWrite {

@@ -7,6 +7,9 @@ import { utf8Size } from "../../core/codec/index.ts";
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
 
+/** UTF-8 cannot encode half of a surrogate pair, so other nodes would get another key. */
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
 /** @throws HearsayError `ERR_OPTION` */
 export function checkText(option: string, text: unknown): void {
   if (typeof text !== "string") throw optionError(option, "text", text);
@@ -15,6 +18,7 @@ export function checkText(option: string, text: unknown): void {
 /** @throws HearsayError `ERR_OPTION` */
 export function checkMapKey(key: string, { maxKeyBytes }: CrdtLimits): void {
   checkText("key", key);
+  if (LONE_SURROGATE.test(key)) throw optionError("key", "a well-formed string", key);
   // A UTF-16 code unit takes at most three bytes.
   if (3 * key.length > maxKeyBytes && utf8Size(key) > maxKeyBytes) {
     throw optionError("key", `a string of at most ${maxKeyBytes} bytes`, key);

@@ -52,10 +52,10 @@ export interface MapBackend {
    */
   configure(options: BackendOptions): void;
   /**
-   * Rejects the keys that only this backend cannot store.
+   * Rejects the keys that this backend cannot look up.
    * @throws HearsayError `ERR_OPTION`
    */
-  checkKey?(key: string, limits: CrdtLimits): void;
+  checkLookupKey?(key: string, limits: CrdtLimits): void;
   /** Returns a promise if there is something to wait for. */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */

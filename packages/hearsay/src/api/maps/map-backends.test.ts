@@ -11,19 +11,13 @@ describe.each<MapOptions<number>>([{}, { policy: "majority" }, { durable: true }
         const map = (await node("a")).map<number>("m", options);
         await map.ready();
         const fn = vi.fn<() => number>(() => 1);
-        const keys = ["€".repeat(342), 7 as never, ...(options.durable ? ["\uD800"] : [])];
+        const keys = ["€".repeat(342), 7 as never, "\uD800"];
+        const lookups = options.durable ? keys : [7 as never];
         const large = "v".repeat(65_535) as never;
         const refusals = {
           "ERR_OPTION key": keys
-            .flatMap((key) => [
-              map.set(key, 1),
-              map.delete(key),
-              map.update(key, fn),
-              map.add(key),
-              ...(options.durable || typeof key !== "string"
-                ? [map.latest(key), map.take(key)]
-                : []),
-            ])
+            .flatMap((key) => [map.set(key, 1), map.delete(key), map.update(key, fn), map.add(key)])
+            .concat(lookups.flatMap((key) => [map.latest(key), map.take(key)]))
             .map(failureOf),
           "ERR_OPTION fn": [failureOf(map.update("k", 1 as never))],
           "ERR_OPTION copies": [

@@ -486,13 +486,10 @@ export class Maps implements Subsystem {
     return {
       calls,
       kind: kind.label,
-      checkKey: (key) => {
-        checkMapKey(key, this.#limits);
-        open().backend.checkKey?.(key, this.#limits);
-      },
+      checkKey: (key) => checkMapKey(key, this.#limits),
       checkLookupKey: (key) => {
         checkText("key", key);
-        open().backend.checkKey?.(key, this.#limits);
+        open().backend.checkLookupKey?.(key, this.#limits);
       },
       checkValue: (bytes) => checkMapValue(bytes, this.#limits),
       write: (asked, options) => open().backend.write(asked, options),

@@ -124,8 +124,8 @@ export class MigrationBackend implements MapBackend {
     );
   }
 
-  checkKey(key: string, limits: CrdtLimits): void {
-    this.database.checkKey(key, limits);
+  checkLookupKey(key: string, limits: CrdtLimits): void {
+    this.database.checkLookupKey(key, limits);
   }
 
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite {
