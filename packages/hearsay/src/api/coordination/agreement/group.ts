@@ -180,7 +180,8 @@ export class Group {
     if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
     if (this.#phase === "loading") return NOT_READ;
     const { state } = this;
-    return (state && this.#groups.host.running?.agreement.haltOf(state)) ?? NOT_READY;
+    const { host, clock } = this.#groups;
+    return (state && host.running?.agreement.haltOf(state, clock.now())) ?? NOT_READY;
   }
 
   /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */

@@ -173,8 +173,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   /** Why this node may not act, or has no leader. */
-  haltOf(ring: Readonly<RingState>): Halt {
-    return haltOf(ring, this.cluster, this.#self);
+  haltOf(ring: Readonly<RingState>, now: Instant = NEVER): Halt {
+    return haltOf(ring, this.cluster, this.#self, now);
   }
 
   /** Whether the disk has the ledger of a crashed process, for a ring that is not open. @internal */

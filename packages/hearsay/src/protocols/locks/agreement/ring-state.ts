@@ -405,6 +405,8 @@ interface Disk {
   count: number;
   asked: number;
   saved: number;
+  /** When the write in flight began. */
+  askedAt: Instant;
 }
 
 /** One input at one ring. */
@@ -553,6 +555,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
       count: 0,
       asked: 0,
       saved: 0,
+      askedAt: NEVER,
     },
     outbox: [],
   };

@@ -2,7 +2,7 @@
  * What a voter keeps on a disk: its voter id, its term and its ledger. With them, a restarted process is the same voter.
  * @module
  */
-import { DecodeError, HOUR_MS } from "../../../../core/kernel/index.ts";
+import { DecodeError, HOUR_MS, NEVER } from "../../../../core/kernel/index.ts";
 import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
 import { keepTicks, restoreTicks } from "../grants/tick-memory.ts";
 import { raiseTokenFloor, restoreTokenFloor } from "../grants/token-floor.ts";
@@ -21,10 +21,11 @@ import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "./vote-count.ts";
 
 /** Asks for a write, if something has changed and none is in flight. */
-export function saveVoter({ ring, notify }: RingStep): void {
+export function saveVoter({ ring, now, notify }: RingStep): void {
   const { disk } = ring;
   if (disk.asked === disk.count || disk.saved < disk.asked) return;
   disk.asked = disk.count;
+  disk.askedAt = now;
   notify({ type: "ringSave", count: disk.count, bytes: voterFileOf(ring) });
 }
 
@@ -70,6 +71,7 @@ function encodeVoterState(state: VoterState): Uint8Array {
 export function onSaved({ ring, now }: RingStep, count: number): void {
   const { disk } = ring;
   disk.saved = Math.max(disk.saved, Math.min(count, disk.asked));
+  if (disk.saved === disk.asked) disk.askedAt = NEVER;
   if (!disk.isFailing) return;
   disk.isFailing = false;
   setElectionTimer(ring, now);

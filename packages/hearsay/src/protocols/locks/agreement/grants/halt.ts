@@ -34,6 +34,9 @@ const ON_DISK =
 const CONNECT =
   "If this persists, check that the members can reach each other over TCP, and that none is blocked";
 
+/** Every election writes to the disk, so a younger write does not explain a halt. */
+const SLOW_WRITE_MS = 250;
+
 const DISK_HALT: Halt = {
   why: "noLease",
   words: "this node waits for its disk to store its votes, and does not vote until then",
@@ -54,9 +57,15 @@ export function oldMembersHalt(names: readonly string[]): Halt {
 }
 
 /** For a node that may not act, or that has no leader. */
-export function haltOf(ring: Readonly<RingState>, cluster: ClusterState, self: string): Halt {
+export function haltOf(
+  ring: Readonly<RingState>,
+  cluster: ClusterState,
+  self: string,
+  now: Instant,
+): Halt {
   const { rule, ledger, awaited } = ring;
-  if (ring.disk.saved < ring.disk.asked) return DISK_HALT;
+  const { isFailing, saved, asked, askedAt } = ring.disk;
+  if (saved < asked && (isFailing || now - askedAt >= SLOW_WRITE_MS)) return DISK_HALT;
   if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, voterId }: ViewMember): boolean => {

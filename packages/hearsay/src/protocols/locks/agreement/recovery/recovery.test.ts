@@ -15,6 +15,7 @@ import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../consensus/ledger
 import type { Ledger } from "../consensus/ledger.ts";
 import { closedStatus } from "../consensus/status-messages.ts";
 import { countVotes } from "../consensus/vote-count.ts";
+import { haltOf } from "../grants/halt.ts";
 import { rememberAwaited } from "../grants/tick-memory.ts";
 import { ledgerPositionOf, newRingState } from "../ring-state.ts";
 import type { CandidateFacts, Election, RingState } from "../ring-state.ts";
@@ -266,6 +267,14 @@ describe.each(TABLE)("the row $row", ({ row, discoveryCheck, result }) => {
       );
     },
   );
+});
+
+test("a halt is blamed on the disk only if a write is slow", () => {
+  const [{ ring, cluster }] = electionOf({});
+  ring.disk.asked++;
+  ring.disk.askedAt = START;
+  expect(haltOf(ring, cluster, "a", START).missing).toEqual(["b", "c"]);
+  expect(haltOf(ring, cluster, "a", NOW).words).toContain("waits for its disk");
 });
 
 test("a candidate asks the whole cluster if voters have restarted, but not if they follow another leader", () => {
