@@ -65,6 +65,10 @@ test.each<[string, string, Partial<LifecyclePlan>]>([
   return expectGuarantees(planOf(script, { ...common, ...setup }));
 });
 
+test("a watcher gets a snapshot's value before the later update from the vote file", () => {
+  return expectGuarantees(planLifecycle(20_485));
+});
+
 const SAMPLE = planOf(
   "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
 );

@@ -463,8 +463,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     }
     this.inStepWith = holder;
     this.search.end();
-    notify(turn, { type: "mapInStep", map: this.name, holder });
+    // The host may write as soon as the map is ready, so watchers must get the snapshot's rows first.
     this.loading.takeUp(turn);
+    notify(turn, { type: "mapInStep", map: this.name, holder });
   }
 
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
