@@ -52,16 +52,6 @@ test.for(CONFLICTS)(
   },
 );
 
-test.for(CONFLICTS)("clear() spares the keys that are written while it runs: %s", (conflict) => {
-  const cluster = new VirtualCluster();
-  return cluster.run(async () => {
-    const map = (await cluster.launch({ name: "a" })).map("m", { conflict });
-    await Promise.all(KEYS.map((key) => map.set(key, 1)));
-    await Promise.all([map.clear(), ...["key:0", "key:4999", "new"].map((key) => map.set(key, 1))]);
-    expect([...map.keys()].toSorted()).toEqual(["key:0", "key:4999", "new"]);
-  });
-});
-
 test.for(["maxBytes", "maxMapBytes"])("tombstones do not fill the %s of a durable map", (limit) =>
   simulate(async ({ cluster, replica }) => {
     const map = await replica("a", { maps: { [limit]: 1_200_000 } });

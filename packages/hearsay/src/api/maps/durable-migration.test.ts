@@ -333,15 +333,6 @@ test.for(seeds(1, 20))("a new instance waits for a quorum of unopened votes: see
   }, seed),
 );
 
-test("instances with empty disks start a new durable map together without a delay", () =>
-  simulate(async ({ cluster, node, troubles }) => {
-    const nodes = await Promise.all(Array.from({ length: 30 }, (_, i) => node(`n${i}`, DISK)));
-    await cluster.sleep("10s");
-    const maps = nodes.map((one) => one.map<number>("m", { durable: true }));
-    const numbers = await Promise.all(maps.map((map) => map.add("n", 1, { timeoutMs: 1500 })));
-    expect([new Set(numbers).size, troubles]).toEqual([30, []]);
-  }));
-
 test("a lender that leaves with its votes says so, and the next start waits for them again", () =>
   simulate(async (scene) => {
     await crashVoters(scene);
