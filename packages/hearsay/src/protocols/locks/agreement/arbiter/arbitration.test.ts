@@ -1,0 +1,168 @@
+import { expect, test } from "vitest";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { LedRing } from "../test/led-ring.ts";
+import type { LeaderRecord } from "../ring-state.ts";
+import { consultArbiter } from "./arbiter-calls.ts";
+import {
+  areTicksRecorded,
+  keepLeaderRecord,
+  listedVoters,
+  onArbiterAnswer,
+} from "./arbitration.ts";
+import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
+
+const OWN: LeaderRecord = {
+  term: 1,
+  round: 1,
+  coordinator: "a",
+  run: 11,
+  seats: [1, 2, 3],
+  ceiling: 1e9,
+};
+const OF_B = { ...OWN, term: 4, coordinator: "b", run: 12 };
+
+/** The record that the call in flight would write. */
+const proposalOf = ({ ring }: LedRing) => ring.arbitration.call?.leader;
+
+function answer(step: LedRing, stored: LeaderRecord | undefined, hasFailed = false): void {
+  const record = stored && { version: "v", value: JSON.stringify(stored) };
+  onArbiterAnswer(step, {
+    type: "arbitrated",
+    ring: "r",
+    id: step.ring.arbitration.calls,
+    record,
+    hasFailed,
+  });
+}
+
+function read(step: LedRing, stored: LeaderRecord | undefined): LeaderRecord | undefined {
+  consultArbiter(step);
+  answer(step, stored);
+  return proposalOf(step);
+}
+
+function leader(): LedRing {
+  const step = new LedRing("arbiter");
+  const proposal = read(step, OWN);
+  answer(step.at(100), proposal);
+  return step;
+}
+
+function candidate(): LedRing {
+  const step = new LedRing("arbiter");
+  step.ring.role = { type: "leaderless" };
+  return step;
+}
+
+test.for([
+  { seats: [1, 2, 3], waitMs: 1500, next: [1, 3], grants: ["lock:x", "tick:x"] },
+  { seats: [2, 3], waitMs: 6000, next: [2, 3], grants: ["tick:x"] },
+])(
+  "voter 1 takes over a record with $seats that is unchanged for $waitMs ms",
+  ({ seats, waitMs, next, grants }) => {
+    const step = candidate();
+    for (const key of ["lock:x", "tick:x"]) step.grant("c", key);
+    const record = { ...OF_B, seats };
+    read(step.at(-500), { ...record, round: 0 });
+    for (const ms of [0, waitMs - 1]) expect(read(step.at(ms), record)).toBeUndefined();
+    expect(read(step.at(waitMs), record)).toMatchObject({
+      term: 5,
+      seats: next,
+      ceiling: 1e9 + (1 << 20),
+    });
+    answer(step, proposalOf(step));
+    expect(step.ring).toMatchObject({
+      term: 5,
+      floor: 1e9,
+      role: { lead: { inheritedEndAt: 6000 } },
+    });
+    expect([...step.ring.ledger!.grants.keys()]).toEqual(grants);
+    expect(step.events.some(({ type }) => type === "ringMemoryLost")).toBe(!seats.includes(1));
+  },
+);
+
+test("after an outage, an unlisted voter touches the record, and lets the listed voters go first", () => {
+  const step = candidate();
+  const record = { ...OF_B, seats: [2] };
+  consultArbiter(step);
+  answer(step, undefined, true);
+  read(step, record);
+  expect([read(step.at(6000), record), step.ring.arbitration.call?.isSwap]).toEqual([
+    undefined,
+    true,
+  ]);
+  answer(step, record);
+  expect([14_999, 15_000].map((ms) => read(step.at(ms), record)?.coordinator)).toEqual([
+    undefined,
+    "a",
+  ]);
+});
+
+test("a record that has vanished still counts as held, with its term and its tokens", () => {
+  const step = candidate();
+  read(step, OF_B);
+  expect(read(step.at(10_000), undefined)).toBeUndefined();
+  expect(step.ring.arbitration.leader).toMatchObject({ term: 4, ceiling: 1e9 });
+});
+
+test.for([
+  [1249, undefined, "leader"],
+  [1250, undefined, "leaderless"],
+  [100, { ...OWN, run: 12 }, "leaderless"],
+  [100, { ...OWN, term: 2 }, "leaderless"],
+] as const)(
+  "a leader continues only with its own record, or one that has just vanished (%#)",
+  ([ms, record, role]) => {
+    const step = leader();
+    read(step.at(ms), record);
+    expect(step.ring.role.type).toBe(role);
+  },
+);
+
+test("commits need the voters of a swap in flight or in doubt, until a swap succeeds", () => {
+  const step = leader();
+  step.ledger.members = [...step.ledger.members, step.register("d"), step.register("e")];
+  step.follower("e").version = 0;
+  step.silence("c");
+  keepLeaderRecord(step, step.lead);
+  expect([...listedVoters(step)]).toEqual([1, 2, 3, 4]);
+  answer(step, undefined, true);
+  expect([...listedVoters(step)]).toEqual([1, 2, 3, 4]);
+  step.silence("d");
+  answer(step, read(step, OWN));
+  expect([[...listedVoters(step)], step.ring.arbitration.inDoubt]).toEqual([[1, 2, 4], undefined]);
+});
+
+test("a swap confirms only the round and the ticks from before its start", () => {
+  const step = leader();
+  const { lead } = step;
+  lead.round = 2;
+  keepLeaderRecord(step, lead);
+  lead.round = 3;
+  lead.ticks.granted = 2;
+  Object.assign(step.ledger.position, { version: 2 });
+  answer(step, proposalOf(step));
+  expect([lead.confirmedRound, areTicksRecorded(lead)]).toEqual([2, false]);
+  keepLeaderRecord(step, lead);
+  answer(step, proposalOf(step));
+  expect([lead.confirmedRound, areTicksRecorded(lead)]).toEqual([3, true]);
+});
+
+test.for([3000, 3001])("the record passes ticks on for three times their ttlMs: %i ms", (ms) => {
+  const [step, heir] = [leader().at(0), candidate().at(ms)];
+  step.grant("b", "tick:x");
+  step.ring.memory.since = -200 as Instant;
+  heir.ring.memory.heldUnder = "arbiter";
+  inheritRecord(heir, { ...OWN, memory: recordTicks(step, 3) }, 500 as Instant);
+  expect(heir.ring).toMatchObject({
+    ticks: ms === 3000 ? [{ key: "tick:x" }] : [],
+    memory: { since: 300 },
+  });
+});
+
+test("a full record has the newest ticks, and covers no period", () => {
+  const step = leader();
+  for (let i = 0; i < 100; i++) step.grant("b", `tick:${i}`.padEnd(500));
+  const { memoryMs, ticks } = recordTicks(step, 3);
+  expect([memoryMs, ticks?.[1000]?.[0]?.trim()]).toEqual([undefined, "99"]);
+});

@@ -1,0 +1,75 @@
+import { expect, test } from "vitest";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { LedRing } from "../test/led-ring.ts";
+import { isPlaceholder } from "./ledger.ts";
+import { nextView } from "./next-view.ts";
+
+const next = (step: LedRing) => nextView(step, step.lead, step.ledger);
+
+/** `(c)` is a placeholder, and `c?` has no vote. */
+function namesOf(step: LedRing): string {
+  return next(step)
+    .map((one) => (isPlaceholder(one) ? `(${one.name})` : one.name + (one.isVoter ? "" : "?")))
+    .join(" ");
+}
+
+test.for([
+  ["majority", "abc", "a b c", "a b (c)"],
+  ["majority", "abcd", "a b c d", "a b d"],
+  ["oldest", "abc", "a b c?", "a b"],
+  [3, "abc", "a b c?", "a b c?"],
+] as const)(
+  "under %s, %s with a silent c is %s until the lease ends, and then %s",
+  ([rule, names, ...views]) => {
+    const step = new LedRing(rule, names);
+    step.lead.leasesEndAt.set(13, 6000 as Instant);
+    step.silence("c");
+    expect([5999, 6000].map((ms) => namesOf(step.at(ms)))).toEqual(views);
+  },
+);
+
+test.for([false, true])(
+  "an exited member is removed at once, unless it has external work: %s",
+  (hasExternalWork) => {
+    const step = new LedRing();
+    step.lead.inheritedEndAt = 6000 as Instant;
+    Object.assign(step.ledger.members[2]!.process!, { hasExternalWork });
+    step.cluster.onExit("c", "c", step.now);
+    expect([namesOf(step), step.lead.reviewAt]).toEqual(
+      hasExternalWork ? ["a b c?", 6000] : ["a b", Infinity],
+    );
+  },
+);
+
+test("a newcomer gets its weight when all members have accepted the view with it", () => {
+  const step = new LedRing();
+  step.register("d");
+  step.ledger.members = next(step);
+  Object.assign(step.ledger.position, { version: 2 });
+  for (const name of "abcd") {
+    expect(next(step)[3]).toMatchObject({ isVoter: true, weight: 1, settledWeight: 0 });
+    step.follower(name).version = 2;
+  }
+  expect(next(step)[3]?.settledWeight).toBe(1);
+});
+
+test.for<[string, (step: LedRing) => unknown]>([
+  ["is silent", (step) => step.silence("d")],
+  ["is not eligible", (step) => step.configure("d", { isEligible: false })],
+  ["has exited", (step) => step.cluster.onExit("d", "d", step.now)],
+  ["has a copy of a member's disk", (step) => (step.follower("d").voterId = 2)],
+  ["lacks the checkpoint", (step) => step.ledger.records.set("", new TextEncoder().encode("1.1 "))],
+])("a follower that %s is not admitted", ([, change]) => {
+  const step = new LedRing();
+  step.register("d");
+  change(step);
+  expect(namesOf(step)).toBe("a b c");
+});
+
+test("a process on the disk of an absent member takes over that member's vote", () => {
+  const step = new LedRing();
+  step.lead.followers.delete("c");
+  step.register("d");
+  step.follower("d").voterId = 3;
+  expect(namesOf(step)).toBe("a b c? d");
+});

@@ -1,0 +1,85 @@
+import { expect, test } from "vitest";
+import type { Instant } from "../../../../core/kernel/index.ts";
+import { LedRing } from "../test/led-ring.ts";
+import { expireLease, noteHeartbeat, renewOwnLease } from "./follower-leases.ts";
+import { countRound, hasQuorum, leaseEndOf, sendHeartbeats } from "./leases.ts";
+
+const HEARTBEAT = {
+  type: "beat",
+  ring: "r",
+  term: 1,
+  round: 1,
+  stamp: 1000,
+  version: 1,
+  leaseMs: 5000,
+  graceMs: 6000,
+} as const;
+
+test.for([
+  ["majority", "ab"],
+  [3, "abc"],
+] as const)("under %s, leases follow the answers of %s", ([rule, names]) => {
+  const step = new LedRing(rule);
+  const { lead } = step;
+  step.follower("b").latest = { stamp: 77, at: step.at(100).now };
+  sendHeartbeats(step, lead);
+  step.sent();
+  // The round has begun before these stamps, so it cannot confirm them.
+  step.follower("b").latest = { stamp: 99, at: step.at(200).now };
+  step.follower("c").offer = { stamp: 99, at: step.now, round: 2 };
+  for (const name of names) {
+    expect(step.sent()).toEqual([]);
+    step.follower(name).round = 1;
+    countRound(step, lead, 1);
+  }
+  expect(step.sent()).toMatchObject([
+    { to: "a" },
+    { to: "b", stamp: 77, leaseMs: 5000, graceMs: 6000 },
+  ]);
+  expect(leaseEndOf(lead, 12)).toBe(6100);
+  lead.inheritedEndAt = 7000 as Instant;
+  expect(leaseEndOf(lead, 12)).toBe(7000);
+});
+
+test("a leader resigns after four heartbeats without a quorum", () => {
+  const step = new LedRing();
+  for (const ms of [0, 500, 1000, 1500, 1999]) sendHeartbeats(step.at(ms), step.lead);
+  expect(step.ring.role.type).toBe("leader");
+  sendHeartbeats(step.at(2000), step.lead);
+  expect(step.ring.role.type).toBe("leaderless");
+});
+
+test("a quorum counts only voters, in both views, and the oldest voter breaks a tie", () => {
+  const step = new LedRing("majority", "abcde");
+  const decides = (names: string) => hasQuorum(step, step.lead, ({ name }) => names.includes(name));
+  Object.assign(step.ledger.members[4]!, { isVoter: false });
+  expect(["ab", "bc", "bce", "bcd"].filter(decides)).toEqual(["ab", "bcd"]);
+  step.ledger.prior = step.ledger.members.slice(1, 4);
+  expect(["ab", "bc", "bcd"].filter(decides)).toEqual(["bcd"]);
+});
+
+test.for([{ stamp: undefined }, { stamp: 2001 }, { stamp: -3000 }, { version: 2 }])(
+  "a heartbeat with %o grants no lease",
+  (change) => {
+    const step = new LedRing().at(2000);
+    step.ring.leaseUntil = undefined;
+    renewOwnLease(step, { ...HEARTBEAT, ...change });
+    expect(step.ring.leaseUntil).toBeUndefined();
+  },
+);
+
+test("a lease counts from its stamp, and an older stamp does not shorten it", () => {
+  const step = new LedRing().at(2000);
+  for (const stamp of [1000, 500]) renewOwnLease(step, { ...HEARTBEAT, stamp });
+  expireLease(step.at(5999));
+  expect(step.ring.leaseUntil).toBe(6000);
+  expireLease(step.at(6000));
+  expect([step.ring.leaseUntil, step.events]).toEqual([undefined, [{ type: "ringChanged" }]]);
+});
+
+test("a voter bounds the leases of others by the slowest leader's timing", () => {
+  const step = new LedRing();
+  noteHeartbeat(step, { ...HEARTBEAT, graceMs: 9000 });
+  noteHeartbeat(step.at(100), HEARTBEAT);
+  expect(step.ring.leasesEndAt).toBe(9100);
+});

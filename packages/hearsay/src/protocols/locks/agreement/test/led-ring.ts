@@ -1,0 +1,216 @@
+/**
+ * The state of the leader `a`, for tests of single rules. Nothing runs by itself: a test changes the
+ * state, and calls one function. The members a, b, c, ... have the voter ids 1, 2, 3, ... and the
+ * runs 11, 12, 13, ... A heartbeat takes 500 ms, and the clock starts at 0.
+ * @module
+ */
+import { Deadlines, NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
+import type { Instant, NodeSignal, Peers, Rng } from "../../../../core/kernel/index.ts";
+import { ClusterState } from "../cluster-state.ts";
+import { emptyLedger } from "../consensus/ledger.ts";
+import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
+import type { QuorumRule } from "../consensus/quorums.ts";
+import type { RingEvent } from "../events.ts";
+import { ClaimTable } from "../grants/claim-table.ts";
+import { newRingState } from "../ring-state.ts";
+import type { Follower, LeaderState, QueuedClaim, RingState, RingStep } from "../ring-state.ts";
+import { timingOf } from "../timing.ts";
+import type { AgreementTiming } from "../timing.ts";
+import type { RingStatus } from "../wire.ts";
+
+type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
+
+const START = 0 as Instant;
+const PEERS = { has: () => true, understands: () => true, addressOf: String } as unknown as Peers;
+const SETTINGS = { isEligible: true, weight: 1, isClosing: false };
+const idOf = (name: string): number => " abcdef".indexOf(name);
+
+export class LedRing implements RingStep {
+  readonly self = "a";
+  readonly rng: Rng = new Sfc32(1);
+  readonly timing: AgreementTiming = timingOf(1000);
+  readonly cluster: ClusterState = new ClusterState(PEERS);
+  readonly lead: Writable<LeaderState> = newLead();
+  readonly ledger: Ledger = emptyLedger();
+  readonly ring: Writable<RingState>;
+  readonly events: RingEvent[] = [];
+  now: Instant = START;
+
+  constructor(rule: QuorumRule = "majority", names = "abc") {
+    const { ledger, lead } = this;
+    ledger.position = { historyId: 5, term: 1, version: 1, id: 1 };
+    ledger.lastToken = 100;
+    ledger.members = Array.from(names, (name) => this.register(name));
+    const command = {
+      type: "open",
+      ring: "r",
+      rule,
+      wallMs: 0,
+      isDormant: false,
+      hasDisk: true,
+      saved: undefined,
+      ...SETTINGS,
+    } as const;
+    this.ring = {
+      ...newRingState(command, START, this.rng),
+      role: { type: "leader", lead, leader: "a" },
+      run: 11,
+      voterId: 1,
+      term: 1,
+      ledger,
+      isCommitted: true,
+      committed: ledger.members,
+      leaseUntil: 5000 as Instant,
+    };
+  }
+
+  readonly notify = (event: RingEvent): void => void this.events.push(event);
+  relink(): void {}
+  inquire(): void {}
+  spreadNotice(): void {}
+
+  at(ms: number): this {
+    this.now = ms as Instant;
+    return this;
+  }
+
+  follower(name: string): Writable<Follower> {
+    return this.lead.followers.get(name)!;
+  }
+
+  /** Adds a follower, and returns the entry that it would have in the view. */
+  register(name: string): ViewMember {
+    const ids = { name, voterId: idOf(name), run: 10 + idOf(name) };
+    const process = { id: name, hasDisk: false, hasExternalWork: false };
+    this.lead.followers.set(name, {
+      ...ids,
+      settings: { ...SETTINGS, process },
+      version: 1,
+      round: 0,
+      missedHeartbeats: 0,
+      latest: { stamp: 0, at: START },
+      offer: undefined,
+      granted: undefined,
+      readStamp: -Infinity,
+      claims: new ClaimTable(),
+    });
+    if (name !== "a")
+      this.cluster.handle({ type: "peerUp", peer: idOf(name) } as NodeSignal, name, START);
+    return { ...ids, weight: 1, settledWeight: 1, isVoter: true, process };
+  }
+
+  silence(name: string): void {
+    this.follower(name).missedHeartbeats = 4;
+  }
+
+  configure(name: string, settings: Partial<Follower["settings"]>): void {
+    Object.assign(this.follower(name).settings, settings);
+  }
+
+  /** Queues a follower's claim, by default with the id 1. A tick's `ttlMs` is 1000. */
+  claim(name: string, key: string, more: Partial<QueuedClaim> = {}): QueuedClaim {
+    const claim = {
+      id: 1,
+      key,
+      ttlMs: ttlOf(key),
+      replaces: 0,
+      rebalances: false,
+      failsIfFull: undefined,
+      since: this.now,
+      token: 0,
+      ...more,
+    };
+    this.follower(name).claims.put(claim);
+    return claim;
+  }
+
+  /** Puts a grant into the ledger, by default for the claim 1 and with the token 100. */
+  grant(name: string, key: string, more: Partial<Grant> = {}): Grant {
+    const grant = {
+      key,
+      run: 10 + idOf(name),
+      claim: 1,
+      token: 100,
+      ttlMs: ttlOf(key),
+      isRecalled: false,
+      isTaken: false,
+      ...more,
+    };
+    this.ledger.grants.set(key, grant);
+    if (!grant.isTaken) this.lead.openGrants.add(key);
+    return grant;
+  }
+
+  /** The answer of a member that has the same ledger, and no leader. */
+  status(name: string, more: Partial<RingStatus> = {}): RingStatus {
+    return {
+      type: "status",
+      ring: "r",
+      term: 1,
+      attempt: 1,
+      rule: String(this.ring.rule),
+      isVote: false,
+      position: this.ledger.position,
+      voterId: idOf(name),
+      formerVoterId: 0,
+      run: 10 + idOf(name),
+      settings: SETTINGS,
+      leasesMs: 0,
+      leaderName: "",
+      witnesses: [],
+      isStarting: false,
+      ticks: [],
+      memoryMs: 0,
+      floor: 0,
+      processes: [],
+      ...more,
+    };
+  }
+
+  /** Takes the messages since the last call. */
+  sent(): object[] {
+    return this.ring.outbox.splice(0).map(({ to, message }) => Object.assign({ to }, message));
+  }
+}
+
+function ttlOf(key: string): number {
+  return key.startsWith("tick:") ? 1000 : 0;
+}
+
+function newLead(): LeaderState {
+  return {
+    electedAt: START,
+    followers: new Map(),
+    closed: new Set(),
+    opening: undefined,
+    committedVersion: 1,
+    isDue: false,
+    isPriorCommitSent: false,
+    reviewAt: NEVER,
+    witnesses: { witnesses: [], processes: [], wantsVoters: false },
+    hasTries: false,
+    floor: 0,
+    strangersFloor: 0,
+    reweighedIn: new Map(),
+    ticksEndAt: new Deadlines(),
+    openGrants: new Set(),
+    ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
+    writes: [],
+    writing: [],
+    checkpoint: { series: "", number: 0, covered: undefined, dueAt: START },
+    round: 0,
+    confirmedRound: 0,
+    leasedRound: 0,
+    heartbeats: 0,
+    unconfirmedHeartbeats: 0,
+    heartbeatAt: START,
+    extraRoundAt: NEVER,
+    readHeartbeats: 0,
+    promisesEndAt: START,
+    finalPoll: undefined,
+    admitsAt: START,
+    grantsAt: START,
+    inheritedEndAt: START,
+    leasesEndAt: new Map(),
+  };
+}
