@@ -1,4 +1,4 @@
-/** The drain of a stub node. `drain.test.ts` drains whole clusters. */
+/** The drain of a stub node. `drain.slow.test.ts` drains whole clusters. */
 import { expect, test, vi } from "vitest";
 import { SteppedClock } from "../test/stepped-clock.ts";
 import { Drain } from "./drain.ts";
