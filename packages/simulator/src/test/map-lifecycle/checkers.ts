@@ -130,7 +130,7 @@ function updatesOf({ updates }: LifecycleHistory): Call[] {
   );
 }
 
-/** The manual: `take` refuses older tokens when another instance continues a map that all replicas had closed. */
+/** The manual: `take` can refuse older tokens after all replicas have closed the map. */
 function isRefusedToken(take: Call, { plan, vacatedMs, updates }: LifecycleHistory): boolean {
   if (plan.level !== "quorum" || take.f !== "take" || take.seen !== 0) return false;
   const sinceMs = vacatedMs.findLast((ms) => ms <= (take.returnedMs ?? Infinity));
