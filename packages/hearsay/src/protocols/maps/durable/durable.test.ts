@@ -31,7 +31,7 @@ function poll(node: ScriptedNode, items: object[] = [], more = {}): void {
 
 describe("rows", () => {
   test("an older row never replaces a newer row or a deletion", () => {
-    const node = new ScriptedNode(row("k", 5, "new"), row("gone", 5));
+    const node = new ScriptedNode([row("k", 5, "new"), row("gone", 5)]);
     const events = node.events.length;
     const older = [row("k", 4, "old"), row("k", 5, "new"), row("gone", 4, "old")];
     for (const one of older) node.gossip(one);
@@ -82,7 +82,11 @@ describe("rows", () => {
   });
 
   test("after a restore, a reload replaces newer rows and removes lost rows", () => {
-    const node = new ScriptedNode(row("k", 9, "lost"), row("new", 9, "lost"), row("same", 1, "v"));
+    const node = new ScriptedNode([
+      row("k", 9, "lost"),
+      row("new", 9, "lost"),
+      row("same", 1, "v"),
+    ]);
     node.operate({ type: "read" });
     poll(node, [], { isRestored: true });
     node.next("changes").answer();
@@ -110,7 +114,7 @@ describe("rows", () => {
   });
 
   test("a node reloads if its cursor may have missed a deletion", () => {
-    const node = new ScriptedNode(row("k", 1, "v"));
+    const node = new ScriptedNode([row("k", 1, "v")]);
     node.now += SCRIPT_KEEP_MS / 2 + 1;
     poll(node);
     node.next("changes").answer();
@@ -121,7 +125,7 @@ describe("rows", () => {
 
 describe("polls", () => {
   test("the poller announces all keys, and reads only the rows that its open maps lack", () => {
-    const node = new ScriptedNode(row("known", 5, "v"), row("cleaned", 1, "v"));
+    const node = new ScriptedNode([row("known", 5, "v"), row("cleaned", 1, "v")]);
     node.declared["durable ~maps"] = [PEER_C];
     poll(node, [head("known", 5), head("k", 6), head("k", 7, "other"), head("cleaned", 8)]);
     expect(node.posted).toMatchObject([{ type: "polled", heads: { length: 4 } }]);
@@ -185,7 +189,7 @@ describe("polls", () => {
     ["has missed a message keeps its cursor", { number: 3 }, "own"],
     ["sees a restarted poller keeps its cursor", { run: "second" }, "own"],
   ])("a follower that %s", (_, change, cursor) => {
-    const node = new ScriptedNode(row("k", 5, "v"));
+    const node = new ScriptedNode([row("k", 5, "v")]);
     node.declared["durable ~maps"] = [PEER_A];
     const times = { nowMs: node.databaseMs, syncedMs: node.databaseMs };
     const polled: Polled = {
@@ -209,7 +213,7 @@ describe("polls", () => {
 
 describe("writes", () => {
   test("additions share a write, start from the current row after a conflict, and are gossiped", () => {
-    const node = new ScriptedNode(row("k", 1, "1"));
+    const node = new ScriptedNode([row("k", 1, "1")]);
     node.declared["durable m"] = [PEER_A];
     const ids = [node.operate(ADD), node.operate(ADD)];
     expect(node.refuse(undefined).ifStamp).toBe(1);
@@ -306,7 +310,7 @@ describe("writes", () => {
 
 /** An update has lost its swap, and the addition with the id 2 waits. */
 function afterConflict(): ScriptedNode {
-  const node = new ScriptedNode(row("k", 2, "7"));
+  const node = new ScriptedNode([row("k", 2, "7")]);
   node.operate(swap(1));
   node.operate(ADD);
   expect(node.refuse(row("k", 2, "7")).ifStamp).toBe(1);

@@ -32,10 +32,19 @@ export class ScriptedNode {
   readonly machine: DurableProtocol;
   readonly events: DurableEvent[] = [];
   readonly posted: DurableMessage[] = [];
+  /** The receiver and the flow of each posted message. */
+  readonly routes: [PeerId, number][] = [];
+  readonly flushes: PeerId[] = [];
+  readonly expected: Map<PeerId, boolean> = new Map();
+  /** The names that this node has declared. */
+  readonly names: Set<string> = new Set();
+  /** Commands for the plain store. */
+  readonly commands: { mutation: object }[] = [];
   /** The members that have declared each `kind name`. */
   readonly declared: Record<string, PeerId[]> = {};
   /** Raising it directly simulates a pause of the process. */
   now = 0;
+  isDirectorySettled = true;
   readonly #calls = new Map<number, RowStoreCall>();
   readonly #rng = new Sfc32(1);
   #ids = 0;
@@ -45,24 +54,30 @@ export class ScriptedNode {
       else if (event.type === "databaseCallEnded") this.#calls.delete(event.call);
       else this.events.push(event);
     },
-    post: (_: PeerId, message: DurableMessage) => this.posted.push(message),
-    signalDirectory() {},
+    post: (peer: PeerId, message: DurableMessage, flow: number) => {
+      this.posted.push(message);
+      this.routes.push([peer, flow]);
+    },
+    signalDirectory: ({ name, isOpen }: { name: string; isOpen: boolean }) =>
+      this.names[isOpen ? "add" : "delete"](name),
+    command: (_: string, command: { mutation: object }) => this.commands.push(command),
     drop() {},
-    flush() {},
-    expect() {},
+    flush: (peer: PeerId) => this.flushes.push(peer),
+    expect: (peer: PeerId, isExpected: boolean) => this.expected.set(peer, isExpected),
   } as unknown as Step["effects"];
 
   /** Starts with the map "m", which is ready and has these rows, and with the cursor "0". */
-  constructor(...rows: DatabaseRow[]) {
+  constructor(rows: DatabaseRow[] = [], parts: Partial<DurableParts> = {}) {
     this.machine = new DurableProtocol({
       name: "b",
       peers: { nameOf: (peer: PeerId) => (peer === PEER_A ? "a" : "c"), has: () => true },
       directory: {
         membersWith: (kind: string, name: string) => this.declared[`${kind} ${name}`] ?? [],
-        isSettled: () => true,
+        isSettled: () => this.isDirectorySettled,
       },
       keepMs: SCRIPT_KEEP_MS,
       limits: {},
+      ...parts,
     } as unknown as DurableParts);
     this.handle({ type: "start" });
     this.command({ type: "open", map: "m" });
@@ -100,34 +115,50 @@ export class ScriptedNode {
   }
 
   flushed(peer: PeerId, ticket: number): void {
-    this.machine.handleSession(
-      { type: "flushed", peer, ticket, isAcknowledged: true },
-      this.now as Instant,
-      this.#rng,
-      this.#effects,
-    );
+    this.session({ type: "flushed", peer, ticket, isAcknowledged: true });
+  }
+
+  session(input: object): void {
+    this.machine.handleSession(input as never, this.now as Instant, this.#rng, this.#effects);
+  }
+
+  release(peer: PeerId): void {
+    this.machine.releaseMessages(peer, this.now as Instant, this.#effects);
+  }
+
+  /** A peer opens or closes a name in the directory. */
+  declare(peer: PeerId, kind: "durable" | "store", name: string, isOpen = true): void {
+    const others = this.declared[`${kind} ${name}`]?.filter((one) => one !== peer) ?? [];
+    this.declared[`${kind} ${name}`] = isOpen ? [...others, peer] : others;
+    const input = { type: "changed", peer, kind, names: [name], isOpen };
+    this.machine.handleDirectory(input as never, this.now as Instant, this.#rng, this.#effects);
+  }
+
+  eventsOf<T extends DurableEvent["type"]>(type: T): Extract<DurableEvent, { type: T }>[] {
+    return this.events.filter((event) => event.type === type) as never;
   }
 
   advance(ms: number): void {
     const end = this.now + ms;
-    while (this.machine.deadline <= end) {
+    for (let i = 0; this.machine.deadline <= end; i++) {
+      if (i === 10_000) throw new Error("the deadline does not advance");
       this.now = Math.max(this.now, this.machine.deadline);
       this.handle({ type: "timeout" });
     }
     this.now = end;
   }
 
-  /** Returns the id of an operation on the key "k". */
-  operate(operation: Operation, timeoutMs = 10_000): number {
+  /** Returns the id of an operation. */
+  operate(operation: Operation, timeoutMs = 10_000, key = "k", map = "m"): number {
     const id = ++this.#ids;
-    this.command({ type: "operate", id, map: "m", key: "k", operation, timeoutMs });
+    this.command({ type: "operate", id, map, key, operation, timeoutMs });
     this.command({ type: "flush" });
     return id;
   }
 
   outcome(id: number): object | undefined {
-    const settled = this.events.filter((event) => event.type === "durableSettled");
-    const event = settled.find((one) => one.id === id);
+    const [event, second] = this.eventsOf("durableSettled").filter((one) => one.id === id);
+    if (second !== undefined) throw new Error(`the operation ${id} was settled twice`);
     return event?.failure ?? event?.result;
   }
 
