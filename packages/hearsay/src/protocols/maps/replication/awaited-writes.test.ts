@@ -16,3 +16,11 @@ test("each write of a group waits for its own number of distinct replicas", () =
   writes.delete(4);
   expect([writes.has(ticket), writes.tickets]).toEqual([false, []]);
 });
+
+test("at most 65,536 writes wait at the same time", () => {
+  const writes = new AwaitedWrites();
+  for (let ticket = 1; ticket <= 65_536; ticket++) writes.add({ ticket, copies: 1 });
+  expect(() => writes.checkRoom()).toThrow("65536 writes are already waiting");
+  writes.confirmed(1, "b");
+  expect(() => writes.checkRoom()).not.toThrow();
+});

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { turnOf } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { encodeUtf8 } from "../../../core/codec/index.ts";
@@ -9,6 +9,7 @@ import { HostedMaps } from "./hosted-maps.ts";
 import type { HostedMapsOptions } from "./hosted-maps.ts";
 import { kindOf } from "./kinds/kinds.ts";
 import type { MapKind } from "./kinds/map-kind.ts";
+import { LoopLag } from "./loop-lag.ts";
 import { mutationOf } from "./map-host.ts";
 import type { MapCommand, MapHost, MapSnapshots } from "./map-host.ts";
 import { MapStore } from "./map-store.ts";
@@ -42,6 +43,10 @@ class Host implements MapHost {
 
   now(): Instant {
     return this.#now as Instant;
+  }
+
+  get timerCount(): number {
+    return this.#timers.length;
   }
 
   wallMs(): number {
@@ -360,4 +365,196 @@ describe("the snapshot of a map", () => {
     host.run(20_000);
     expect(disk.written).toHaveLength(2);
   });
+});
+
+/** Releases the map with one write. Its hand-over ends when the test says so. */
+function released(options: Scene = {}) {
+  const all = scene({ isAlone: true, disk: "empty", ...options });
+  const handOver = vi.fn<(done: () => void) => void>();
+  const [closing, done] = [vi.fn<() => void>(), vi.fn<() => void>()];
+  all.host.set("a");
+  const store = all.host.store("map")!;
+  store.copies.isEnding = true;
+  all.maps.release("map", undefined, { peers: () => "possible", handOver, closing }, done);
+  return { ...all, store, closing, done, endHandOver: handOver.mock.calls[0]![0] };
+}
+
+describe("a released map", () => {
+  test("that is opened again keeps its store, is ready at once, and confirms writes again", () => {
+    const { host, maps, store, closing, done, endHandOver } = released();
+    const onReady = vi.fn<() => void>();
+    maps.open("map", KIND, onReady);
+    endHandOver();
+    expect([host.store("map") === store, store.copies.isEnding, maps.isReady("map")]).toEqual([
+      true,
+      false,
+      true,
+    ]);
+    expect([onReady, done, closing].map(({ mock }) => mock.calls.length)).toEqual([1, 1, 0]);
+  });
+
+  test("that is opened again during its search reports to the new caller, when the search ends", () => {
+    const { host, maps, outcomes } = released({ isAlone: false });
+    const onReady = vi.fn<() => void>();
+    maps.open("map", KIND, onReady);
+    expect(onReady).not.toHaveBeenCalled();
+    host.answer();
+    maps.inStep("map");
+    expect([onReady.mock.calls.length, outcomes]).toEqual([1, []]);
+  });
+
+  test.for([
+    [true, undefined, [true]],
+    [true, "bob", [false]],
+    [false, undefined, []],
+  ] as const)(
+    "offers only an exclusive snapshot without a successor: %s, %s",
+    ([isExclusive, successor, offers]) => {
+      const { host, disk, store, closing, done, endHandOver } = released();
+      Object.assign(disk, { isExclusive });
+      const command = vi.spyOn(host, "command");
+      store.copies.custody.successor = successor;
+      endHandOver();
+      disk.finish();
+      expect(
+        command.mock.calls.flatMap(([one]) => (one.type === "kept" ? one.isKept : [])),
+      ).toEqual(offers);
+      expect([closing.mock.calls.length, done.mock.calls.length, disk.written]).toEqual([
+        1,
+        1,
+        successor ? [] : [["a"]],
+      ]);
+    },
+  );
+
+  test("does not remove its replacement when its last snapshot is written", () => {
+    const { maps, disk, endHandOver } = released();
+    endHandOver();
+    const replacement = maps.open("map", KIND);
+    disk.finish();
+    expect([maps.get("map") === replacement, replacement.isReady]).toEqual([true, true]);
+  });
+});
+
+describe("the maps of a node", () => {
+  test("try again to open a map that was refused", () => {
+    const refusal = new HearsayError("ERR_QUEUE_FULL", "too many stores");
+    const { maps, outcomes } = scene({ refusal });
+    maps.open("map", KIND, (error) => outcomes.push(error ?? "ready"));
+    expect(outcomes).toEqual([refusal, refusal]);
+  });
+
+  test("report nothing about a map that was closed during its search", () => {
+    const { maps, outcomes } = scene();
+    maps.close("map", true, () => {});
+    expect([outcomes, maps.all]).toEqual([[], []]);
+  });
+
+  test("never open a map that was closed before the start", () => {
+    const host = new Host(true, undefined);
+    const maps = new HostedMaps(host, { config: CONFIG, replica: () => "me", everyMs: 5000 });
+    maps.open("map", KIND);
+    maps.close("map", true, () => maps.start());
+    expect([host.commands, maps.all]).toEqual([[], []]);
+  });
+
+  test("pass their limits to a new store, and their doubts to its search", () => {
+    const config = { ...CONFIG, maxBytes: 9000, maxMapBytes: 8000 };
+    const { host, disk, maps } = scene({ config, disk: "empty", hasUnreached: () => true });
+    const command = vi.spyOn(host, "command");
+    disk.isReadable = false;
+    maps.open("other", KIND);
+    disk.finish();
+    expect(command.mock.calls.map(([one]) => one)).toMatchObject([
+      { type: "clock" },
+      { options: { ...config, searches: true, readsSnapshot: true } },
+      { mutation: { type: "noSnapshot" } },
+      { type: "search", hasUnreached: true, isUnread: true },
+    ]);
+  });
+
+  test("search when the node has given up joining, and the caller allows it", () => {
+    const { host, maps } = scene({
+      isAlone: true,
+      isNodeReady: () => false,
+      hasNodeGivenUp: () => true,
+    });
+    let maySearch = false;
+    const other = maps.open("other", KIND, undefined, () => maySearch);
+    host.run(60_000);
+    expect([maps.isReady("map"), other.isReady]).toEqual([true, false]);
+    maySearch = true;
+    host.run(1000);
+    expect(other.isReady).toBe(true);
+  });
+
+  test("save an urgent change without waiting for the interval", () => {
+    const { host, disk, maps } = scene({ isAlone: true, disk: "empty" });
+    for (const key of ["a", "b"]) {
+      host.set(key);
+      maps.changed("map", true);
+      host.run(100);
+      disk.finish();
+    }
+    expect(maps.savedChanges("map")).toBe(2);
+  });
+
+  test("do not postpone a snapshot while writes keep coming", () => {
+    const { host, disk } = scene({ isAlone: true, disk: "empty" });
+    for (const key of "abc") {
+      host.set(key);
+      host.run(60);
+    }
+    expect(disk.written).toEqual([["a", "b"]]);
+  });
+
+  test("give each loading map its next step", () => {
+    const { host, maps } = scene();
+    maps.open("other", KIND);
+    const stepped: string[] = [];
+    host.onChange = (store) => stepped.push(store);
+    for (const store of ["map", "closed", "other"]) maps.loading(store);
+    expect(stepped).toEqual([]);
+    host.run(0);
+    expect(stepped).toEqual(["map", "other"]);
+  });
+
+  test("set the clock every five seconds, and leave no timer when they end", () => {
+    const { host, maps } = scene({ isAlone: true, disk: "empty", everyMs: 60_000 });
+    host.run(10_000);
+    expect(host.commands.filter((type) => type === "clock")).toHaveLength(3);
+    host.set("a");
+    Object.assign(host, { nextTurn() {}, snapshots: undefined });
+    maps.open("waiting", KIND, undefined, () => false);
+    maps.end(() => {});
+    expect(host.timerCount).toBe(0);
+  });
+
+  test("do not conclude that the node is alone while it is overloaded", () => {
+    const { host, maps } = scene({ isNodeReady: () => false, maxJoinMs: 3000 });
+    Object.assign(host, { nextTurn: (callback: () => void) => host.after(300, callback) });
+    maps.open("other", KIND);
+    host.run(10_000);
+    expect(host.commands).not.toContain("search");
+    Object.assign(host, { nextTurn: (callback: () => void) => host.after(0, callback) });
+    host.run(7000);
+    expect(host.commands).toContain("search");
+  });
+});
+
+test.for([
+  [250, []],
+  [251, [[5251]]],
+] as const)("a node is overloaded if its input waits more than 250 ms: %i", ([ms, reports]) => {
+  const host = new Host(true, undefined);
+  Object.assign(host, { nextTurn: (callback: () => void) => host.after(ms, callback) });
+  const onBusy = vi.fn<(forMs: number) => void>();
+  const lag = new LoopLag(host, () => host.now() === 0, onBusy);
+  lag.watch();
+  host.run(6000);
+  expect([onBusy.mock.calls, lag.isBusy, host.timerCount]).toEqual([
+    reports,
+    reports.length > 0,
+    0,
+  ]);
 });

@@ -7,6 +7,7 @@ import type { MapHost } from "./map-host.ts";
 import { indexMapSnapshot, writeMapSnapshot } from "./map-snapshot.ts";
 import { MapStore } from "./map-store.ts";
 import { Scene } from "./test/scene.ts";
+import { ScriptedReplica } from "./test/scripted-replica.ts";
 
 const KIND = kindOf("last-writer-wins");
 const CONFIG = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 86_400_000 };
@@ -81,4 +82,53 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   expect(log).toEqual([]);
   map.loadMore();
   expect(log).toEqual(["store closed", "1100 keys written", "done"]);
+});
+
+const NEXT_STEP = { type: "takeUp", isNextStep: true } as const;
+
+test("a replica is no source, and has not seen the snapshot's writes, until its last page is merged", () => {
+  const node = new ScriptedReplica([1]).search();
+  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 600), patienceMs: Infinity });
+  node.receive(1, { type: "seek", store: "map", isChosen: true, gap: "" }).mutate(NEXT_STEP);
+  node.command({ type: "reconcile", id: 1, store: "map" });
+  expect([node.take("sought", "talk"), node.store.map.hasSeen("earlier", 600)]).toMatchObject([
+    [{ state: "opening" }],
+    false,
+  ]);
+  expect(node.mutate(NEXT_STEP).sent("sought")).toMatchObject([{ state: "complete", rows: 600 }]);
+  expect(node.take("mapLoading", "mapLoaded").map(({ type }) => type)).toEqual([
+    "mapLoading",
+    "mapLoading",
+    "mapLoaded",
+  ]);
+});
+
+test("a large snapshot begins in a later step, and loses no row of a split page", () => {
+  const node = new ScriptedReplica([]).open();
+  node.mutate({ type: "load", saved: encodedSnapshot(node.scene, 4400), patienceMs: Infinity });
+  expect(node.mutate({ type: "takeUp" }).store.size).toBe(0);
+  while (node.take("mapLoading").length > 0) node.mutate(NEXT_STEP);
+  expect([node.store.size, node.store.isLoading]).toEqual([4400, false]);
+});
+
+test("an encoded snapshot releases each row that a peer has sent once, and keeps the others", () => {
+  const scene = new Scene();
+  const [{ store }, peer] = [scene.node("ann"), scene.node("zed")];
+  store.mutate(
+    { type: "load", saved: encodedSnapshot(scene, 300), patienceMs: Infinity },
+    scene.turn,
+  );
+  scene.now = 1000;
+  const left = ["key 0", "key 299", "new"].map((key) => {
+    scene.write(peer, key);
+    store.take(peer.store.map.save(), scene.turn);
+    return [store.loading.prune(), store.loadedRows];
+  });
+  expect(left).toEqual([
+    [true, 299],
+    [true, 298],
+    [false, 298],
+  ]);
+  for (const step of [{ type: "takeUp" }, NEXT_STEP]) store.mutate(step, scene.turn);
+  expect(store.size).toBe(301);
 });

@@ -9,12 +9,26 @@ import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import { LAST_WRITER } from "../kinds/last-writer.ts";
 import type { MapKind } from "../kinds/map-kind.ts";
-import type { MapMutation } from "../map-events.ts";
+import type { MapMutation, MapWrite } from "../map-events.ts";
 import { MapStore } from "../map-store.ts";
+import type { MapStoreConfig } from "../map-store.ts";
 import { RowComparison } from "../row-comparison.ts";
 
 const DAY_MS = 86_400_000;
 const NOON = 1_700_000_000_000;
+
+export const STORE_CONFIG: MapStoreConfig = {
+  limits: {},
+  maxDriftMs: 60_000,
+  forgetAfterMs: DAY_MS,
+};
+
+export function setOf(
+  key: string,
+  more: Partial<Extract<MapWrite, { type: "set" }>> = {},
+): MapWrite {
+  return { type: "set", key, value: Uint8Array.of(1), awaited: undefined, ...more };
+}
 
 export interface Node {
   readonly store: MapStore;
@@ -50,7 +64,7 @@ export class Scene {
   node(name: string, limits: Partial<CrdtLimits> = {}, searches = false): Node {
     // Small enough that a message has room for what was seen besides.
     const own = { maxValueBytes: 8000, ...limits };
-    const options = { replica: name, limits: own, maxDriftMs: 60_000, forgetAfterMs: DAY_MS };
+    const options = { ...STORE_CONFIG, replica: name, limits: own };
     const store = new MapStore("map", this.#kind, { ...options, searches });
     return { store, comparison: new RowComparison(name, store), offMs: 0 };
   }

@@ -1,0 +1,307 @@
+/** The rules by which a new replica searches for its first copy, and answers the searches of other nodes. */
+import { describe, expect, test } from "vitest";
+import { DAY_MS } from "../../../core/kernel/index.ts";
+import { ScriptedReplica } from "./test/scripted-replica.ts";
+
+const SEEK = { type: "seek", store: "map", isChosen: false, gap: "" } as const;
+const ENDED = { type: "mapSearchEnded" };
+const LOST = [{ gap: "lost" }, ENDED];
+
+function sought(state: "opening" | "searching" | "complete" | "closed", rows = 0, gap = "") {
+  return { type: "sought", store: "map", state, rows, gap } as const;
+}
+const outcome = (node: ScriptedReplica) => node.take("mapPartial", "mapSearchEnded");
+const answerOf = (node: ScriptedReplica) => node.receive(1, SEEK).sent("sought").at(-1);
+
+describe("a search", () => {
+  test("asks the replicas, then the other members, and ends with the last answer", () => {
+    const node = new ScriptedReplica([1], [1, 2, 3]).search();
+    expect(node.receivers("seek")).toEqual([1]);
+    expect(node.receive(1, sought("searching")).receivers("seek")).toEqual([2, 3]);
+    expect(outcome(node.receive(2, sought("closed")))).toEqual([]);
+    expect(outcome(node.receive(3, sought("closed")))).toMatchObject([ENDED]);
+  });
+
+  test("begins only when the replicas are known", () => {
+    const node = new ScriptedReplica([1]);
+    node.isSettled = false;
+    expect(
+      node.search().receive(1, sought("complete")).run(3000).take("seek", "talk", "summary"),
+    ).toEqual([]);
+    expect(node.settle().receivers("seek")).toEqual([1]);
+  });
+
+  test("draws no conclusion while the directory is unsettled", () => {
+    const node = new ScriptedReplica([1]).search();
+    node.isSettled = false;
+    expect(outcome(node.receive(1, sought("closed")))).toEqual([]);
+    expect(outcome(node.settle().run(200))).toMatchObject([ENDED]);
+  });
+
+  test("waits for silent and opening members, and names them once after a minute", () => {
+    const node = new ScriptedReplica([1, 2, 3]).search();
+    node.receive(1, sought("closed")).receive(2, sought("opening"));
+    expect(node.run(50_000).take("mapWaits")).toEqual([]);
+    expect(node.run(20_000).take("mapWaits")).toMatchObject([{ members: ["3", "2"] }]);
+    expect(outcome(node)).toEqual([]);
+  });
+
+  test("compares with one complete replica in each try", () => {
+    const node = new ScriptedReplica([1, 2]).search();
+    node.receive(1, sought("complete"), false).receive(2, sought("complete"), false);
+    expect(node.receivers("talk")).toEqual([1]);
+    expect(node.run(200).receive(2, sought("complete"), false).receivers("talk")).toEqual([2]);
+  });
+
+  test.for([
+    [{ isUnread: true }, "unread"],
+    [{ hasUnreached: true }, "unreached"],
+  ] as const)(
+    "that begins with %j and finds no source reports the gap %s, also to later askers",
+    ([doubts, gap]) => {
+      const node = new ScriptedReplica([1]).search(doubts).receive(1, sought("closed"));
+      expect(outcome(node)).toMatchObject([{ gap }, ENDED]);
+      expect(answerOf(node)).toMatchObject({ state: "complete", gap });
+    },
+  );
+
+  test.for([
+    ["closed", "lost", "lost"],
+    ["searching", "unread", "unread"],
+    ["complete", "full", "lost"],
+  ] as const)(
+    "whose only answer is %s with the gap %s reports the gap %s",
+    ([state, given, gap]) => {
+      const node = new ScriptedReplica([1]).search().receive(1, sought(state, 0, given));
+      expect(outcome(node)).toMatchObject([{ gap }, ENDED]);
+    },
+  );
+
+  test.for([
+    ["searching", [{ gap: "unread" }]],
+    ["opening", [{ gap: "unread" }]],
+    ["complete", []],
+  ] as const)(
+    "shares the gap of its source only if it has waited for the source: first answer %s",
+    ([first, gaps]) => {
+      const node = new ScriptedReplica([1, 2]).search().receive(1, sought(first));
+      node.receive(1, sought("complete", 0, "unread")).serve(1, node.scene.node("1"));
+      expect([node.store.search.isOn, node.take("mapPartial")]).toMatchObject([false, gaps]);
+    },
+  );
+
+  test("reports how many rows were lost with its source", () => {
+    const node = new ScriptedReplica([1]).search().set("own").receive(1, sought("complete", 5));
+    expect(outcome(node.listed(1, false).run(200).receive(1, sought("closed")))).toMatchObject([
+      { gap: "lost", lostRows: 4 },
+      ENDED,
+    ]);
+  });
+
+  test.for([
+    ["failed", LOST],
+    ["left", [ENDED]],
+  ] as const)("ends at once when its last silent member has %s", ([reason, expected]) => {
+    expect(outcome(new ScriptedReplica([], [1]).search().down(1, reason).run(0))).toMatchObject(
+      expected,
+    );
+  });
+
+  test("reports a loss if a listed replica leaves without an answer", () => {
+    expect(outcome(new ScriptedReplica([1]).search().down(1, "left").run(0))).toMatchObject(LOST);
+  });
+
+  test.for([
+    [1, LOST],
+    [0, [ENDED]],
+  ] as const)("reports an opening member that dies only if it had rows: %i", ([rows, expected]) => {
+    const waiting = () => new ScriptedReplica([], [1]).search().receive(1, sought("opening", rows));
+    expect(outcome(waiting().down(1, "failed").run(0))).toMatchObject(expected);
+    expect(outcome(waiting().session(1, "sessionDown", "refused"))).toMatchObject(expected);
+  });
+
+  test("takes only a refused connection for the exit of a replica", () => {
+    const node = new ScriptedReplica([1]).search();
+    expect(outcome(node.session(1, "sessionDown", "replaced"))).toEqual([]);
+    expect(outcome(node.session(1, "sessionDown", "refused"))).toMatchObject(LOST);
+  });
+
+  test.for(["closes the map", "leaves"])(
+    "asks everyone again when a member %s, because the contents may have moved",
+    (how) => {
+      const node = new ScriptedReplica(how === "leaves" ? [1] : [1, 2], [1, 2]).search();
+      node.receive(1, sought("searching")).take("seek");
+      if (how === "leaves") node.down(2, "left").run(0);
+      else node.listed(2, false).run(200);
+      expect([node.receivers("seek"), outcome(node)]).toEqual([[1], []]);
+    },
+  );
+
+  test("asks a member again that has opened the map since its answer", () => {
+    const node = new ScriptedReplica([], [1, 2]).search().receive(1, sought("closed"));
+    node.listed(1, true).take("seek");
+    expect(node.receive(2, sought("closed")).receivers("seek")).toEqual([1]);
+  });
+
+  test("does not trust a member's death while its own node is overloaded", () => {
+    const node = new ScriptedReplica([1]).search();
+    node.command({ type: "clock", wallMs: node.scene.turn.wallMs, busyMs: 5000 });
+    expect(outcome(node.down(1, "failed").run(4999))).toEqual([]);
+    expect(outcome(node.run(1001))).toMatchObject(LOST);
+  });
+
+  test.for([
+    ["failed", DAY_MS - 1, LOST],
+    ["failed", DAY_MS, [ENDED]],
+    ["left", 0, [ENDED]],
+  ] as const)(
+    "reports once that the last replica has crashed within a day: %s, %i ms ago",
+    ([reason, ms, expected]) => {
+      const node = new ScriptedReplica([1]).down(1, reason).run(ms);
+      expect(outcome(node.search())).toMatchObject(expected);
+      expect(outcome(node.close().search())).toMatchObject([ENDED]);
+    },
+  );
+
+  test("lets the searching replica with the most writes go first", () => {
+    const node = new ScriptedReplica([1, 2, 3]).search({ hasUnreached: true }).set("own");
+    node.take("seek");
+    for (const [i, rows] of [2, 5, 3].entries()) node.receive(i + 1, sought("searching", rows));
+    expect([node.sent("seek"), outcome(node)]).toMatchObject([
+      [{ to: 2, isChosen: true, gap: "unreached" }],
+      [],
+    ]);
+  });
+
+  test("that is chosen ends with the gap of the root, but not before it has begun", () => {
+    const chosen = { ...SEEK, isChosen: true, gap: "unreached" };
+    const node = new ScriptedReplica([1]).open({ searches: true });
+    expect(outcome(node.receive(1, chosen))).toEqual([]);
+    expect(outcome(node.search().receive(1, chosen))).toMatchObject([{ gap: "unreached" }, ENDED]);
+  });
+
+  test("ends when the map is full, and says so to askers", () => {
+    const node = new ScriptedReplica([1]).open({ searches: true, maxMapBytes: 10 }).search();
+    const source = node.scene.node("1");
+    node.scene.write(source, "k");
+    node.receive(1, sought("complete", 1)).serve(1, source).run(200);
+    expect(node.take("mapFull", "mapInStep", "mapPartial", "mapSearchEnded")).toMatchObject([
+      { isFull: true },
+      ENDED,
+    ]);
+    expect(answerOf(node)).toMatchObject({ gap: "full" });
+  });
+
+  test("leaves no timer and no declaration when the map is closed", () => {
+    const node = new ScriptedReplica([1]).search().close();
+    expect([node.machine.deadline, node.take("declare")]).toMatchObject([
+      Infinity,
+      [{ isOpen: true }, { isOpen: false }],
+    ]);
+  });
+});
+
+describe("a node that is asked for a map", () => {
+  test("answers again with each phase of its own search", () => {
+    const node = new ScriptedReplica([1]).open({ searches: true }).receive(1, SEEK);
+    node.search({ isUnread: true }).receive(1, sought("searching"));
+    expect(node.sent("sought")).toMatchObject([
+      { state: "opening" },
+      { state: "searching", gap: "unread" },
+      { state: "complete" },
+    ]);
+  });
+
+  test("does not deny having the map until it has listed its snapshots", () => {
+    const node = new ScriptedReplica([1]);
+    expect(answerOf(node.command({ type: "saved", stores: undefined }))?.state).toBe("opening");
+    expect(answerOf(node.command({ type: "saved", stores: ["other"] }))?.state).toBe("closed");
+  });
+
+  test("offers its snapshot as long as it keeps the snapshot", () => {
+    const node = new ScriptedReplica([1]).command({ type: "saved", stores: ["map"] });
+    const keep = (isKept: boolean) => node.command({ type: "kept", store: "map", isKept });
+    expect([
+      answerOf(node),
+      answerOf(keep(false)),
+      answerOf(keep(true)),
+      answerOf(node.open({ searches: true })),
+    ]).toMatchObject([
+      sought("opening", 1),
+      sought("closed"),
+      sought("opening", 1),
+      sought("opening", 1),
+    ]);
+    expect(node.take("storeSought")).toHaveLength(2);
+  });
+
+  test("counts the replaced writes of its snapshot, so that the newest snapshot goes first", () => {
+    const node = new ScriptedReplica([1]).search();
+    const earlier = node.scene.node("earlier");
+    for (const key of ["a", "a", "b"]) node.scene.write(earlier, key);
+    node.mutate({ type: "load", saved: earlier.store.map.save(), patienceMs: Infinity });
+    expect(answerOf(node)).toMatchObject(sought("searching", 3));
+  });
+
+  test("confirms no absence while it suspects a replica other than the asker", () => {
+    const node = new ScriptedReplica([1, 2]);
+    node.suspects = [1];
+    expect(answerOf(node)).toMatchObject(sought("closed"));
+    node.suspects = [2];
+    expect(answerOf(node)).toMatchObject(sought("opening", 0, "lost"));
+    expect(answerOf(node.open())).toMatchObject(sought("complete"));
+  });
+
+  test("reports the crash of the last replica", () => {
+    const node = new ScriptedReplica([2, 3], [1, 2, 3]);
+    expect([2, 3].map((peer) => answerOf(node.down(peer, "failed"))?.gap)).toEqual(["", "lost"]);
+  });
+
+  test("answers no comparison before its own search has begun", () => {
+    const node = new ScriptedReplica([1]).open({ searches: true });
+    const words = node.scene.node("1").comparison.begin(node.scene.turn);
+    const talk = { type: "talk", parts: [{ store: "map", step: 0, words }] } as const;
+    expect(node.receive(1, talk).receive(1, talk, false).receivers("talk")).toEqual([]);
+    expect(node.search().receive(1, talk).receivers("talk")).toEqual([1]);
+  });
+});
+
+describe("a search in a large zone", () => {
+  function child() {
+    const node = new ScriptedReplica(Array.from({ length: 100 }, (_, i) => i + 1));
+    node.isOneZone = true;
+    return { node, parents: node.search().receivers("seek") };
+  }
+
+  test("asks only its parent while the parent searches", () => {
+    const { node, parents } = child();
+    expect(parents).toHaveLength(1);
+    expect(node.receive(parents[0]!, sought("searching")).run(400).receivers("seek")).toEqual(
+      parents,
+    );
+  });
+
+  test.for([undefined, sought("closed"), sought("complete", 0, "full")])(
+    "passes over a parent with the answer %j",
+    (answer) => {
+      const { node, parents } = child();
+      if (answer) node.receive(parents[0]!, answer);
+      expect(
+        node
+          .run(200)
+          .receivers("seek")
+          .some((peer) => peer !== parents[0]),
+      ).toBe(true);
+    },
+  );
+});
+
+test("a search neither ends nor asks further while rows arrive", () => {
+  const node = new ScriptedReplica([1]).search();
+  node.store.transfer.goesOn("2", 1, node.scene.turn.now);
+  expect([outcome(node.receive(1, sought("closed")).run(1499)), node.receivers("seek")]).toEqual([
+    [],
+    [1],
+  ]);
+  expect(outcome(node.run(200))).toMatchObject([ENDED]);
+});
