@@ -81,3 +81,50 @@ test("the deprecated leaving hands the last writes on, and flush saves them", as
     expect(cluster.disk(a).files).toEqual([expect.stringContaining("flags")]);
   });
 });
+
+/** A node whose map "m" keeps loading, because the only other replica is paused. */
+async function loadingMap() {
+  const started = startedMaps();
+  const cluster = new VirtualCluster({ seed: 1 });
+  const [a, b] = await cluster.form(["a", "b"]);
+  await cluster.run(() => b.map("m").set("k", 1));
+  await cluster.sleep("1s");
+  cluster.pause(b);
+  return { cluster, a, b, map: a.map("m"), maps: started[0] as Maps };
+}
+
+test("a long wait for a copy is reported, and fails ready() only during the shutdown", async () => {
+  const { cluster, a, map, maps } = await loadingMap();
+  const troubles = troublesOf(a);
+  const event = { type: "mapWaits", map: "m", members: ["b"] };
+  maps.deliver(event);
+  expect(maps.stats).toEqual({ open: 1, loading: 1 });
+  await maps.flushAll(0, "begin");
+  maps.deliver(event);
+  await expect(cluster.run(() => map.ready())).rejects.toThrow("has left the cluster");
+  expect(troubles).toEqual([expect.stringContaining("keeps waiting")]);
+});
+
+test("after the loss of the last replica, ready() rejects only with complete", async () => {
+  const { cluster, b, map } = await loadingMap();
+  await cluster.kill(b);
+  await cluster.run(async () => {
+    await expect(map.ready({ complete: true })).rejects.toMatchObject({ code: "ERR_SEPARATED" });
+    await map.ready({ complete: false });
+  });
+});
+
+test("writes are refused from the last hand-over on, and new maps from the last snapshot on", async () => {
+  const started = startedMaps();
+  const cluster = new VirtualCluster({ seed: 1 });
+  const a = await cluster.launch({ name: "a" });
+  const maps = started[0] as Maps;
+  await cluster.run(async () => {
+    await maps.flushAll(100, "await");
+    await a.map("m").set("k", 1);
+    await maps.flushAll(100, "last");
+    await expect(a.map("m").set("k", 2)).rejects.toThrow("is stopping");
+    await maps.save();
+    await expect(a.map("late").ready()).rejects.toThrow("is stopping");
+  });
+});

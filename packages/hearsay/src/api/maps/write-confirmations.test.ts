@@ -66,3 +66,24 @@ test("closing a map fails its own writes, and a stopping node fails all writes",
     [0, new Error("stopped")],
   ]);
 });
+
+test("a strict write succeeds when all replicas confirm it, and does not time out later", async () => {
+  const { clock, commands, writes, write } = setUp();
+  const pending = write({ copies: "all", strict: true });
+  writes.kept({ ticket: 1, copies: 2 });
+  await clock.advance(60_000);
+  expect(await pending).toEqual([0, { copies: 2, unconfirmed: [] }]);
+  expect(commands).toMatchObject([{ mutation: { awaited: { isForAll: true } } }]);
+});
+
+test("each burst is sent once for each map that it has written", async () => {
+  const { clock, commands, write } = setUp();
+  for (const maps of ["mmmn", "o", "ppp"]) {
+    for (const map of maps) void write({}, map);
+    commands.length = 0;
+    await clock.advance();
+    expect(commands).toMatchObject(
+      Array.from(new Set(maps), (store) => ({ store, mutation: { type: "spread" } })),
+    );
+  }
+});

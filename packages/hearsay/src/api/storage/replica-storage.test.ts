@@ -71,3 +71,34 @@ test("closing ends the scan without a report or a timer", async () => {
   await storage.close();
   expect([await fire(), called.mock.calls, close.mock.calls]).toEqual([[], [], [[]]]);
 });
+
+test("a failed access blocks neither later accesses nor reads, and leaves no timer", async () => {
+  const { storage, fire } = storageOf({ read: async () => Uint8Array.of(1) });
+  const outcomes = await Promise.allSettled([
+    storage.inOrder("m", () => Promise.reject(new Error("EIO"))),
+    storage.inOrder("m", async () => "written"),
+    storage.read("m"),
+  ]);
+  expect(outcomes.map(({ status }) => status)).toEqual(["rejected", "fulfilled", "fulfilled"]);
+  expect(await fire()).toEqual([]);
+});
+
+test("a read behind a hanging write times out", async () => {
+  const { storage, fire } = storageOf({});
+  void storage.inOrder("m", () => new Promise(() => {}));
+  const read = storage.read("m").catch(String);
+  expect(await fire()).toEqual([10_000]);
+  expect(await read).toContain("not answered");
+});
+
+test("a retry does not run after its cancellation, or after the node has stopped", async () => {
+  const { storage, fire } = storageOf({});
+  const retry = vi.fn<() => void>();
+  storage.retryLater(retry)();
+  await fire();
+  storage.retryLater(retry);
+  storage.stop();
+  storage.retryLater(retry);
+  expect([await fire(), retry.mock.calls]).toEqual([[], []]);
+  await expect(storage.inTime(new Promise(() => {}))).rejects.toThrow("has stopped");
+});
