@@ -178,7 +178,16 @@ export class FingerprintTree {
   sum(from: number, to: number): Sum {
     if (from <= 0 && to >= POSITIONS) return this.total;
     const sum = { count: 0, high: 0, low: 0 };
-    if (from < to) this.#gather(1, 0, POSITIONS, from, to, sum);
+    if (from >= to) return sum;
+    // Starts at the lowest node that contains the range. Most compared ranges are exactly that node.
+    const [first, last] = [Math.max(0, from), Math.min(POSITIONS, to) - 1];
+    const depth = Math.min(this.levels, Math.clz32(first ^ last));
+    const leaf = this.#leafOf(first);
+    const node = leaf >>> (this.levels - depth);
+    const width = POSITIONS / (1 << depth);
+    const branch = this.#branchOf(leaf);
+    if (branch < node && node < leaf) this.#refresh(branch);
+    this.#gather(node, (node - (1 << depth)) * width, width, from, to, sum);
     return { count: sum.count, high: sum.high >>> 0, low: sum.low >>> 0 };
   }
 
