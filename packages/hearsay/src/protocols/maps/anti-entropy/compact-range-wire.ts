@@ -103,8 +103,9 @@ function writeLists(writer: Writer, lists: readonly RangeVersions[]): void {
     const { versions = NO_BYTES } = list;
     writeRange(writer, list);
     NUMBER.write(writer, versions.length / LISTED_VERSION_BYTES);
-    for (let at = 0; at < versions.length; at++) {
-      if (at % LISTED_VERSION_BYTES >= OMITTED_BYTES) writer.uint8(versions[at] as number);
+    for (let at = 0; at < versions.length; at += LISTED_VERSION_BYTES) {
+      for (let i = OMITTED_BYTES; i < LISTED_VERSION_BYTES; i++)
+        writer.uint8(versions[at + i] as number);
     }
   }
 }
@@ -116,8 +117,8 @@ function readLists(reader: Reader): RangeVersions[] {
     const count = NUMBER.read(reader);
     reader.need(count * HASH_BYTES);
     const versions = new Uint8Array(count * LISTED_VERSION_BYTES);
-    for (let at = 0; at < versions.length; at++) {
-      if (at % LISTED_VERSION_BYTES >= OMITTED_BYTES) versions[at] = reader.uint8();
+    for (let at = 0; at < versions.length; at += LISTED_VERSION_BYTES) {
+      for (let i = OMITTED_BYTES; i < LISTED_VERSION_BYTES; i++) versions[at + i] = reader.uint8();
     }
     lists.push({ from, last, versions });
   }

@@ -154,15 +154,20 @@ export class RangeAnswer<E> {
     const { tree } = this.#store;
     this.#scanned += this.sumOf(range).count;
     if (this.#scanned > SCANS * tree.size) return undefined;
-    const missing = new Map(versions);
-    const strike = (slot: number): void => {
-      missing.delete(versionKey(tree.highOf(slot), tree.lowOf(slot)));
+    const found = new Set<number>();
+    const visit = (slot: number): void => {
+      const key = versionKey(tree.highOf(slot), tree.lowOf(slot));
+      if (versions.has(key)) found.add(key);
     };
     // A newcomer lists the last few items that it got, in a range of all that is still to come.
-    for (let at = range.from; at <= range.last && missing.size > 0; at = tree.leafEnd(at)) {
-      tree.each(at, Math.min(range.last + 1, tree.leafEnd(at)), strike);
+    for (
+      let at = range.from;
+      at <= range.last && found.size < versions.size;
+      at = tree.leafEnd(at)
+    ) {
+      tree.each(at, Math.min(range.last + 1, tree.leafEnd(at)), visit);
     }
-    return [...missing.values()];
+    return [...versions.values()].filter(({ high, low }) => !found.has(versionKey(high, low)));
   }
 
   /**
