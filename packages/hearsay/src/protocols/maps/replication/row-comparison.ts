@@ -312,7 +312,7 @@ export class RowComparison implements Comparison {
     const asksContext = mayAsk && isFirst && (forgetting.wantsContext || search.isOn || isLoading);
     const [sender, wallMs] = [this.#self, wallOf(turn)];
     const earlyMs = Math.floor(forgetting.earlyMs);
-    const head = {
+    return codec.writeRowMessage({
       sender,
       wallMs,
       replica: map.replica,
@@ -325,8 +325,8 @@ export class RowComparison implements Comparison {
       total: folding?.totalName,
       canPipeline: true,
       pipeline,
-    };
-    return codec.writeRowMessage({ ...head, ranges });
+      ranges,
+    });
   }
 }
 

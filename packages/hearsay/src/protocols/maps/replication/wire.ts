@@ -11,6 +11,7 @@
 import {
   bool,
   int,
+  NO_BYTES,
   optional,
   Reader,
   record,
@@ -139,12 +140,12 @@ export class MapCodec<V> {
     );
   }
 
-  writeRowMessage({ ranges, ...head }: RowMessage): Uint8Array {
-    const [headBytes, rest] = [this.#head.sizeOf(head), ranges ?? new Uint8Array(0)];
-    const writer = new Writer(new Uint8Array(1 + headBytes + rest.length));
+  writeRowMessage(message: RowMessage): Uint8Array {
+    const { ranges = NO_BYTES } = message;
+    const writer = new Writer(new Uint8Array(1 + this.#head.sizeOf(message) + ranges.length));
     writer.uint8(ROW_TAG);
-    this.#head.write(writer, head);
-    writer.raw(rest);
+    this.#head.write(writer, message);
+    writer.raw(ranges);
     return writer.bytes;
   }
 
