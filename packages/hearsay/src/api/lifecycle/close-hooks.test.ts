@@ -77,3 +77,44 @@ test("an exit must wait for the program's hooks, and for the library's hooks tha
   add("busy", { hasWork: () => true, hasClients: () => true });
   expect(state()).toEqual(["busy", false, true]);
 });
+
+test.for([
+  ["", () => {}],
+  [7, () => {}],
+  ["name", "text"],
+])("a hook needs a name and a function: %#", ([name, end]) => {
+  expect(() => setUp().hooks.add(name as never, end as never)).toThrow(
+    expect.objectContaining({ code: "ERR_OPTION" }),
+  );
+});
+
+test("a hook that the program adds after one drain runs in the next drain", async () => {
+  const { log, hooks, add } = setUp();
+  await hooks.endProgramHooks();
+  add("later");
+  await hooks.endProgramHooks();
+  expect(log).toEqual(["later"]);
+});
+
+test("hooks run one at a time, also if the drain is repeated", async () => {
+  const { log, hooks, add } = setUp();
+  add("older");
+  hooks.add("stuck", () => new Promise(() => {}));
+  void hooks.endProgramHooks();
+  await hooks.endProgramHooks();
+  await new Promise((resolve) => setImmediate(resolve));
+  expect([log, hooks.unfinished]).toEqual([[], "stuck"]);
+});
+
+test("servers close before the first of several adapters, which are not drained without a drain", async () => {
+  const { log, add, close } = setUp();
+  for (const name of ["a", "b"]) add(name, { isAdapter: true, drain: () => log.push("drain") });
+  await close(async () => void log.push("servers"));
+  expect(log).toEqual(["servers", "b", "a"]);
+});
+
+test("a library hook that declares neither work nor clients delays no exit", () => {
+  const { hooks, add } = setUp();
+  add("plain", {});
+  expect([hooks.unfinished, hooks.hasClients]).toEqual([undefined, false]);
+});

@@ -85,3 +85,74 @@ test("a message that is sent during a flush needs another flush", async () => {
   await clock.advance(1000);
   expect(drain.unfinished).toBeUndefined();
 });
+
+test.for<[string, boolean, (scene: ReturnType<typeof setUp>) => unknown]>([
+  ["another member stays", true, () => {}],
+  ["the other member drains", false, ({ groups }) => groups.draining.add("b")],
+  [
+    "the other member is dead",
+    false,
+    ({ running }) => (running.membership.members = () => [{ name: "b", state: "dead" }]),
+  ],
+  [
+    "an old member ignores drains",
+    false,
+    ({ groups }) => (groups.draining.withoutKeys = () => new Set()),
+  ],
+  ["the node is not ready", false, ({ readiness }) => Object.assign(readiness, { by: undefined })],
+])("keys are handed over if %s: %s", async ([, isDone, change]) => {
+  const scene = setUp({ requests: { handlers: { running: () => [], hasServedKeys: true } } });
+  change(scene);
+  scene.drain.start();
+  await scene.clock.advance(10);
+  expect(scene.drain.unfinished).toBe(isDone ? undefined : "handing over its keys");
+});
+
+test("idle handlers that have served no keys delay no exit", () => {
+  const handlers = { running: () => [], hasServedKeys: false };
+  expect(setUp({ requests: { handlers } }).drain.unfinished).toBeUndefined();
+});
+
+test.for([
+  ["first", undefined],
+  [undefined, "sending its messages"],
+])(
+  "a node without peers has unsent messages only while it searches for its cluster: %s",
+  ([by, expected]) => {
+    const { drain, channels, running } = setUp({
+      readiness: { by },
+      groups: { isNeeded: (isAlone: boolean) => !isAlone },
+    });
+    running.membership.livingPeers = () => [];
+    channels.stats.sent++;
+    expect(drain.unfinished).toBe(expected);
+  },
+);
+
+test("a node with peers asks whether they need its votes", () => {
+  const { drain } = setUp({ groups: { isNeeded: (isAlone: boolean) => !isAlone } });
+  expect(drain.unfinished).toBe("handing over its votes");
+});
+
+test.for(["topics", "channels"] as const)(
+  "a slow flush of %s is awaited, and not repeated",
+  async (slow) => {
+    const topics = { publications: { count: 1 }, handOn: async () => {} };
+    const { clock, drain, channels } = setUp({ topics });
+    const handOn = vi.fn<() => Promise<void>>(() => new Promise((end) => clock.after(1000, end)));
+    Object.assign({ topics, channels }[slow], { handOn });
+    drain.start();
+    await clock.advance(999);
+    expect(drain.unfinished).toBe("sending its messages");
+    await clock.advance(1000);
+    expect([drain.unfinished, handOn.mock.calls.length]).toEqual([undefined, 1]);
+  },
+);
+
+test("maps are flushed at once, and the withdrawal begins with the announcement", async () => {
+  const { clock, drain, maps, withdraw } = setUp();
+  drain.start();
+  expect(maps.drain).toHaveBeenCalledOnce();
+  await clock.advance(10);
+  expect(withdraw).toHaveBeenCalledOnce();
+});

@@ -24,6 +24,7 @@ class Transcript implements Clock {
   readonly #timers = new Set<{ at: number; callback: () => void }>();
   readonly #calls = new Map<number, string[]>();
   #now = 0;
+  isEnded = false;
 
   readonly now = (): Instant => this.#now as Instant;
   readonly epochSeconds = (): number => 0;
@@ -121,7 +122,10 @@ function stubSubsystems(calls: ReturnType<typeof stubCalls>, hasLease: boolean) 
   return { ...all, need: (name: keyof typeof all) => all[name] };
 }
 
-function play(scene: Scene, act: (shutdown: Shutdown) => Promise<unknown>): Promise<string> {
+function play(
+  scene: Scene,
+  act: (shutdown: Shutdown, clock: Transcript) => Promise<unknown>,
+): Promise<string> {
   const { hasLease = true, isJoining = false, isStarted = true, memberCount = 3 } = scene;
   const clock = new Transcript();
   const calls = stubCalls(clock, scene);
@@ -148,7 +152,7 @@ function play(scene: Scene, act: (shutdown: Shutdown) => Promise<unknown>): Prom
   const shutdown = new Shutdown(node as never, clock);
   for (const name of ["older hook", "newer hook"]) shutdown.hooks.add(name, () => call(name));
   calls.startHandler("first handler");
-  act(shutdown).then(
+  act(shutdown, clock).then(
     (outcome) => note(`resolves with ${String(outcome)}`),
     (error: Error) => note(`rejects with ${error.message}`),
   );
@@ -212,4 +216,54 @@ test("calls during close share its run", async () => {
 test("a node that has not started runs its hooks, and flushes nothing", async () => {
   const transcript = await play({ takesMs, isStarted: false }, (shutdown) => shutdown.close(8000));
   expect(transcript).toContain("10: older hook\n20: halt, close sockets\n");
+});
+
+test("a hook that calls close again starts no second run", async () => {
+  const transcript = await play({ takesMs }, (shutdown) => {
+    shutdown.hooks.add("closer", () => void shutdown.close(8000));
+    return shutdown.close(8000);
+  });
+  expect(transcript.match(/close sockets/gu)).toHaveLength(1);
+});
+
+test("stop rejects a leave that is still waiting", async () => {
+  const transcript = await play(slow(/successor/u, Infinity), (shutdown) =>
+    Promise.all([shutdown.leave(), shutdown.stop()]),
+  );
+  expect(transcript).toContain("rejects with the node was stopped");
+});
+
+test("a leave that close overtakes resolves with the outcome of close", async () => {
+  let jobs = 0;
+  const scene = { takesMs: (call: string) => (call === "job" && jobs++ === 0 ? Infinity : 10) };
+  const transcript = await play(scene, (shutdown) =>
+    Promise.all([shutdown.leave(), shutdown.close(8000)]),
+  );
+  expect(transcript).toContain("resolves with true,");
+});
+
+test("a node finishes although its sockets fail to close", async () => {
+  const transcript = await play({ takesMs, fails: "close sockets" }, (shutdown) => shutdown.stop());
+  expect(transcript).toContain("finish, rejects with close sockets failed");
+});
+
+test("a killed process only closes its sockets, and ignores their failure", async () => {
+  const transcript = await play({ takesMs, fails: "close sockets" }, (shutdown, clock) => {
+    clock.isEnded = true;
+    return shutdown.stop();
+  });
+  expect(transcript).toBe(
+    "0: first handler, halt, close sockets\n10: finish, resolves with undefined\n",
+  );
+});
+
+test("a kill ends the waits of a close", async () => {
+  const transcript = await play(slow(/job/u, Infinity), (shutdown, clock) => {
+    clock.wake(100, () => {
+      clock.isEnded = true;
+      void shutdown.stop();
+    });
+    return shutdown.close(8000);
+  });
+  expect(transcript).toContain("100: halt, close sockets\n110: finish, resolves");
 });
