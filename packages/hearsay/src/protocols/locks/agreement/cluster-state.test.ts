@@ -10,6 +10,7 @@ import {
 import type { Instant, Tenant } from "../../../core/kernel/index.ts";
 import { Messaging } from "../../messages/messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
+import { LedRing } from "./test/led-ring.ts";
 
 test("agreement names a member and a sender whose rows are freed, and no other peer", () => {
   const peers = new PeerTable();
@@ -96,4 +97,54 @@ test("a node composed with messaging alone is neither an old member nor a partic
 test("a node with a directory spends no metadata on its version", () => {
   const wire = { messages: [], capabilities: [HAS_DIRECTORY] };
   expect(tagOf({ name: "directory", wire, deadline: NEVER, handle() {} })).toBe("mA");
+});
+
+test.for([
+  ["dead", true, false, ["b"]],
+  ["left", true, true, []],
+  ["moved", false, false, []],
+] as const)(
+  "a member reported as %s is gone: %s, and has certainly stopped: %s",
+  ([reason, ...expected]) => {
+    const step = new LedRing();
+    const { cluster } = step;
+    step.down("b", reason);
+    expect([cluster.isGone("b"), cluster.hasEnded("b"), cluster.failedSince(0)]).toEqual(expected);
+    expect(cluster.failedSince(1)).toEqual([]);
+  },
+);
+
+test.for([
+  [100, true],
+  [600_000, false],
+] as const)(
+  "forceLeave of a live member takes effect at its death after %i ms: %s",
+  ([ms, isDismissed]) => {
+    const step = new LedRing();
+    step.cluster.dismiss("b", step.now);
+    expect(step.cluster.isDismissed("b")).toBe(false);
+    step.at(ms).down("b");
+    expect(step.cluster.isDismissed("b")).toBe(isDismissed);
+  },
+);
+
+test("a member that joins again is neither gone nor removed", () => {
+  const step = new LedRing();
+  step.cluster.refused("b");
+  step.cluster.dismiss("b", step.now);
+  step.exit("b");
+  step.down("b");
+  step.register("b");
+  expect(step.cluster.isGone("b")).toBe(false);
+  step.down("b");
+  expect(step.cluster.isDismissed("b")).toBe(false);
+});
+
+test("an exit counts once, and an unnamed process never counts as exited", () => {
+  const { cluster, now } = new LedRing();
+  expect(["p", "p", ""].map((id) => cluster.onExit(id, undefined, now))).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

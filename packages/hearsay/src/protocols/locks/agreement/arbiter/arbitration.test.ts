@@ -1,8 +1,12 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { LedRing } from "../test/led-ring.ts";
+import { campaignNow, onStatus } from "../consensus/candidate.ts";
+import { countRound } from "../grants/leases.ts";
+import { ticksOf } from "../grants/tick-memory.ts";
 import type { LeaderRecord } from "../ring-state.ts";
-import { consultArbiter } from "./arbiter-calls.ts";
+import { LedRing } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import { consultArbiter, readLeaderRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
 import {
   areTicksRecorded,
   keepLeaderRecord,
@@ -165,4 +169,105 @@ test("a full record has the newest ticks, and covers no period", () => {
   for (let i = 0; i < 100; i++) step.grant("b", `tick:${i}`.padEnd(500));
   const { memoryMs, ticks } = recordTicks(step, 3);
   expect([memoryMs, ticks?.[1000]?.[0]?.trim()]).toEqual([undefined, "99"]);
+});
+
+test.for([
+  "",
+  "null",
+  "{}",
+  JSON.stringify({ ...OWN, seats: 1 }),
+  JSON.stringify({ ...OWN, ceiling: "1" }),
+])("a malformed record counts as held by an unknown leader: %s", (value) => {
+  expect(readLeaderRecord(value)).toEqual(UNKNOWN_LEADER);
+});
+
+test("one call is in flight at a time, and the answer to an earlier call is ignored", () => {
+  const step = candidate();
+  consultArbiter(step);
+  onArbiterAnswer(step, {
+    type: "arbitrated",
+    ring: "r",
+    id: 0,
+    record: undefined,
+    hasFailed: false,
+  });
+  consultArbiter(step);
+  expect(step.events).toHaveLength(1);
+});
+
+test("a lost swap elects no leader", () => {
+  const step = candidate();
+  expect(read(step, undefined)).toBeDefined();
+  answer(step, undefined);
+  expect(step.ring.role.type).toBe("leaderless");
+});
+
+test("after a failed swap, the leader pauses, and then reads", () => {
+  const step = leader();
+  step.lead.round = 2;
+  keepLeaderRecord(step, step.lead);
+  answer(step, undefined, true);
+  keepLeaderRecord(step.at(349), step.lead);
+  expect(step.ring.arbitration.call).toBeUndefined();
+  keepLeaderRecord(step.at(350), step.lead);
+  expect(step.ring.arbitration.call?.isSwap).toBe(false);
+});
+
+test.for<RingCase>([
+  ["a transfer", campaignNow],
+  ["the leader's exit", (step) => step.exit("b")],
+])("after %s, only a listed voter takes over at once", ([, arrange]) => {
+  for (const seats of [[1, 2], [2]]) {
+    const step = candidate();
+    step.ring.term = OF_B.term;
+    arrange(step);
+    expect(read(step, { ...OF_B, seats }) !== undefined).toBe(seats.includes(1));
+  }
+});
+
+test("a node that has found a leader does not take over", () => {
+  expect(read(candidate().following("b"), undefined)).toBeUndefined();
+});
+
+test.for([
+  [0, 12_000],
+  [1, 7000],
+] as const)(
+  "a successor waits by its leader's slower timing: after round %i, leases end at %i ms",
+  ([round, endsAt]) => {
+    const step = candidate();
+    Object.assign(step.ring, {
+      graceMs: 12_000,
+      leasesEndAt: 7000,
+      lastHeartbeat: { term: 4, round },
+    });
+    for (const ms of [0, 2999]) expect(read(step.at(ms), OF_B)).toBeUndefined();
+    answer(step, read(step.at(3000), OF_B));
+    expect(step.ring.role.lead?.inheritedEndAt).toBe(endsAt);
+  },
+);
+
+test.for([false, true])(
+  "a newcomer inherits a record's ticks, unless a member with a ledger can go first: %s",
+  (hasRival) => {
+    const step = candidate().withoutLedger();
+    const record = { ...OF_B, seats: [2], memory: { ticks: { 1000: ["x"] } } };
+    read(step, record);
+    if (hasRival) onStatus(step, "b", step.status("b"));
+    answer(step, read(step.at(6000), record));
+    expect(ticksOf(step.ring.ledger)).toMatchObject(hasRival ? [] : [{ key: "tick:x" }]);
+  },
+);
+
+test("the answers of followers grant no lease without a swap", () => {
+  const step = leader();
+  for (const name of "abc") step.follower(name).round = 2;
+  countRound(step, step.lead, 2);
+  expect(step.lead.leasedRound).toBe(1);
+});
+
+test("each swap reserves tokens above the last token", () => {
+  const step = leader();
+  step.ledger.lastToken = OWN.ceiling;
+  expect(read(step, OWN)?.ceiling).toBeGreaterThan(OWN.ceiling);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { applyChange, emptyLedger, setRecord, snapshotOf } from "./ledger.ts";
 import { exceeds } from "../limits.ts";
+import { LedRing } from "../test/led-ring.ts";
+import { applyChange, emptyLedger, isAhead, NO_POSITION, setRecord, snapshotOf } from "./ledger.ts";
 
 test("a ledger and its copy count the bytes of the records that they have now", () => {
   const ledger = emptyLedger();
@@ -10,4 +11,32 @@ test("a ledger and its copy count the bytes of the records that they have now", 
   for (const one of [ledger, applyChange(emptyLedger(), snapshotOf(ledger))]) {
     expect([exceeds(one, 2, 107), exceeds(one, 2, 106)]).toEqual([false, true]);
   }
+});
+
+test("ledgers rank by the older history, then the later term, then the later version", () => {
+  const ranked = (
+    [
+      [0, 0, 0],
+      [6, 9, 9],
+      [5, 1, 8],
+      [5, 2, 1],
+      [5, 2, 2],
+    ] as const
+  ).map(([historyId, term, version]) => ({ historyId, term, version, id: 1 }));
+  for (const [i, one] of ranked.entries())
+    expect(ranked.filter((other) => isAhead(one, other))).toEqual(ranked.slice(0, i));
+});
+
+test("a change keeps the epoch and the origin unless it has its own", () => {
+  const step = new LedRing();
+  const kept = {
+    epoch: { id: 1, adopts: "all" },
+    origin: { position: NO_POSITION, term: 1 },
+  } as const;
+  applyChange(step.ledger, step.change(kept));
+  expect(applyChange(step.ledger, step.change({ lastToken: 101, elders: ["e"] }))).toMatchObject({
+    ...kept,
+    lastToken: 101,
+    elders: ["e"],
+  });
 });

@@ -2,7 +2,16 @@ import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { expireLease, noteHeartbeat, renewOwnLease } from "./follower-leases.ts";
-import { countRound, hasQuorum, leaseEndOf, sendHeartbeats } from "./leases.ts";
+import {
+  countRound,
+  hasQuorum,
+  isAnswering,
+  leaseEndOf,
+  meetsFixedQuorum,
+  scheduleExtraRound,
+  sendHeartbeats,
+} from "./leases.ts";
+import { addClaim } from "./own-claims.ts";
 
 const HEARTBEAT = {
   type: "beat",
@@ -82,4 +91,36 @@ test("a voter bounds the leases of others by the slowest leader's timing", () =>
   noteHeartbeat(step, { ...HEARTBEAT, graceMs: 9000 });
   noteHeartbeat(step.at(100), HEARTBEAT);
   expect(step.ring.leasesEndAt).toBe(9100);
+});
+
+test("a granted lock starts with the lease, and ends with the lease", () => {
+  const step = new LedRing();
+  step.ring.leaseUntil = undefined;
+  step.grant("a", "lock:x");
+  addClaim(step, step.claim("a", "lock:x"));
+  renewOwnLease(step.at(1000), HEARTBEAT);
+  expireLease(step.at(6000));
+  expect(step.events).toMatchObject([
+    { type: "claimGranted" },
+    { type: "ringChanged" },
+    { why: "leaseEnded" },
+    { type: "ringChanged" },
+  ]);
+});
+
+test("a follower is silent after four unanswered heartbeats, and extra rounds do not count", () => {
+  const step = new LedRing();
+  for (const ms of [0, 500, 1000, 1001, 1500]) {
+    expect(isAnswering(step.follower("b"))).toBe(true);
+    scheduleExtraRound(step.at(ms), step.lead, step.follower("b"));
+    sendHeartbeats(step, step.lead);
+  }
+  expect([isAnswering(step.follower("b")), step.lead.round]).toEqual([false, 5]);
+  expect(step.inquiries).toContain("b");
+});
+
+test("followers that are not eligible do not count towards a fixed quorum", () => {
+  const step = new LedRing(3);
+  step.configure("c", { isEligible: false });
+  expect(meetsFixedQuorum(step, step.lead, isAnswering)).toBe(false);
 });

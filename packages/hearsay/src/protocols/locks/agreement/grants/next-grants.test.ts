@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
+import { MAX_TICKS } from "../limits.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { indexLedger } from "./grant-index.ts";
 import { nextGrants } from "./next-grants.ts";
@@ -153,3 +154,29 @@ test.for(["answers a later round", "is silent for a heartbeat"])(
     ]);
   },
 );
+
+test("the first member with external work gets no grant before all members know of it", () => {
+  const step = new LedRing();
+  Object.assign(step.ledger.members[1]!, {
+    settledWeight: 0,
+    process: { id: "b", hasDisk: false, hasExternalWork: true },
+  });
+  step.claim("b", "lock:x");
+  step.follower("c").version = 0;
+  expect(changesOf(step)).toEqual({});
+  step.follower("c").version = 1;
+  expect(changesOf(step)).toHaveProperty("lock:x");
+});
+
+test("a ring that is full of ticks refuses further ticks, and still grants locks", () => {
+  const step = new LedRing();
+  for (let i = 1; i < MAX_TICKS; i++)
+    step.ledger.grants.set(`tick:${i}`, takenTick(`tick:${i}`, 1000));
+  ["tick:x", "tick:y", "lock:x"].forEach((key, i) =>
+    step.claim("b", key, { id: i + 1, failsIfFull: true }),
+  );
+  expect([Object.keys(changesOf(step)), step.sent()]).toMatchObject([
+    ["tick:x", "lock:x"],
+    [{ type: "refusal", id: 2 }],
+  ]);
+});

@@ -1,6 +1,9 @@
 import { expect, test } from "vitest";
+import { takeChange, takeCommit } from "../consensus/follower.ts";
+import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { addClaim, refuseClaim, releaseClaim, reviewClaims, sendSettings } from "./own-claims.ts";
+import { limitMemory } from "./tick-memory.ts";
 
 type Change = (step: LedRing) => unknown;
 
@@ -97,4 +100,55 @@ test("a closing node asks for its removal only after its work has ended", () => 
     { settings: { isEligible: false, isClosing: true } },
   ]);
   expect(step.ring.isRetired).toBe(true);
+});
+
+test.for([
+  ["lock:x", "held"],
+  ["tick:x", "full"],
+] as const)("a refused claim of %s ends as %s, and is forgotten", ([key, why]) => {
+  const step = claiming(key);
+  onRingMessage(step, "a", { type: "refusal", ring: "r", term: 1, id: 1 });
+  expect([review(step), step.ring.claims.size]).toEqual([[why], 0]);
+});
+
+test("a claim reaches the leader before the release of the claim that it replaces", () => {
+  const step = holding("lock:x");
+  addClaim(step, step.claim("a", "lock:x", { id: 2, replaces: 1 }), 30);
+  expect(step.sent()).toMatchObject([
+    { claim: { id: 2, replaces: 1, waitedMs: 30 } },
+    { type: "release", id: 1 },
+  ]);
+});
+
+test.for([
+  [1000, 0, "late"],
+  [50, 51, "uncovered"],
+] as const)(
+  "a tick that has waited %i ms and looks back %i ms is %s, and is not claimed",
+  ([waitedMs, lookbackMs, why]) => {
+    const step = new LedRing();
+    limitMemory(step, step.now);
+    onRingCommand(step.at(100), {
+      type: "claim",
+      ring: "r",
+      claim: step.claim("a", "tick:x"),
+      waitedMs,
+      lookbackMs,
+    });
+    expect([review(step), step.sent()]).toMatchObject([[why], [{ type: "release" }]]);
+  },
+);
+
+test("a node that has asked for its removal rejoins only after the removal is committed", () => {
+  const step = new LedRing();
+  for (const isEligible of [false, true]) {
+    onRingCommand(step, { type: "wish", ring: "r", isEligible, weight: 1 });
+    takeCommit(step);
+    sendSettings(step);
+  }
+  expect(step.ring.told.isEligible).toBe(false);
+  takeChange(step, step.change({ removed: [11] }));
+  takeCommit(step);
+  sendSettings(step);
+  expect(step.ring.told.isEligible).toBe(true);
 });

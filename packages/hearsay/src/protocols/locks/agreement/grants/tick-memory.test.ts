@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
-import { LedRing } from "../test/led-ring.ts";
 import { NO_POSITION } from "../consensus/ledger.ts";
+import { announceTo } from "../consensus/status-messages.ts";
+import { advance } from "../ring-inputs.ts";
+import { LedRing } from "../test/led-ring.ts";
 import { addClaim } from "./own-claims.ts";
 import {
   adoptMemory,
@@ -8,6 +10,8 @@ import {
   inheritAnswers,
   inheritEnded,
   keepOwnTicks,
+  limitMemory,
+  mayPredateEnd,
   onHolderStatus,
   reportedFloor,
   reportedMemoryMs,
@@ -92,3 +96,34 @@ test.for([
     expect(step.ring.memory.since).toBe(since);
   },
 );
+
+test.for([
+  [499, 1, true],
+  [500, 1, false],
+  [0, 2, false],
+] as const)(
+  "%i ms after a ring's end, a memory of %i ms may predate the end: %s",
+  ([ms, memoryMs, expected]) => {
+    const step = new LedRing().withoutLedger();
+    inheritEnded(step, step.announcement({ isOver: true }));
+    expect(mayPredateEnd(step, step.at(ms).election({ b: { memoryMs } }))).toBe(expected);
+  },
+);
+
+test("an announced leader is a gap in a newcomer's memory", () => {
+  const step = new LedRing().withoutLedger();
+  step.cluster.onAnnouncement("b", step.announcement());
+  advance(step);
+  expect(reportedMemoryMs(step)).toBe(1);
+});
+
+test("a ring that ends claims a complete memory only towards members that get its ticks", () => {
+  const step = new LedRing();
+  step.grant("a", "tick:x");
+  limitMemory(step, step.now);
+  announceTo(step.at(100), ["b", "d"], true);
+  expect(step.sent()).toMatchObject([
+    { memoryMs: 100, ticks: [{ key: "tick:x" }] },
+    { memoryMs: 0, ticks: [] },
+  ]);
+});

@@ -5,18 +5,31 @@
  * @module
  */
 import { Deadlines, NEVER, Sfc32 } from "../../../../core/kernel/index.ts";
-import type { Instant, NodeSignal, Peers, Rng } from "../../../../core/kernel/index.ts";
+import type {
+  InstanceListing,
+  Instant,
+  NodeSignal,
+  Peers,
+  Rng,
+} from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
 import { emptyLedger } from "../consensus/ledger.ts";
-import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
+import type { Grant, Ledger, LedgerChange, ViewMember } from "../consensus/ledger.ts";
 import type { QuorumRule } from "../consensus/quorums.ts";
 import type { RingEvent } from "../events.ts";
 import { ClaimTable } from "../grants/claim-table.ts";
 import { newRingState } from "../ring-state.ts";
-import type { Follower, LeaderState, QueuedClaim, RingState, RingStep } from "../ring-state.ts";
+import type {
+  Election,
+  Follower,
+  LeaderState,
+  QueuedClaim,
+  RingState,
+  RingStep,
+} from "../ring-state.ts";
 import { timingOf } from "../timing.ts";
 import type { AgreementTiming } from "../timing.ts";
-import type { RingStatus } from "../wire.ts";
+import type { RingAnnouncement, RingStatus } from "../wire.ts";
 
 type Writable<T> = { -readonly [Key in keyof T]: T[Key] };
 
@@ -24,6 +37,14 @@ const START = 0 as Instant;
 const PEERS = { has: () => true, understands: () => true, addressOf: String } as unknown as Peers;
 const SETTINGS = { isEligible: true, weight: 1, isClosing: false };
 const idOf = (name: string): number => " abcdef".indexOf(name);
+
+/** A row of a test table: a condition, and how to establish it. */
+export type RingCase = [condition: string, arrange: (step: LedRing) => unknown];
+
+export const SAMPLE_RECORD: { key: string; value: Uint8Array } = {
+  key: "k",
+  value: Uint8Array.of(1),
+};
 
 export class LedRing implements RingStep {
   readonly self = "a";
@@ -34,6 +55,8 @@ export class LedRing implements RingStep {
   readonly ledger: Ledger = emptyLedger();
   readonly ring: Writable<RingState>;
   readonly events: RingEvent[] = [];
+  /** The processes for whose exit the node has requested evidence. */
+  readonly inquiries: string[] = [];
   now: Instant = START;
 
   constructor(rule: QuorumRule = "majority", names = "abc") {
@@ -66,7 +89,9 @@ export class LedRing implements RingStep {
 
   readonly notify = (event: RingEvent): void => void this.events.push(event);
   relink(): void {}
-  inquire(): void {}
+  inquire(_name: string, process: string): void {
+    this.inquiries.push(process);
+  }
   spreadNotice(): void {}
 
   at(ms: number): this {
@@ -165,6 +190,128 @@ export class LedRing implements RingStep {
       processes: [],
       ...more,
     };
+  }
+
+  following(leader: string): this {
+    this.ring.role = { type: "follower", leader };
+    return this;
+  }
+
+  leaderless(): this {
+    this.ring.role = { type: "leaderless" };
+    return this;
+  }
+
+  /** Makes `a` a node that has just opened the ring. */
+  withoutLedger(): this {
+    Object.assign(this.ring, {
+      ledger: undefined,
+      committed: undefined,
+      isCommitted: false,
+      leaseUntil: undefined,
+    });
+    return this.leaderless();
+  }
+
+  /** The failure detector reports a member as dead or left. */
+  down(name: string, reason = "dead"): void {
+    this.cluster.handle(
+      { type: "peerDown", peer: idOf(name), reason } as NodeSignal,
+      name,
+      this.now,
+    );
+  }
+
+  exit(name: string): void {
+    this.cluster.onExit(name, name, this.now);
+  }
+
+  /** Discovery lists this node and these members, whose addresses are their voter ids. */
+  list(names: string, more: Partial<InstanceListing> = {}): boolean {
+    const addresses = Array.from(names, (name) => this.cluster.addressOf(name)!);
+    return this.cluster.instances.update({
+      askedAt: this.now,
+      asOf: this.now,
+      hasSelf: true,
+      addresses,
+      refusing: [],
+      overdue: [],
+      ...more,
+    });
+  }
+
+  /** A complete election in the current term, with the votes of these members. */
+  election(votes: Record<string, Partial<RingStatus>>): Election {
+    const { term } = this.ring;
+    const answers = new Map(
+      Object.entries(votes).map(([name, more]) => [
+        name,
+        this.status(name, { isVote: true, term, ...more }),
+      ]),
+    );
+    return {
+      term,
+      isWide: true,
+      isUnrivaled: false,
+      startedAt: this.now,
+      asked: new Set(answers.keys()),
+      pending: new Set(),
+      answers,
+    };
+  }
+
+  /** The announcement of the leader of term 2. */
+  announcement(more: Partial<RingAnnouncement> = {}): RingAnnouncement {
+    return {
+      type: "announce",
+      ring: "r",
+      term: 2,
+      rule: String(this.ring.rule),
+      historyId: 5,
+      isOver: false,
+      lastToken: 100,
+      memoryMs: 0,
+      ticks: [],
+      witnesses: [],
+      processes: [],
+      wantsVoters: false,
+      ...more,
+    };
+  }
+
+  /** The change from version 1 to version 2. */
+  change(more: Partial<LedgerChange> = {}): LedgerChange {
+    return {
+      position: { historyId: 5, term: 1, version: 2, id: 2 },
+      baseId: 1,
+      prior: undefined,
+      members: [],
+      removed: [],
+      grants: [],
+      released: [],
+      records: [],
+      lastToken: 100,
+      elders: [],
+      ...more,
+    };
+  }
+
+  /** Makes `a` the holder of a lock. */
+  hold(key: string): void {
+    this.grant("a", key);
+    this.ring.claims.put({ ...this.claim("a", key), lookbackMs: 0, phase: "held", token: 100 });
+  }
+
+  eventsOf(type: RingEvent["type"]): RingEvent[] {
+    return this.events.filter((event) => event.type === type);
+  }
+
+  /** Takes all messages since the last call, and returns those for one member. */
+  sentTo(name: string): object[] {
+    return this.ring.outbox
+      .splice(0)
+      .filter(({ to }) => to === name)
+      .map(({ message }) => message);
   }
 
   /** Takes the messages since the last call. */

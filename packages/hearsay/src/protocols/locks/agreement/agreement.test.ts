@@ -1,0 +1,337 @@
+import { expect, test } from "vitest";
+import { NEVER, Sfc32 } from "../../../core/kernel/index.ts";
+import type {
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  SessionInput,
+} from "../../../core/kernel/index.ts";
+import { AgreementProtocol } from "./agreement.ts";
+import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./consensus/ledger.ts";
+import { voterFileOf } from "./consensus/voter-state.ts";
+import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
+import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
+import type { AgreementMessage, RingAnnouncement } from "./wire.ts";
+
+type Handle = Parameters<AgreementProtocol["handle"]>;
+
+const RING = `${MAP_RING_PREFIX}map`;
+const [B, C] = [2, 3] as [PeerId, PeerId];
+const PEERS = {
+  has: () => true,
+  understands: () => true,
+  addressOf: String,
+  nameOf: (peer: PeerId) => " abc"[peer],
+} as unknown as Peers;
+const POSITION = new LedRing().ledger.position;
+
+/** The protocol of node a, with the members b and c. It is past its start, and its clock does not move. */
+class Harness {
+  readonly protocol = new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 });
+  readonly events: AgreementEvent[] = [];
+  readonly links = new Map<PeerId, boolean>();
+  readonly #sent: AgreementMessage[] = [];
+  readonly #context = [
+    20_000 as Instant,
+    new Sfc32(1),
+    {
+      post: (peer: PeerId, message: AgreementMessage) => peer === B && this.#sent.push(message),
+      notify: (event: AgreementEvent) => this.events.push(event),
+      expect: (peer: PeerId, isNeeded: boolean) => this.links.set(peer, isNeeded),
+      signal() {},
+      drop() {},
+    } as unknown as Handle[3],
+  ] as const;
+
+  constructor() {
+    for (const peer of [B, C]) this.signal({ type: "peerUp", peer });
+  }
+
+  /** Returns the messages that the input makes the node send to b. */
+  handle(input: object): AgreementMessage[] {
+    this.protocol.handle(input as Handle[0], ...this.#context);
+    return this.#sent.splice(0);
+  }
+
+  signal(signal: Partial<NodeSignal>) {
+    return this.handle({ type: "signal", signal });
+  }
+
+  command(command: AgreementCommand) {
+    return this.handle({ type: "command", command });
+  }
+
+  receive(message: AgreementMessage, peer = B) {
+    return this.handle({ type: "message", peer, message, isPosted: true });
+  }
+
+  endSession(reason: string) {
+    this.protocol.handleSession(
+      { type: "sessionDown", peer: B, reason } as SessionInput,
+      ...this.#context,
+    );
+    return this.#sent.splice(0);
+  }
+
+  open(more: Partial<OpenRingCommand> = {}) {
+    return this.command({
+      type: "open",
+      ring: RING,
+      rule: "majority",
+      isEligible: true,
+      weight: 1,
+      wallMs: 0,
+      isDormant: false,
+      hasDisk: true,
+      saved: undefined,
+      ...more,
+    });
+  }
+
+  ask(position = NO_POSITION, term = 0) {
+    return this.receive({
+      type: "canvass",
+      ring: RING,
+      rule: "majority",
+      attempt: 1,
+      term,
+      position,
+    });
+  }
+
+  announce(more: Partial<RingAnnouncement> = {}) {
+    return this.receive(new LedRing().announcement({ ring: RING, ...more }));
+  }
+
+  eventsOf<Type extends AgreementEvent["type"]>(type: Type) {
+    return this.events.filter(
+      (event): event is AgreementEvent & { type: Type } => event.type === type,
+    );
+  }
+}
+
+/** The vote file of a, with one record and these voters. */
+function fileOf(names: string): Uint8Array {
+  const { ring, ledger } = new LedRing("majority", names);
+  for (const { process } of ledger.members) Object.assign(process!, { hasDisk: true });
+  setRecord(ledger, SAMPLE_RECORD);
+  return voterFileOf({ ...ring, name: RING });
+}
+
+function storing(names: string): Harness {
+  const node = new Harness();
+  node.command({ type: "stored", ring: RING, bytes: fileOf(names) });
+  return node;
+}
+
+function restarted(): Harness {
+  const node = storing("abc");
+  node.open({ saved: fileOf("abc") });
+  return node;
+}
+
+test("a node outside a ring names the ring's leader and voters until the ring ends", () => {
+  const node = new Harness();
+  node.announce({ witnesses: ["b", "c"], processes: ["pb", "pc"] });
+  node.signal({ type: "peerDown", peer: B, reason: "left" });
+  expect(node.ask()).toMatchObject([
+    {
+      rule: "",
+      attempt: 1,
+      leaderName: "b",
+      witnesses: ["c"],
+      processes: ["pc"],
+      isStarting: false,
+    },
+  ]);
+  node.announce({ isOver: true });
+  expect(node.eventsOf("ringAsked")).toHaveLength(2);
+  expect(node.ask()).toMatchObject([{ leaderName: "", witnesses: [] }]);
+});
+
+test("a young process answers that it may still open the ring", () => {
+  const node = new Harness();
+  node.handle({ type: "start" });
+  expect(node.ask()).toMatchObject([{ isStarting: true }]);
+});
+
+test("a message outside a session is dropped", () => {
+  expect(
+    new Harness().handle({
+      type: "message",
+      peer: B,
+      message: { type: "dismiss", id: 1, name: "d" },
+    }),
+  ).toEqual([]);
+});
+
+test("no map is bootstrapped while the vote files are being read", () => {
+  const node = new Harness();
+  node.command({ type: "readingVotes", isReading: true });
+  expect([node.ask(), node.ask(POSITION)]).toMatchObject([[], [{ isStarting: true }]]);
+  node.command({ type: "readingVotes", isReading: false });
+  expect(node.ask()).toHaveLength(1);
+});
+
+test("the ledger of a crashed process makes candidates wait, until it is discarded", () => {
+  const node = storing("abc");
+  expect([node.ask(), node.ask(POSITION)]).toMatchObject([
+    [{ attempt: 0, crashed: { name: "a", position: POSITION } }],
+    [{ isStarting: true }],
+  ]);
+  node.command({ type: "discard", ring: RING });
+  expect(node.ask()).toMatchObject([{ attempt: 1, isStarting: false }]);
+});
+
+test("a node passes on the most advanced crashed ledger, until the ring has a leader", () => {
+  const node = new Harness();
+  node.open({ hasDisk: false });
+  for (const version of [1, 3, 2])
+    node.receive(
+      new LedRing().status("b", {
+        ring: RING,
+        attempt: 0,
+        crashed: { name: "b", rule: "majority", position: { ...POSITION, version } },
+      }),
+    );
+  expect(node.ask()).toMatchObject([{ crashed: { position: { version: 3 } } }]);
+  node.announce();
+  expect(node.ask()).toMatchObject([{ crashed: undefined }]);
+});
+
+test("a file that is read after its ring was opened is outdated", () => {
+  const node = restarted();
+  node.command({ type: "stored", ring: RING, bytes: fileOf("abc") });
+  expect(node.protocol.hasCrashedLedger(RING)).toBe(false);
+});
+
+test("a vote for an outdated candidate carries the stored records, unless the ring has been opened", () => {
+  const node = storing("bc");
+  node.command({ type: "lent", ring: RING });
+  expect(node.ask(NO_POSITION, 2)).toEqual([]);
+  const read = {
+    ...node.eventsOf("votesNeeded")[0]!,
+    type: "votesRead",
+    bytes: fileOf("bc"),
+  } as const;
+  expect(node.command(read)).toMatchObject([{ term: 1, copy: { records: [SAMPLE_RECORD] } }]);
+  node.open();
+  expect(node.command(read)).toEqual([]);
+});
+
+test("announced successors are reported for storage, and outlast the opening of an older file", () => {
+  const node = storing("bc");
+  const successors = { term: 2, names: ["d"] };
+  node.announce({ witnesses: ["d"], processes: [""] });
+  expect(node.eventsOf("ringContinued")).toMatchObject([{ successors }]);
+  node.open({ saved: fileOf("bc") });
+  expect(node.ask()).toMatchObject([{ copy: { successors } }]);
+});
+
+test("a node with a failing disk does not vote, and lets no candidate pass over its ledger", () => {
+  const node = restarted();
+  node.command({ type: "saveFailed", ring: RING });
+  expect([node.ask(), node.ask({ ...POSITION, term: 0 }), node.ask(POSITION, 2)]).toMatchObject([
+    [],
+    [],
+    [{ isVote: false, isStarting: true }],
+  ]);
+});
+
+test.for(["saved", "saveFailed"] as const)(
+  "a closing ring waits for its last write, and keeps its copy: %s",
+  (type) => {
+    const node = restarted();
+    node.ask(POSITION, 2);
+    node.command({ type: "close", ring: RING });
+    expect([node.eventsOf("ringLeft"), node.protocol.deadline]).toEqual([[], NEVER]);
+    expect(node.ask()).toMatchObject([{ copy: { position: POSITION } }]);
+    node.command({ type, ring: RING, count: 1 });
+    expect([node.eventsOf("ringLeft"), node.protocol.ring(RING)]).toMatchObject([
+      [{ wasAwake: true }],
+      undefined,
+    ]);
+    expect(node.ask()).toMatchObject([{ copy: { position: POSITION } }]);
+  },
+);
+
+test.for(["nothing", "a ledger", "a leader", "a candidate"])(
+  "a dormant ring wakes only if it is in use: it finds %s",
+  (sign) => {
+    const node = new Harness();
+    if (sign === "a leader") node.announce();
+    node.open({ isDormant: true, saved: sign === "a ledger" ? fileOf("abc") : undefined });
+    if (sign === "a candidate") node.ask();
+    expect(node.protocol.ring(RING)?.isDormant).toBe(sign === "nothing");
+  },
+);
+
+test("a ring that is opened with another policy starts again", () => {
+  const node = restarted();
+  expect(node.open({ rule: "all" })).toMatchObject([{ rule: "all", position: NO_POSITION }]);
+});
+
+test("a candidate asks a replaced process again", () => {
+  expect(restarted().endSession("replaced")).toMatchObject([{ type: "canvass" }]);
+});
+
+test("a follower keeps its link to the leader until the session ends", () => {
+  const node = restarted();
+  node.announce();
+  expect(node.links.get(B)).toBe(true);
+  node.endSession("refused");
+  expect([node.links.get(B), node.protocol.cluster.isGone("b")]).toEqual([false, true]);
+  node.ask();
+  expect(node.protocol.cluster.isGone("b")).toBe(false);
+});
+
+test.for<[string, (node: Harness) => unknown]>([
+  ["answers", (node) => node.receive({ type: "dismissed", id: 1, isKnown: false })],
+  ["dies", (node) => node.signal({ type: "peerDown", peer: B })],
+  ["loses its session", (node) => node.endSession("refused")],
+])("forceLeave of an unknown name completes once, when the last member %s", ([, act]) => {
+  const node = new Harness();
+  expect(node.command({ type: "dismiss", id: 1, name: "d" })).toMatchObject([{ name: "d" }]);
+  node.receive({ type: "dismissed", id: 1, isKnown: false }, C);
+  expect(node.events).toEqual([]);
+  act(node);
+  act(node);
+  expect(node.events).toEqual([{ type: "memberDismissed", id: 1, isKnown: false }]);
+});
+
+test.for([
+  ["c", true],
+  ["witness", true],
+  ["a", false],
+  ["d", false],
+] as const)(
+  "forceLeave of %s completes at once, because the name is another voter's: %s",
+  ([name, isKnown]) => {
+    const node = restarted();
+    node.announce({ witnesses: ["witness"] });
+    node.command({ type: "dismiss", id: 1, name });
+    expect(node.eventsOf("memberDismissed").length > 0).toBe(isKnown);
+    expect(node.receive({ type: "dismiss", id: 2, name })).toEqual([
+      { type: "dismissed", id: 2, isKnown },
+    ]);
+  },
+);
+
+test("a notice is echoed, invites a standby, and makes an open ring ask the leader", () => {
+  const node = new Harness();
+  const notice = {
+    ...new LedRing().announcement({ ring: RING, wantsVoters: true }),
+    leaderName: "b",
+    serial: 1,
+  };
+  expect(node.receive({ type: "notice", id: 1, reach: 0, notice })).toMatchObject([
+    { type: "noticed" },
+  ]);
+  expect(node.events).toMatchObject([{ type: "ringAsked" }, { type: "standbyWanted" }]);
+  node.open();
+  expect(node.receive({ type: "notice", id: 2, reach: 0, notice }).at(-1)).toMatchObject({
+    type: "canvass",
+    attempt: 0,
+  });
+});

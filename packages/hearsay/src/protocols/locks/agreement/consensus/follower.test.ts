@@ -1,0 +1,290 @@
+import { expect, test } from "vitest";
+import { makePromise } from "../grants/follower-leases.ts";
+import { keepTicks, takenTick } from "../grants/tick-memory.ts";
+import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
+import { enterTerm, markRecordsReported } from "./acceptor.ts";
+import { CHECKPOINTS_KEY } from "./checkpoints.ts";
+import { onAnnounce, onLeaderMessage, reportRecords } from "./follower.ts";
+import { setRecord, viewsOf } from "./ledger.ts";
+import type { LedgerChange } from "./ledger.ts";
+
+const HEAD = { ring: "r", term: 1 };
+const COMMIT = { ...HEAD, type: "commit", version: 2, isPriorOnly: false } as const;
+const BEAT = {
+  ...HEAD,
+  type: "beat",
+  round: 7,
+  stamp: 100,
+  version: 1,
+  leaseMs: 5000,
+  graceMs: 6000,
+} as const;
+const HOLDER = { run: 12, process: "b", graceMs: 1200 };
+
+function receive(step: LedRing, more: Partial<LedgerChange> = {}, completesQuorum = false): void {
+  onLeaderMessage(step, "b", {
+    ...HEAD,
+    type: "publish",
+    change: step.change(more),
+    completesQuorum,
+  });
+}
+
+test("a node stores a new leader's term, and registers with its claims, floors and ticks", () => {
+  const step = new LedRing().leaderless();
+  step.hold("lock:x");
+  const memory = { floor: 9, strangersFloor: 8, ticks: [takenTick("tick:x", 1000)] };
+  Object.assign(step.ring, memory);
+  onAnnounce(step.at(100), "b", step.announcement({ memoryMs: 40 }));
+  expect(step.ring).toMatchObject({
+    term: 2,
+    campaignAt: 1600,
+    memory: { since: 60 },
+    outbox: [{ count: 1 }],
+  });
+  expect(step.sentTo("b")).toMatchObject([
+    { type: "enrol", id: 1, stamp: 100, ...memory, claims: [{ token: 100, waitedMs: 100 }] },
+  ]);
+});
+
+test("a node that finds a leader waits for no other member", () => {
+  const step = new LedRing().leaderless();
+  Object.assign(step.ring, {
+    awaited: ["c"],
+    obstacle: { type: "noList" },
+    starting: ["c"],
+    unanswered: new Set("c"),
+  });
+  onAnnounce(step, "b", step.announcement());
+  expect(step.ring).toMatchObject({
+    awaited: undefined,
+    obstacle: undefined,
+    starting: [],
+    unanswered: new Set(),
+  });
+});
+
+test.for([1, 2])("only the leader of a later term ends a promise of term 1: term %i", (term) => {
+  const step = new LedRing().leaderless();
+  makePromise(step, HOLDER, 1);
+  onAnnounce(step, "b", step.announcement({ term }));
+  expect(step.ring.promise === undefined).toBe(term === 2);
+});
+
+test.for([
+  ["b", 1, "b"],
+  ["d", 1, "c"],
+  ["d", 2, "d"],
+  ["b", 0, "c"],
+] as const)(
+  "if %s announces term %i, a follower of c in term 1 follows %s",
+  ([from, term, leader]) => {
+    const step = new LedRing().following("c");
+    onAnnounce(step, from, step.announcement({ term }));
+    expect(step.ring.role.leader).toBe(leader);
+  },
+);
+
+test.for([
+  [4, 0, true],
+  [6, 5999, false],
+  [6, 6000, true],
+] as const)(
+  "history 5 yields to history %i after %i ms without a leader: %s",
+  ([historyId, ms, yields]) => {
+    const step = new LedRing().leaderless();
+    onAnnounce(step.at(ms), "b", step.announcement({ historyId }));
+    expect([step.ring.ledger === undefined, step.ring.role.leader === "b"]).toEqual([
+      yields,
+      yields,
+    ]);
+  },
+);
+
+test.for([{ term: 0 }, { historyId: 6 }])(
+  "a leader announces itself to a rival with %o",
+  (more) => {
+    const step = new LedRing();
+    onAnnounce(step, "b", step.announcement(more));
+    expect(step.sentTo("b")).toMatchObject([{ type: "announce", term: 1 }]);
+  },
+);
+
+test.for([
+  [{ term: 1 }, true],
+  [{ term: 0 }, false],
+  [{ historyId: 4 }, false],
+] as const)(
+  "the end of a ring with %o discards an outdated ledger, and reports the loss: %s",
+  ([more, ends]) => {
+    const step = new LedRing().leaderless();
+    setRecord(step.ledger, SAMPLE_RECORD);
+    onAnnounce(step, "b", step.announcement({ ...more, isOver: true }));
+    expect([step.ring.ledger === undefined, step.eventsOf("ringMemoryLost").length > 0]).toEqual([
+      ends,
+      ends,
+    ]);
+  },
+);
+
+test("a follower accepts a change after storing it, and reports its records once, after the commit", () => {
+  const step = new LedRing().following("b");
+  markRecordsReported(step.ring);
+  receive(step.at(100), { records: [SAMPLE_RECORD] });
+  reportRecords(step);
+  expect(step.ring).toMatchObject({
+    leasesEndAt: 6100,
+    outbox: [{ count: 1, message: { type: "accepted", version: 2 } }],
+  });
+  expect(step.events).toEqual([]);
+  onLeaderMessage(step, "b", COMMIT);
+  reportRecords(step);
+  expect(step.events).toMatchObject([
+    { type: "recordsChanged", records: [SAMPLE_RECORD], isWhole: false },
+  ]);
+});
+
+test("a snapshot replaces the ledger, and all records except the checkpoints are reported", () => {
+  const step = new LedRing().following("b");
+  markRecordsReported(step.ring);
+  setRecord(step.ledger, { ...SAMPLE_RECORD, key: "old" });
+  const { members } = step.ledger;
+  const prior = [...members, step.register("d")];
+  receive(step, {
+    baseId: 0,
+    members,
+    prior,
+    records: [SAMPLE_RECORD, { ...SAMPLE_RECORD, key: CHECKPOINTS_KEY }],
+  });
+  expect(step.ring.committed).toEqual(prior);
+  onLeaderMessage(step, "b", COMMIT);
+  expect(step.eventsOf("recordsChanged")).toMatchObject([
+    { records: [SAMPLE_RECORD], isWhole: true },
+  ]);
+});
+
+test("a follower that has missed a change registers again", () => {
+  const step = new LedRing().following("b");
+  receive(step, { baseId: 9 });
+  expect(step.sent()).toMatchObject([{ type: "enrol", id: 1 }]);
+});
+
+test("a follower ignores a change of another term", () => {
+  const step = new LedRing().following("b");
+  receive(step, { position: { historyId: 5, term: 2, version: 2, id: 2 } });
+  expect(step.sent()).toEqual([]);
+});
+
+test("the leader's snapshot replaces another side's ledger of the same version", () => {
+  const step = new LedRing("all");
+  receive(step.following("b"), { baseId: 0, position: { ...step.ledger.position, id: 9 } });
+  expect(step.ring.ledger?.position.id).toBe(9);
+});
+
+test("a follower that completes the quorum commits that change, and no later change", () => {
+  const step = new LedRing().following("b");
+  receive(step, {}, true);
+  expect(step.ring.isCommitted).toBe(true);
+  receive(step, { baseId: 2, position: { historyId: 5, term: 1, version: 3, id: 3 } });
+  receive(step, {}, true);
+  expect(step.ring.isCommitted).toBe(false);
+});
+
+test.for([
+  ["c", {}],
+  ["b", { version: 1 }],
+  ["b", { version: 3 }],
+  ["b", { term: 0 }],
+  ["b", { term: 2 }],
+  ["b", { isPriorOnly: true }],
+] as const)("a commit from %s with %o does not commit b's change", ([from, more]) => {
+  const step = new LedRing().following("b");
+  receive(step);
+  onLeaderMessage(step, from, { ...COMMIT, ...more });
+  expect(step.ring.isCommitted).toBe(false);
+});
+
+test("a follower with the ledger of an earlier term ignores commits and heartbeats", () => {
+  const step = new LedRing().following("b");
+  receive(step);
+  step.sent();
+  enterTerm(step.ring, 2);
+  for (const message of [COMMIT, BEAT]) onLeaderMessage(step, "b", { ...message, term: 2 });
+  expect([step.ring.isCommitted, step.sent()]).toEqual([false, []]);
+});
+
+test.for([false, true])(
+  "a commit ends joint consensus, also on disk: isPriorOnly %s",
+  (isPriorOnly) => {
+    const step = new LedRing().following("b");
+    receive(step, { removed: [13] });
+    expect([viewsOf(step.ledger).length, step.events]).toEqual([2, [{ type: "ringChanged" }]]);
+    onLeaderMessage(step, "b", { ...COMMIT, isPriorOnly });
+    expect([viewsOf(step.ledger).length, step.ring.disk.count]).toEqual([1, 2]);
+  },
+);
+
+test("a follower gives up a lock before the change that takes it is committed", () => {
+  const step = new LedRing().following("b");
+  step.hold("lock:x");
+  receive(step, { released: ["lock:x"] });
+  expect(step.eventsOf("claimEnded")).toMatchObject([{ why: "moved" }]);
+});
+
+test("a commit drops the inherited ticks that the ledger has", () => {
+  const step = new LedRing().following("b");
+  const ticks = [takenTick("tick:x", 1), takenTick("tick:y", 1)];
+  keepTicks(step, ticks);
+  receive(step, { grants: ticks.slice(1) }, true);
+  expect(step.ring.ticks).toMatchObject([{ key: "tick:x" }]);
+});
+
+test("a heartbeat renews the election timer, the lease and the promise", () => {
+  const step = new LedRing().following("b");
+  onLeaderMessage(step.at(200), "b", { ...BEAT, read: { stamp: 33, holder: HOLDER } });
+  expect(step.ring).toMatchObject({
+    campaignAt: 1700,
+    leaseUntil: 5100,
+    leasesEndAt: 6200,
+    promise: { endsAt: 1400 },
+  });
+  expect(step.sent()).toMatchObject([{ type: "accepted", round: 7, stamp: 200, readStamp: 33 }]);
+});
+
+test("an answer confirms no round of an earlier term", () => {
+  const step = new LedRing().following("b");
+  step.ring.lastHeartbeat = { term: 0, round: 9 };
+  receive(step);
+  expect(step.sent()).toMatchObject([{ round: 0 }]);
+});
+
+test.for([0, 1])(
+  "a node without a leader answers a heartbeat of term %i with its status",
+  (term) => {
+    const step = new LedRing().leaderless();
+    onLeaderMessage(step, "b", { ...BEAT, term });
+    expect(step.sent()).toMatchObject([{ type: "status", term: 1, leaderName: "" }]);
+  },
+);
+
+test.for([false, true])(
+  "after a farewell, a node registers again unless it is closing: %s",
+  (isClosing) => {
+    const step = new LedRing().following("b");
+    step.ring.told = { ...step.ring.told, isClosing };
+    onLeaderMessage(step, "b", { ...HEAD, type: "farewell" });
+    expect([step.ring.hasLeft, step.sent()]).toMatchObject([
+      isClosing,
+      isClosing ? [] : [{ type: "enrol" }],
+    ]);
+  },
+);
+
+test("a follower reports the last records of a ring that ends", () => {
+  const step = new LedRing().following("b");
+  receive(step, { removed: [11, 12, 13], records: [SAMPLE_RECORD] }, true);
+  expect([step.ring.ledger, step.eventsOf("recordsChanged")]).toMatchObject([
+    undefined,
+    [{ records: [SAMPLE_RECORD] }],
+  ]);
+});

@@ -1,0 +1,192 @@
+import { expect, test } from "vitest";
+import { areTicksRecorded } from "../arbiter/arbitration.ts";
+import { takenTick, ticksOf } from "../grants/tick-memory.ts";
+import type { ElectionResult } from "../recovery/recovery.ts";
+import { DRAWS_PER_MS } from "../ring-state.ts";
+import type { LeaderState } from "../ring-state.ts";
+import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import type { RingStatus } from "../wire.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import { publish, winElection, witnessesOf } from "./leadership.ts";
+import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "./ledger.ts";
+
+const LOST = { type: "recovered", loss: { cause: "restarted", names: ["b", "c"] } } as const;
+const EPOCH = { id: 7, adopts: "all" } as const;
+
+function win(
+  step: LedRing,
+  result: ElectionResult,
+  votes: Record<string, Partial<RingStatus>> = {},
+): LeaderState {
+  step.leaderless().at(100).ring.term = 2;
+  winElection(step, step.election({ a: {}, ...votes }), result);
+  return step.ring.role.lead!;
+}
+
+test("a new leader respects the longest lease that a voter reports, and its own token floor", () => {
+  const step = new LedRing();
+  step.ring.floor = 500;
+  expect(
+    win(
+      step,
+      { type: "elected" },
+      { b: { leasesMs: 900 }, c: { leasesMs: 300, position: NO_POSITION } },
+    ),
+  ).toMatchObject({ inheritedEndAt: 1000, grantsAt: 400, floor: 500 });
+});
+
+test("a new leader continues its predecessor's joint consensus and open ticks", () => {
+  const step = new LedRing();
+  const prior = step.ledger.members.slice(1);
+  step.ledger.prior = prior;
+  step.grant("b", "tick:x");
+  const lead = win(step, { type: "elected" });
+  expect(step.ring).toMatchObject({
+    isCommitted: false,
+    ledger: { prior, lastToken: 100, position: { term: 2, version: 2 } },
+  });
+  expect([areTicksRecorded(lead), [...lead.openGrants]]).toEqual([false, ["tick:x"]]);
+});
+
+test("a published tick waits for the arbiter's record", () => {
+  const step = new LedRing("arbiter");
+  publish(step, step.lead, step.change({ grants: [step.grant("b", "tick:x")] }));
+  expect(areTicksRecorded(step.lead)).toBe(false);
+});
+
+test("a new ring consists of its eligible supporters, sorted by name, and has their ticks", () => {
+  const step = new LedRing().withoutLedger();
+  win(
+    step,
+    { type: "bootstrapped", loss: undefined },
+    {
+      c: { ticks: [takenTick("tick:x", 1000)] },
+      b: {},
+      d: { settings: { ...step.ring.told, isEligible: false } },
+      e: { isVote: false },
+    },
+  );
+  expect(step.ring.ledger?.members).toMatchObject(
+    ["a", "b", "c"].map((name) => ({ name, settledWeight: 1 })),
+  );
+  expect(ticksOf(step.ring.ledger)).toMatchObject([{ key: "tick:x" }]);
+});
+
+test.for([
+  [0, "undecided"],
+  [9, "none"],
+] as const)(
+  "a ring bootstrapped with the former voter id %i adopts stored rows: %s",
+  ([id, adopts]) => {
+    const step = new LedRing().withoutLedger();
+    step.ring.formerVoterId = id;
+    win(step, { type: "bootstrapped", loss: undefined });
+    expect(step.ring.ledger?.epoch?.adopts).toBe(adopts);
+  },
+);
+
+test("after a recovery, absent members lose their votes, and keep their keys until all leases have ended", () => {
+  const step = new LedRing();
+  expect(win(step, LOST, { b: { voterId: 9 }, d: {} }).inheritedEndAt).toBe(6100);
+  expect(step.ring.ledger?.members).toMatchObject([
+    { isVoter: true },
+    { voterId: 9 },
+    { isVoter: false },
+    { name: "d", settledWeight: 0 },
+  ]);
+});
+
+test("a loss of commits is reported, and renews the epoch, the tokens and the tick memory", () => {
+  const step = new LedRing();
+  step.ledger.epoch = EPOCH;
+  step.grant("b", "lock:x");
+  expect(win(step, LOST).grantsAt).toBe(100);
+  expect(step.eventsOf("ringMemoryLost")).toMatchObject([LOST.loss]);
+  expect(step.ring).toMatchObject({
+    memory: { since: 100 },
+    ledger: { epoch: { adopts: "none", mergedIn: 0 } },
+  });
+  expect(step.ring.ledger?.grants.get("lock:x")?.token).toBeGreaterThan(100 * DRAWS_PER_MS);
+});
+
+test("a recovery without a loss keeps the epoch, and moves tokens to the clock", () => {
+  const step = new LedRing();
+  step.ledger.epoch = EPOCH;
+  win(step, { ...LOST, loss: undefined });
+  expect(step.ring.ledger?.epoch).toEqual(EPOCH);
+  expect(step.ring.ledger?.lastToken).toBeGreaterThan(100 * DRAWS_PER_MS);
+});
+
+test.for<RingCase>([
+  ["the leader has no lease", ({ ring }) => (ring.leaseUntil = undefined)],
+  [
+    "a member has external work",
+    ({ ledger }) => Object.assign(ledger.members[2]!.process!, { hasExternalWork: true }),
+  ],
+])("after a loss, grants wait for all leases if %s", ([, arrange]) => {
+  const step = new LedRing();
+  arrange(step);
+  expect(win(step, LOST).grantsAt).toBe(6100);
+});
+
+test.for([
+  [7, "all"],
+  [8, "none"],
+] as const)(
+  "a ring of epoch 7 continues a later copy of epoch %i with its records, and adopts %s",
+  ([epoch, adopts]) => {
+    const step = new LedRing();
+    const prior = step.ledger.members;
+    Object.assign(step.ledger, { members: [], prior, epoch: EPOCH });
+    const position = { ...step.ledger.position, version: 8 };
+    win(step, {
+      type: "resumed",
+      predecessor: {
+        position,
+        epoch,
+        successors: { term: 1, names: [] },
+        records: [SAMPLE_RECORD],
+      },
+    });
+    expect(snapshotOf(step.ring.ledger!)).toMatchObject({
+      prior,
+      position: { historyId: 5, version: 9 },
+      origin: { position, term: 2 },
+      records: [SAMPLE_RECORD],
+      epoch: { adopts, mergedIn: 0 },
+    });
+  },
+);
+
+test("a recovery merges the rows of a rival ring that has yielded", () => {
+  const step = new LedRing();
+  step.ledger.epoch = EPOCH;
+  win(step, { ...LOST, loss: undefined }, { d: { position: NO_POSITION, formerVoterId: 9 } });
+  expect(step.ring.ledger?.epoch?.mergedIn).toBe(0);
+});
+
+test("a recovery without the store moves the checkpoint from the records to the epoch", () => {
+  const step = new LedRing();
+  setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
+  win(step, { ...LOST, loss: undefined });
+  expect([checkpointsOf(step.ring.ledger!).base, step.ring.ledger?.epoch?.checkpoint]).toEqual([
+    "",
+    "s.1",
+  ]);
+});
+
+test("witnesses are active voters, and name no process whose vote is on a disk", () => {
+  const step = new LedRing("majority", "ab");
+  Object.assign(step.ledger.members[1]!.process!, { hasDisk: true });
+  step.ledger.members = [
+    ...step.ledger.members,
+    placeholderOf(step.register("c")),
+    { ...step.register("d"), isVoter: false },
+  ];
+  expect(witnessesOf(step)).toEqual({
+    witnesses: ["a", "b"],
+    processes: ["a", ""],
+    wantsVoters: false,
+  });
+});

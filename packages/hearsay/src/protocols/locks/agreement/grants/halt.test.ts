@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import type { RingState } from "../ring-state.ts";
+import { LedRing } from "../test/led-ring.ts";
+import { haltOf, mayAct } from "./halt.ts";
+
+const explain = ({ ring, cluster, now }: LedRing) => haltOf(ring, cluster, "a", now);
+
+test("a node acts with a committed view, and under a policy only until its lease ends", () => {
+  const step = new LedRing();
+  const acts = (ms: number, more: Partial<RingState> = {}) =>
+    mayAct({ ...step.ring, ...more }, step.at(ms).now);
+  expect([acts(4999), acts(5000, { rule: "all" })]).toEqual([true, true]);
+  expect([
+    acts(5000),
+    acts(0, { leaseUntil: undefined }),
+    acts(0, { committed: undefined }),
+  ]).toEqual([false, false, false]);
+});
+
+test.for([
+  ["majority", "minority"],
+  ["oldest", "withoutOldest"],
+  ["none", "memberMissing"],
+  [2, "noQuorum"],
+] as const)(
+  "under %s, a lost quorum is reported as %s, with the voters that are not yet removed",
+  ([rule, why]) => {
+    const step = new LedRing(rule, "abcd");
+    for (const name of "bd") step.down(name);
+    step.ring.unanswered.add("c");
+    step.cluster.dismiss("d", step.now);
+    expect(explain(step)).toMatchObject({
+      why,
+      missing: ["b", "c"],
+      words: expect.stringContaining("1 of 3 voters"),
+    });
+  },
+);
+
+test.for<[string, string, Partial<RingState>]>([
+  ["lease of this node has expired", "noLease", {}],
+  ["has not agreed", "notAgreed", { committed: undefined }],
+  ["active on d", "minority", { awaited: ["d"] }],
+  ["have no quorum", "minority", { awaited: [] }],
+  ["which is 4", "noQuorum", { rule: 4 }],
+  ["arbiter has not confirmed", "noLease", { rule: "arbiter" }],
+  ["discovery has not answered", "notAgreed", { obstacle: { type: "noList" } }],
+  ["votes of b", "noLease", { failures: 1, starting: ["d", "b"] }],
+  ["without c", "minority", { failures: 1, unanswered: new Set("c") }],
+])("a halt names its cause: %s", ([words, why, state]) => {
+  const step = new LedRing().leaderless();
+  Object.assign(step.ring, state);
+  expect(explain(step)).toMatchObject({ why, words: expect.stringContaining(words) });
+});

@@ -1,0 +1,90 @@
+import { expect, test } from "vitest";
+import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
+import { setKeepsLedger } from "../consensus/voter-state.ts";
+import { LedRing } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import type { RingStatus } from "../wire.ts";
+import { explainAbsence, missingWitnesses, otherSide } from "./absence.ts";
+
+const AMNESIAC = { voterId: 9 };
+
+function explain(step: LedRing, votes: Record<string, Partial<RingStatus>> = {}) {
+  return explainAbsence(step, step.election({ a: {}, ...votes }), step.ledger);
+}
+
+test("a voter that is still starting has not lost its vote", () => {
+  const step = new LedRing();
+  expect(explain(step, { b: AMNESIAC, c: { ...AMNESIAC, isStarting: true } })).toBeUndefined();
+});
+
+test("a voter that has given up its ledger is recognized under another name", () => {
+  expect(explain(new LedRing(), { b: AMNESIAC, d: { formerVoterId: 3 } })?.loss).toEqual({
+    cause: "restarted",
+    names: ["b", "c"],
+  });
+});
+
+test("no commit is lost if a closed voter's ledger is not ahead", () => {
+  expect(explain(new LedRing(), { b: AMNESIAC, c: { rule: "" } })).toMatchObject({
+    loss: undefined,
+  });
+});
+
+test("exits allow a recovery only with discovery, and count from the last exit", () => {
+  const step = new LedRing();
+  step.at(10).exit("b");
+  step.at(20).exit("c");
+  expect(explain(step)).toBeUndefined();
+  step.list("");
+  expect(explain(step)).toMatchObject({ since: 20, isByOperator: false });
+});
+
+test("the ring of a map waits for an absent disk although most voters have restarted", () => {
+  const step = new LedRing("majority", "abcde");
+  const votes = { b: AMNESIAC, c: AMNESIAC, d: AMNESIAC };
+  setKeepsLedger(step.ring, true);
+  expect(explain(step, votes)).toBeDefined();
+  Object.assign(step.ledger.members[4]!.process!, { hasDisk: true });
+  expect(explain(step, votes)).toBeUndefined();
+});
+
+test("a recovery must account for the voters of the previous view", () => {
+  const step = new LedRing();
+  step.ledger.prior = Array.from("ade", (name) => step.register(name));
+  expect(explain(step, { b: AMNESIAC, c: AMNESIAC })).toBeUndefined();
+});
+
+test.for([
+  ["c", []],
+  ["", ["c"]],
+  ["later", ["c"]],
+] as const)(
+  "a witness is awaited unless all its processes have exited without a disk: '%s'",
+  ([id, missing]) => {
+    const step = new LedRing();
+    step.exit("c");
+    const election = step.election({
+      a: { witnesses: ["c"], processes: ["c"] },
+      b: { witnesses: ["c"], processes: [id] },
+    });
+    expect(missingWitnesses(step, election)).toEqual(["c"]);
+    step.list("");
+    expect(missingWitnesses(step, election)).toEqual(missing);
+  },
+);
+
+test.for<RingCase>([
+  [
+    "have exited",
+    (step) => {
+      for (const name of "bc") step.exit(name);
+    },
+  ],
+  ["failed long before", (step) => (step.ring.leaderlessSince = step.at(OUTAGE_MS + 1).now)],
+])("failed members may be the other side of a partition, unless they %s", ([, arrange]) => {
+  const step = new LedRing();
+  for (const name of "bc") step.down(name);
+  expect(otherSide(step, step.election({ a: {} }))).toEqual(["b", "c"]);
+  arrange(step);
+  expect(otherSide(step, step.election({ a: {} }))).toEqual([]);
+});

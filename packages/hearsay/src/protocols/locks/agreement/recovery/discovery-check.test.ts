@@ -1,0 +1,107 @@
+import { expect, test } from "vitest";
+import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
+import { LedRing } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import {
+  bootstrapObstacle,
+  isExemptFromCheck,
+  isLongUnlisted,
+  isUnlisted,
+  recoveryObstacle,
+} from "./discovery-check.ts";
+
+const ADDRESS_OF_C = "3" as Address;
+
+function obstacles(step: LedRing) {
+  const election = step.election({ b: {} });
+  return [
+    bootstrapObstacle(step, election)?.type,
+    recoveryObstacle(step, election, 0 as Instant)?.type,
+  ];
+}
+
+test("a ring neither starts nor recovers before discovery has answered", () => {
+  const step = new LedRing();
+  step.cluster.instances.update(undefined);
+  expect(obstacles(step)).toEqual(["noList", "noList"]);
+});
+
+test.for<[string, Partial<InstanceListing>, string | undefined, string | undefined]>([
+  ["b", {}, undefined, undefined],
+  ["bc", {}, "unanswered", "unanswered"],
+  ["b", { overdue: [ADDRESS_OF_C] }, "unanswered", "unanswered"],
+  ["bc", { refusing: [ADDRESS_OF_C] }, "unanswered", "unanswered"],
+  ["", { hasSelf: false }, "staleList", "staleList"],
+  ["b", { hasSelf: false }, undefined, "staleList"],
+  ["b", { asOf: 0 as Instant }, undefined, "staleList"],
+])(
+  "if b answers, the list '%s' with %j blocks a bootstrap as %s and a recovery as %s",
+  ([names, more, ...expected]) => {
+    const step = new LedRing().at(30_000);
+    step.list(names, more);
+    expect(obstacles(step)).toEqual(expected);
+  },
+);
+
+test.for<RingCase>([
+  ["refuses connections", (step) => step.list("bc", { refusing: [ADDRESS_OF_C] })],
+  ["was removed", (step) => step.cluster.dismiss("c", step.now)],
+])("a listed instance that has exited must answer unless it %s", ([, arrange]) => {
+  const step = new LedRing().at(1);
+  step.list("bc");
+  step.exit("c");
+  step.down("c");
+  expect(obstacles(step)).toEqual(["unanswered", "unanswered"]);
+  arrange(step);
+  expect(obstacles(step)).toEqual([undefined, undefined]);
+});
+
+test.for<RingCase>([
+  ["the list is too early", (step) => step.list("b", { askedAt: 20_099 as Instant })],
+  ["the list lacks this node", (step) => step.list("b", { hasSelf: false })],
+  ["it is listed again", (step) => step.list("bc")],
+  ["the policy is majority", ({ ring }) => (ring.dropsUnlisted = false)],
+])("a voter is given up 20 seconds after it left the list, unless %s", ([, arrange]) => {
+  const step = new LedRing();
+  const verdicts = () => [
+    isUnlisted(step, step.election({ b: {} }), "c"),
+    isLongUnlisted(step, "c"),
+  ];
+  step.ring.dropsUnlisted = true;
+  step.list("bc");
+  for (const ms of [100, 20_100]) step.at(ms).list("b");
+  expect(verdicts()).toEqual([true, true]);
+  arrange(step);
+  expect(verdicts()).toEqual([false, false]);
+});
+
+test.for([5999, 6000])("an unlisted voter counts until its lease has ended: %i ms", (ms) => {
+  const step = new LedRing();
+  Object.assign(step.ring, { dropsUnlisted: true, leaderlessSince: 30_000 });
+  step.list("bc");
+  step.list("b");
+  step.at(30_000 + ms).list("b");
+  expect(isUnlisted(step, step.election({}), "c")).toBe(ms === 6000);
+});
+
+test.for<[Partial<InstanceListing>, boolean]>([
+  [{}, true],
+  [{ isExact: false }, false],
+  [{ hasSelf: false }, false],
+  [{ overdue: [ADDRESS_OF_C] }, false],
+])("only an exact list proves that a member cannot bootstrap elsewhere: %j", ([more, isExempt]) => {
+  const step = new LedRing();
+  step.list("bc");
+  step.list("b", { isExact: true, ...more });
+  expect(isExemptFromCheck(step, step.election({ b: {} }), "c")).toBe(isExempt);
+});
+
+test("a list without this node drops no instance, and a new order is no change", () => {
+  const step = new LedRing();
+  expect([
+    step.list("bc"),
+    step.list("cb"),
+    step.list("b", { hasSelf: false }),
+    step.cluster.instances.has(ADDRESS_OF_C),
+  ]).toEqual([true, false, true, true]);
+});

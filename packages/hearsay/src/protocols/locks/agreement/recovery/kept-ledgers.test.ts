@@ -1,0 +1,63 @@
+import { expect, test } from "vitest";
+import { onAnnounce, takeChange, takeCommit } from "../consensus/follower.ts";
+import { leaveRing } from "../consensus/roles.ts";
+import { setKeepsLedger } from "../consensus/voter-state.ts";
+import { onRingCommand } from "../ring-inputs.ts";
+import type { RingState } from "../ring-state.ts";
+import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
+import { isOnlyRestored } from "./kept-ledgers.ts";
+import { keptLedgerOf } from "./stored-ledgers.ts";
+
+function onDisks(isClosing: boolean): LedRing {
+  const step = new LedRing().following("b");
+  setKeepsLedger(step.ring, true);
+  for (const { process } of step.ledger.members) Object.assign(process!, { hasDisk: true });
+  step.ring.told = { ...step.ring.told, isClosing };
+  return step;
+}
+
+test("a replica that leaves keeps its ledger, which names the remaining voters", () => {
+  const step = onDisks(true);
+  takeChange(
+    step,
+    step.change({ removed: [11], members: [{ ...step.register("d"), isVoter: false }] }),
+  );
+  leaveRing(step);
+  expect([step.ring.hasLeft, keptLedgerOf(step.ring)]).toMatchObject([
+    true,
+    { voterId: 1, copy: { successors: { term: 1, names: ["b", "c"] } } },
+  ]);
+});
+
+test.for<RingCase>([
+  ["its map is deleted", (step) => onRingCommand(step, { type: "discard", ring: "r" })],
+  ["a voter of either view has no disk", (step) => (step.ledger.prior = [step.register("d")])],
+])("a replica keeps no ledger if %s", ([, arrange]) => {
+  const step = onDisks(true);
+  arrange(step);
+  leaveRing(step);
+  expect(step.ring.ledger).toBeUndefined();
+});
+
+test("a replica that has missed the end of its ring keeps its ledger, and waits for the other disks", () => {
+  const step = onDisks(false);
+  onAnnounce(step, "b", step.announcement({ isOver: true }));
+  expect(step.ring.ledger).toBe(step.ledger);
+});
+
+test("a replica that reopens its ring during the last commit keeps its records", () => {
+  const step = onDisks(false);
+  takeChange(step, step.change({ removed: [11, 12, 13], records: [SAMPLE_RECORD] }));
+  takeCommit(step);
+  expect(step.ring.ledger?.records.size).toBe(1);
+});
+
+test.for<Partial<RingState>>([
+  { run: 11 },
+  { committed: [] },
+  { role: { type: "follower", leader: "b" } },
+])("a restarted process with %j has taken part in the ring", (more) => {
+  const ring = { ...onDisks(true).leaderless().ring, run: 21, committed: undefined };
+  expect([isOnlyRestored(ring), isOnlyRestored({ ...ring, ...more })]).toEqual([true, false]);
+});
