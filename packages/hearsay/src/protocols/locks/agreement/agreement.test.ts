@@ -26,13 +26,13 @@ const PEERS = {
 } as unknown as Peers;
 const POSITION = new LedRing().ledger.position;
 
-/** The protocol of node a, with the members b and c. It is past its start, and its clock does not move. */
+/** The protocol of node a, with the members b and c. It has started 20 seconds ago. */
 class Harness {
   readonly protocol = new AgreementProtocol({ name: "a", peers: PEERS, probeIntervalMs: 1000 });
   readonly events: AgreementEvent[] = [];
   readonly links = new Map<PeerId, boolean>();
   readonly #sent: AgreementMessage[] = [];
-  readonly #context = [
+  readonly #context: [Instant, Handle[2], Handle[3]] = [
     20_000 as Instant,
     new Sfc32(1),
     {
@@ -42,10 +42,15 @@ class Harness {
       signal() {},
       drop() {},
     } as unknown as Handle[3],
-  ] as const;
+  ];
 
   constructor() {
     for (const peer of [B, C]) this.signal({ type: "peerUp", peer });
+  }
+
+  at(ms: number): this {
+    this.#context[0] = ms as Instant;
+    return this;
   }
 
   /** Returns the messages that the input makes the node send to b. */
@@ -334,4 +339,102 @@ test("a notice is echoed, invites a standby, and makes an open ring ask the lead
     type: "canvass",
     attempt: 0,
   });
+});
+
+/** A newcomer whose bootstrap has failed three times. Both members name these witnesses. */
+function bootstrapping(witnesses: string[], node = new Harness()) {
+  node.open({ hasDisk: false });
+  const ring = node.protocol.ring(RING)!;
+  for (let i = 0; i < 10 && ring.failures < 3; i++) {
+    node.at(node.protocol.deadline).handle({ type: "timeout" });
+    const status = new LedRing().status("b", {
+      ring: RING,
+      rule: "",
+      position: NO_POSITION,
+      attempt: ring.attempts,
+      witnesses,
+    });
+    for (const peer of [B, C]) node.receive(status, peer);
+  }
+  return { node, ring };
+}
+
+test("forceLeave ends the wait for a missing witness", () => {
+  const { node, ring } = bootstrapping(["d"]);
+  expect(node.protocol.haltOf(ring).missing).toEqual(["d"]);
+  node.command({ type: "dismiss", id: 1, name: "d" });
+  expect([
+    ring.awaited,
+    node.protocol.cluster.isDismissed("d"),
+    node.eventsOf("memberDismissed"),
+  ]).toMatchObject([undefined, true, [{ isKnown: true }]]);
+});
+
+test("a list from discovery brings forward an election that has waited for it", () => {
+  const node = new Harness();
+  node.command({ type: "listed", listing: undefined });
+  bootstrapping([], node);
+  const { deadline } = node.protocol;
+  const asOf = 0 as Instant;
+  node.command({
+    type: "listed",
+    listing: { askedAt: asOf, asOf, hasSelf: true, addresses: [], refusing: [], overdue: [] },
+  });
+  expect(node.protocol.deadline).toBeLessThan(deadline);
+});
+
+test("evidence of an exit brings forward a failed election", () => {
+  const { node } = bootstrapping(["d"]);
+  const { deadline } = node.protocol;
+  node.signal({ type: "processExited", peer: C, process: "c" });
+  expect(node.protocol.deadline).toBeLessThan(deadline);
+  expect(node.protocol.cluster.isGone("c")).toBe(true);
+});
+
+test("finding and losing a leader are each reported", () => {
+  const node = restarted();
+  node.announce();
+  node.signal({ type: "peerDown", peer: B });
+  expect(node.eventsOf("ringChanged")).toHaveLength(3);
+});
+
+test("a node that is paused beyond its lease loses its lock at the next input", () => {
+  const node = new Harness();
+  for (const peer of [B, C]) node.signal({ type: "peerDown", peer, reason: "left" });
+  node.open({ hasDisk: false });
+  node.command({ type: "claim", ring: RING, claim: new LedRing().claim("a", "lock:x") });
+  for (let ms = 21_000; ms <= 40_000; ms += 500) node.at(ms).handle({ type: "timeout" });
+  expect([
+    node.eventsOf("claimGranted").length,
+    node.eventsOf("claimEnded"),
+    node.protocol.ring(RING)?.term,
+  ]).toEqual([1, [], 1]);
+  expect([40_000, 45_000].map((ms) => node.protocol.mayAct(RING, ms as Instant))).toEqual([
+    true,
+    false,
+  ]);
+  node.at(45_000).handle({ type: "timeout" });
+  expect(node.eventsOf("claimEnded")).toMatchObject([{ why: "leaseEnded" }]);
+});
+
+test("a ring can be opened again while its last write is in flight", () => {
+  const node = restarted();
+  node.ask(POSITION, 2);
+  node.command({ type: "close", ring: RING });
+  expect(node.open({ saved: fileOf("abc") })).toMatchObject([{ type: "canvass" }]);
+});
+
+test("a node that has closed the ring, or whose disk fails, tells a leader that publishes to it", () => {
+  const failing = restarted();
+  failing.command({ type: "saveFailed", ring: RING });
+  for (const node of [new Harness(), failing])
+    expect(
+      node.receive({ type: "publish", ring: RING, term: 1, change: new LedRing().change() }),
+    ).toMatchObject([{ rule: "" }]);
+});
+
+test("an announcement invites a standby only if its leader wants voters", () => {
+  const node = new Harness();
+  for (const wants of [false, true]) node.announce({ wantsVoters: wants });
+  expect(node.eventsOf("standbyWanted")).toHaveLength(1);
 });

@@ -7,7 +7,7 @@ import {
   parseAddress,
   parseChannels,
 } from "../../../core/kernel/index.ts";
-import type { Instant, Tenant } from "../../../core/kernel/index.ts";
+import type { Instant, NodeSignal, Tenant } from "../../../core/kernel/index.ts";
 import { Messaging } from "../../messages/messaging/index.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { LedRing } from "./test/led-ring.ts";
@@ -147,4 +147,17 @@ test("an exit counts once, and an unnamed process never counts as exited", () =>
     false,
     false,
   ]);
+});
+
+test("the death of an earlier peer with the same name does not affect a member", () => {
+  const { cluster, now } = new LedRing();
+  cluster.handle({ type: "peerDown", peer: 9 } as NodeSignal, "b", now);
+  expect(cluster.isGone("b")).toBe(false);
+});
+
+test("a message from an exited member shows that it has a new process", () => {
+  const step = new LedRing();
+  step.exit("b");
+  step.cluster.onMessageFrom("b", step.cluster.peerOf("b"));
+  expect(step.cluster.isGone("b")).toBe(false);
 });

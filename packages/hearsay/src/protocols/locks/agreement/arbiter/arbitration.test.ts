@@ -271,3 +271,65 @@ test("each swap reserves tokens above the last token", () => {
   step.ledger.lastToken = OWN.ceiling;
   expect(read(step, OWN)?.ceiling).toBeGreaterThan(OWN.ceiling);
 });
+
+test("each change of the record restarts the wait for a takeover", () => {
+  const step = candidate();
+  for (const round of [1, 2, 3])
+    expect(read(step.at(round * 2000), { ...OF_B, round })).toBeUndefined();
+});
+
+test.for<RingCase>([
+  ["a silent voter", (step) => step.silence("c")],
+  ["a new tick", ({ lead }) => (lead.ticks.granted = 2)],
+])("%s causes one swap without a new round", ([, arrange]) => {
+  const step = leader();
+  step.events.length = 0;
+  arrange(step);
+  keepLeaderRecord(step, step.lead);
+  keepLeaderRecord(step, step.lead);
+  expect(step.events).toMatchObject([
+    { version: "v", value: expect.stringContaining('"coordinator":"a"') },
+  ]);
+});
+
+test("a leader creates a vanished record without expecting its old version", () => {
+  const step = leader();
+  read(step, undefined);
+  expect(step.events.at(-1)).toMatchObject({ version: undefined, value: expect.any(String) });
+});
+
+test("a record that is missing after an outage may have been held", () => {
+  const step = candidate().withoutLedger();
+  consultArbiter(step);
+  answer(step, undefined, true);
+  expect(read(step, undefined)).toBeUndefined();
+});
+
+test.for([
+  [[2], false, true],
+  [[], true, true],
+  [[], false, false],
+] as const)(
+  "taking over the voters %j (with an old ledger: %s) may lose commits: %s",
+  ([seats, hasLedger, isLost]) => {
+    const step = hasLedger ? candidate() : candidate().withoutLedger();
+    const record = { ...OF_B, seats };
+    answer(step, read(step, record) ?? read(step.at(6000), record));
+    expect([
+      step.eventsOf("ringMemoryLost").length,
+      step.ring.ledger?.epoch?.adopts,
+      step.ring.memory.since,
+    ]).toEqual([
+      Number(isLost),
+      isLost ? "none" : "undecided",
+      seats.length > 0 ? 6000 : -Infinity,
+    ]);
+  },
+);
+
+test("malformed ticks in a record are ignored", () => {
+  const step = candidate();
+  const ticks = { 0: ["a"], 1.5: ["b"], 1e12: ["c"], 1000: ["x", "y".repeat(513)] };
+  inheritRecord(step, { ...OWN, memory: { ticks } }, step.now);
+  expect(step.ring.ticks).toMatchObject([{ key: "tick:x" }]);
+});

@@ -1,7 +1,13 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
-import { keepTicks, limitMemory, takenTick } from "../grants/tick-memory.ts";
+import {
+  keepTicks,
+  limitMemory,
+  reportedFloor,
+  reportedMemoryMs,
+  takenTick,
+} from "../grants/tick-memory.ts";
 import { raiseTokenFloor } from "../grants/token-floor.ts";
 import { advance, deadlineOf, onMemberUp } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
@@ -229,3 +235,38 @@ test.for([
     expect(step.eventsOf("ringMemoryLost")).toHaveLength(reports);
   },
 );
+
+test("the status of a leader that has resigned releases a held vote", () => {
+  const step = new LedRing().leaderless();
+  makePromise(step, HOLDER, 1);
+  request(step);
+  answer(step, "c");
+  advance(step);
+  expect(step.sent()).toMatchObject([{ isVote: true }]);
+});
+
+test("a newcomer that sees a ledger waits for its ring, and remembers its tokens", () => {
+  const step = new LedRing().withoutLedger();
+  campaign(step);
+  answer(step, "b", { floor: 1e9 });
+  expect([step.ring.awaited, reportedFloor(step), reportedMemoryMs(step)]).toEqual([[], 1e9, 1]);
+});
+
+test("with an arbiter, ticks travel in the pre-vote", () => {
+  const step = new LedRing("arbiter");
+  step.withoutLedger().ring.failures = 1;
+  campaign(step);
+  answer(step, "abc", { position: NO_POSITION, ticks: [takenTick("tick:x", 1000)] });
+  request(step, { term: 0 });
+  expect(step.sent().at(-1)).toMatchObject({ ticks: [{ key: "tick:x" }] });
+});
+
+test("a newcomer does not read the arbiter before it has asked all members, or while another policy's leader is silent", () => {
+  const step = new LedRing("arbiter");
+  campaign(step.withoutLedger());
+  campaign(step);
+  step.cluster.onAnnouncement("b", step.announcement({ rule: "majority" }));
+  campaign(step);
+  campaign(step);
+  expect(step.eventsOf("arbiterCall")).toEqual([]);
+});

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { LedRing } from "../test/led-ring.ts";
+import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { checkpointsOf, nextRecords } from "./checkpoints.ts";
-import { placeholderOf, setRecord } from "./ledger.ts";
+import { applyChange, placeholderOf, setRecord } from "./ledger.ts";
 
 function publish(step: LedRing, keys: string[] = [], view = step.ledger.members): string[] {
   const writes = keys.map((key) => ({ key, value: new Uint8Array(20_000) }));
@@ -30,4 +30,26 @@ test.for([2, 3])("a checkpoint needs more replicas than placeholders: %i of 4", 
   publish(step);
   for (const name of "abc") step.configure(name, { kept: "1.1" });
   expect(publish(step, [], view)).toEqual(replicas === 3 ? [] : ["x", "y"]);
+});
+
+test("each checkpoint becomes the base once, and only when the members' own processes have kept it", () => {
+  const step = new LedRing("majority", "a");
+  const { lead, ledger } = step;
+  const next = () =>
+    checkpointsOf(
+      applyChange(
+        ledger,
+        step.change({ records: nextRecords(step, lead, ledger, ledger.members, []) }),
+      ),
+    );
+  for (const ms of [0, 500]) {
+    step.at(ms);
+    for (let i = 0; i < 257; i++) setRecord(ledger, { ...SAMPLE_RECORD, key: String(i) });
+    const named = next();
+    step.configure("a", { kept: named.next });
+    step.follower("a").run = 21;
+    expect(next()).toEqual(named);
+    step.follower("a").run = 11;
+    expect([next(), ledger.records.size]).toEqual([{ base: named.next, next: "" }, 1]);
+  }
 });

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
 import { makePromise } from "../grants/follower-leases.ts";
+import { addClaim } from "../grants/own-claims.ts";
 import { keepTicks, takenTick } from "../grants/tick-memory.ts";
+import { onRingCommand } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { enterTerm, markRecordsReported } from "./acceptor.ts";
 import { CHECKPOINTS_KEY } from "./checkpoints.ts";
@@ -287,4 +289,39 @@ test("a follower reports the last records of a ring that ends", () => {
     undefined,
     [{ records: [SAMPLE_RECORD] }],
   ]);
+});
+
+test("a commit starts granted work, and puts the new view in force", () => {
+  const step = new LedRing().following("b");
+  addClaim(step, step.claim("a", "lock:x"));
+  receive(step, { removed: [13], grants: [step.grant("a", "lock:x")] });
+  step.events.length = 0;
+  onLeaderMessage(step, "b", COMMIT);
+  expect(
+    [step.eventsOf("claimGranted"), step.eventsOf("ringChanged"), step.ring.committed].map(
+      (list) => list?.length,
+    ),
+  ).toEqual([1, 1, 2]);
+});
+
+test("a leader that follows a later leader fails its writes", () => {
+  const step = new LedRing();
+  onRingCommand(step, { type: "record", ring: "r", id: 1, records: [] });
+  onAnnounce(step, "b", step.announcement());
+  expect(step.eventsOf("recorded")).toMatchObject([{ isCommitted: false }]);
+});
+
+test("a follower never yields to a younger ring, and tells an outdated leader its term", () => {
+  const step = new LedRing().following("b").at(60_000);
+  for (const more of [{ historyId: 6 }, { term: 0 }])
+    onAnnounce(step, "c", step.announcement(more));
+  expect(step.sent()).toMatchObject([{ type: "status", term: 1, leaderName: "b" }]);
+});
+
+test("a node that returns without a lease offers its ticks to the leader", () => {
+  const step = new LedRing().leaderless();
+  step.ring.leaseUntil = undefined;
+  step.grant("c", "tick:x", { isTaken: true });
+  onAnnounce(step, "b", step.announcement());
+  expect(step.sent()).toMatchObject([{ ticks: [{ key: "tick:x" }] }]);
 });

@@ -2,12 +2,14 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
+import { onArbiterAnswer } from "../arbiter/arbitration.ts";
 import { isSilent } from "../grants/leases.ts";
 import { takenTick } from "../grants/tick-memory.ts";
 import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { Accepted, RingRegistration } from "../wire.ts";
+import { CHECKPOINTS_KEY } from "./checkpoints.ts";
 import { advanceLeader, dropFollower, onFollowerMessage } from "./leader.ts";
 import { setRecord } from "./ledger.ts";
 import { becomeLeaderless } from "./roles.ts";
@@ -370,4 +372,67 @@ test("a ring that ends passes its ticks to a member with another policy", () => 
   work(step);
   accept(step, "a");
   expect(step.sentTo("b").at(-1)).toMatchObject({ isOver: true, ticks: [{ key: "tick:x" }] });
+});
+
+test("a try is refused once the holder has answered, and an ordinary claim keeps waiting", () => {
+  const step = new LedRing();
+  step.claim("b", "lock:x");
+  step.grant("b", "lock:x");
+  const claim = { ...step.claim("c", "lock:x"), id: 2, isTry: true, waitedMs: 0 };
+  onFollowerMessage(step, step.lead, "c", { ...HEAD, type: "claim", claim });
+  work(step);
+  work(step);
+  accept(step, "b", { version: 1, round: 1 });
+  expect(step.sentTo("c")).toMatchObject([{ type: "beat" }, { type: "refusal", id: 2 }]);
+});
+
+test("a released lock leaves the ledger and the leader's index", () => {
+  const step = new LedRing();
+  step.grant("b", "lock:x");
+  write(step);
+  expect([step.ledger.grants.size, step.lead.openGrants.size]).toEqual([0, 0]);
+});
+
+test("with an arbiter, a ring ends only after the record lists no voter", () => {
+  const step = new LedRing("arbiter", "a");
+  const { arbitration } = step.ring;
+  arbitration.leader = { ...UNKNOWN_LEADER, seats: [1] };
+  close(step, "a");
+  accept(step, "a");
+  expect([step.ring.role.type, arbitration.call?.leader?.seats]).toEqual(["leader", []]);
+  const record = { version: "v", value: JSON.stringify(arbitration.call?.leader) };
+  onArbiterAnswer(step, { type: "arbitrated", ring: "r", id: 1, record, hasFailed: false });
+  work(step);
+  expect(step.ring.ledger).toBeUndefined();
+});
+
+test("a leader without the store transfers leadership to a member with the store", () => {
+  const step = new LedRing();
+  setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
+  step.configure("b", { kept: "s.1" });
+  step.lead.isDue = true;
+  work(step);
+  expect(step.sent()).toMatchObject([{ to: "b", type: "takeOver" }]);
+});
+
+test("taken ticks and the locks of other members do not delay a transfer", () => {
+  const step = new LedRing();
+  step.grant("a", "tick:x", { isTaken: true });
+  step.grant("b", "lock:x");
+  close(step, "a");
+  expect(step.sent()).toMatchObject([{ type: "takeOver" }]);
+});
+
+test("only the followers that do not get a contended lock may get the change late", () => {
+  const step = new LedRing();
+  step.grant("a", "lock:x");
+  step.claim("c", "lock:x");
+  write(step);
+  expect(step.ring.outbox.filter(({ mayWait }) => mayWait)).toMatchObject([{ to: "b" }]);
+});
+
+test("no follower commits a change of the view by itself", () => {
+  const step = new LedRing();
+  close(step, "c");
+  expect(step.sentTo("b")).toMatchObject([{ completesQuorum: undefined }]);
 });

@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
+import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
-import { isPlaceholder } from "./ledger.ts";
+import { CHECKPOINTS_KEY } from "./checkpoints.ts";
+import { isPlaceholder, MAP_RING_PREFIX, placeholderOf, setRecord } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
 import { nextView } from "./next-view.ts";
 
 const next = (step: LedRing) => nextView(step, step.lead, step.ledger);
@@ -73,3 +76,56 @@ test("a process on the disk of an absent member takes over that member's vote", 
   step.follower("d").voterId = 3;
   expect(namesOf(step)).toBe("a b c? d");
 });
+
+test.for([
+  [MAP_RING_PREFIX, true, true],
+  [MAP_RING_PREFIX, false, false],
+  ["r", true, false],
+] as const)(
+  "only the closing leader of a map evicts before a lease ends: %s, closing %s",
+  ([name, isClosing, evicts]) => {
+    const step = new LedRing("majority", "abcd");
+    Object.assign(step.ring, { name, told: { ...step.ring.told, isClosing } });
+    step.lead.inheritedEndAt = NEVER;
+    step.silence("d");
+    expect(nextView(step, step.lead, step.ledger)).toHaveLength(evicts ? 3 : 4);
+  },
+);
+
+test.for<[string, (step: LedRing) => unknown, Partial<ViewMember>]>([
+  ["voter id", (step) => (step.follower("c").voterId = 9), { voterId: 9 }],
+  ["weight", (step) => step.configure("c", { weight: 2 }), { weight: 2, settledWeight: 1 }],
+  [
+    "vote",
+    ({ ledger }) => Object.assign(ledger.members[2]!, { isVoter: false }),
+    { isVoter: true },
+  ],
+])("the view updates the %s of a member that answers", ([, arrange, expected]) => {
+  const step = new LedRing();
+  arrange(step);
+  expect(nextView(step, step.lead, step.ledger)[2]).toMatchObject(expected);
+});
+
+test("an absent member does not become the only voter", () => {
+  const step = new LedRing("majority", "ab");
+  step.lead.inheritedEndAt = NEVER;
+  step.down("b");
+  step.lead.followers.delete("b");
+  step.configure("a", { isEligible: false });
+  expect(nextView(step, step.lead, step.ledger)).toEqual(step.ledger.members);
+});
+
+test.for([
+  ["s.1", false],
+  ["s.2", true],
+  ["s.3", true],
+] as const)(
+  "with the base s.2, an evicted voter that has kept %s is admitted: %s",
+  ([kept, isAdmitted]) => {
+    const step = new LedRing();
+    step.ledger.members = [...step.ledger.members, placeholderOf(step.register("d"))];
+    setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.2 s.3") });
+    step.configure("d", { kept });
+    expect(nextView(step, step.lead, step.ledger).some(({ run }) => run === 14)).toBe(isAdmitted);
+  },
+);

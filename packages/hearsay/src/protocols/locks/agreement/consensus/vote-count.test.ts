@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
-import { LedRing } from "../test/led-ring.ts";
 import type { Election } from "../ring-state.ts";
+import { LedRing } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
+import { NO_POSITION } from "./ledger.ts";
 import { isQuorum } from "./quorums.ts";
-import { countVotes } from "./vote-count.ts";
+import { countVotes, supportersOf } from "./vote-count.ts";
 
 /** These members support the candidate, except as `ofB` says. Another answer is pending. */
 function wins(step: LedRing, names: string, term = 0, ofB: Partial<RingStatus> = {}): boolean {
@@ -51,4 +52,30 @@ test.for([
       )
       .join(" "),
   ).toBe(quorums);
+});
+
+test.for([
+  ["oldest", 0, true],
+  ["oldest", 5, false],
+  ["all", 0, false],
+  ["majority", 5, false],
+] as const)(
+  "a member with the policy %s and history %i allows a bootstrap: %s",
+  ([rule, historyId, allows]) => {
+    const step = new LedRing().withoutLedger();
+    const election = step.election({
+      a: {},
+      b: { rule, isVote: false, position: { ...NO_POSITION, historyId } },
+    });
+    expect(countVotes(step, election) !== undefined).toBe(allows);
+  },
+);
+
+test("a follower supports a pre-vote once its leader has resigned or exited", () => {
+  const step = new LedRing();
+  const supports = (more = {}) =>
+    supportersOf(step, { ...step.election({ b: { leaderName: "c" }, ...more }), term: 0 }).has("b");
+  expect([supports(), supports({ c: {} })]).toEqual([false, true]);
+  step.exit("c");
+  expect(supports()).toBe(true);
 });

@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
+import type { RingCase } from "../test/led-ring.ts";
 import { expireLease, noteHeartbeat, renewOwnLease } from "./follower-leases.ts";
 import {
   countRound,
   hasQuorum,
   isAnswering,
+  isSilent,
   leaseEndOf,
   meetsFixedQuorum,
   scheduleExtraRound,
@@ -123,4 +125,34 @@ test("followers that are not eligible do not count towards a fixed quorum", () =
   const step = new LedRing(3);
   step.configure("c", { isEligible: false });
   expect(meetsFixedQuorum(step, step.lead, isAnswering)).toBe(false);
+});
+
+test.for<RingCase>([
+  [
+    "have died",
+    (step) => {
+      for (const name of "bc") step.down(name);
+    },
+  ],
+  ["have closed the ring", ({ lead }) => lead.closed.add("b").add("c")],
+])("only without a policy, the quorum excludes members that %s", ([, arrange]) => {
+  for (const rule of ["all", "majority"] as const) {
+    const step = new LedRing(rule);
+    for (const name of "bc") step.lead.followers.delete(name);
+    expect(hasQuorum(step.at(6000), step.lead, isAnswering)).toBe(false);
+    arrange(step);
+    expect(hasQuorum(step, step.lead, isAnswering)).toBe(rule === "all");
+  }
+});
+
+test("a member that never registers is silent after four heartbeats", () => {
+  const step = new LedRing();
+  step.lead.followers.delete("b");
+  for (const ms of [0, 500, 1000, 1500]) {
+    sendHeartbeats(step.at(ms), step.lead);
+    expect([step.lead.isDue, isSilent(step, step.lead, step.ledger.members[1]!)]).toEqual([
+      true,
+      ms === 1500,
+    ]);
+  }
 });

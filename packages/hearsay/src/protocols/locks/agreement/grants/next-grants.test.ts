@@ -180,3 +180,17 @@ test("a ring that is full of ticks refuses further ticks, and still grants locks
     [{ type: "refusal", id: 2 }],
   ]);
 });
+
+test("a holder's next claim does not jump the queue unless it replaces the held claim", () => {
+  const step = new LedRing();
+  step.claim("b", "lock:x");
+  step.grant("c", "lock:x");
+  step.at(1).claim("c", "lock:x", { id: 2 });
+  expect(changesOf(step)["lock:x"]?.run).toBe(12);
+});
+
+test("the token of adopted work becomes the last token", () => {
+  const step = new LedRing("all");
+  step.claim("b", "job:x", { token: 150 });
+  expect(nextGrants(step, step.lead, step.ledger, step.ledger.members).lastToken).toBe(150);
+});

@@ -152,3 +152,38 @@ test("a node that has asked for its removal rejoins only after the removal is co
   sendSettings(step);
   expect(step.ring.told.isEligible).toBe(true);
 });
+
+test.for(["lock:x", "job:x", "tick:x"])(
+  "a claim of %s ends when its node is no longer eligible, and the ring stays open",
+  (key) => {
+    const step = claiming(key);
+    onRingCommand(step, { type: "wish", ring: "r", isEligible: false, weight: 1 });
+    sendSettings(step);
+    expect([review(step), step.ring.told.isClosing]).toEqual([
+      ["ineligible", "ringChanged"],
+      false,
+    ]);
+    close(step);
+    sendSettings(step);
+    expect(step.ring.told.isClosing).toBe(true);
+  },
+);
+
+test("a tick that has run does not delay the removal of its node", () => {
+  const step = holding("tick:x");
+  close(step);
+  sendSettings(step);
+  expect(step.sent()).toMatchObject([
+    { claim: { failsIfFull: true } },
+    { settings: { isClosing: true } },
+  ]);
+});
+
+test("a tick that has run stays claimed for its ttlMs if the ledger loses its grant", () => {
+  const step = holding("tick:x");
+  step.grant("b", "tick:x");
+  for (const ms of [999, 1000]) {
+    review(step.at(ms));
+    expect(step.ring.claims.has(1)).toBe(ms === 999);
+  }
+});

@@ -1,6 +1,8 @@
 import { expect, test } from "vitest";
-import type { Instant } from "../../../../core/kernel/index.ts";
+import { HAS_DATABASE } from "../../../../core/kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
 import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
+import { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
@@ -44,3 +46,22 @@ test.for<RingCase>([
 test("a leader that claims no rows records no time", () => {
   expect(recordSharing(new LedRing("arbiter"))).toEqual({});
 });
+
+test.for([false, true])(
+  "a row is enough only if every member has the database: %s",
+  (hasDatabase) => {
+    const { ring, now } = new LedRing("arbiter").following("b");
+    const peers = {
+      has: () => true,
+      addressOf: String,
+      understands: (_peer: PeerId, what: unknown) => hasDatabase || what !== HAS_DATABASE,
+    } as unknown as Peers;
+    const cluster = new ClusterState(peers, false, true);
+    cluster.handle({ type: "peerUp", peer: 2 } as NodeSignal, "b", now);
+    const value = recordOf({ sharedAt: 0 });
+    expect([
+      tickRouteOf(ring, cluster, value, CALL) === "row",
+      isRowRecorded(cluster, value, 10_000, 1000),
+    ]).toEqual([hasDatabase, hasDatabase]);
+  },
+);

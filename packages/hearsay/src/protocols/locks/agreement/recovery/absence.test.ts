@@ -4,7 +4,7 @@ import { setKeepsLedger } from "../consensus/voter-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
-import { explainAbsence, missingWitnesses, otherSide } from "./absence.ts";
+import { explainAbsence, missingSuccessors, missingWitnesses, otherSide } from "./absence.ts";
 
 const AMNESIAC = { voterId: 9 };
 
@@ -87,4 +87,12 @@ test.for<RingCase>([
   expect(otherSide(step, step.election({ a: {} }))).toEqual(["b", "c"]);
   arrange(step);
   expect(otherSide(step, step.election({ a: {} }))).toEqual([]);
+});
+
+test("a recovery waits only for successors that are outside its view, and have neither answered nor left", () => {
+  const step = new LedRing();
+  step.register("e");
+  step.down("e", "left");
+  const election = step.election({ b: { rule: "", witnesses: ["c", "d", "e", "f"] }, d: {} });
+  expect(missingSuccessors(step, election, step.ledger)).toEqual(["f"]);
 });

@@ -82,3 +82,13 @@ describe("a ledger of a ring that is not open", () => {
     });
   });
 });
+
+test("a crashed ledger is awaited only if it is ahead of the current copy", () => {
+  const own = { historyId: 5, term: 1, version: 1, id: 1 };
+  const crashed = [1, 2].map((version) => ({
+    name: `v${version}`,
+    rule: "majority",
+    position: { ...own, version },
+  }));
+  expect(currentCopy(own, [], crashed).successors).toEqual(["v2"]);
+});

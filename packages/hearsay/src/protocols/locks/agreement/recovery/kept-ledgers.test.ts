@@ -1,8 +1,9 @@
 import { expect, test } from "vitest";
+import { dropPrior } from "../consensus/acceptor.ts";
 import { onAnnounce, takeChange, takeCommit } from "../consensus/follower.ts";
 import { leaveRing } from "../consensus/roles.ts";
 import { setKeepsLedger } from "../consensus/voter-state.ts";
-import { onRingCommand } from "../ring-inputs.ts";
+import { advance, onRingCommand } from "../ring-inputs.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
@@ -60,4 +61,18 @@ test.for<Partial<RingState>>([
 ])("a restarted process with %j has taken part in the ring", (more) => {
   const ring = { ...onDisks(true).leaderless().ring, run: 21, committed: undefined };
   expect([isOnlyRestored(ring), isOnlyRestored({ ...ring, ...more })]).toEqual([true, false]);
+});
+
+test("the ledger of an ended ring keeps its last voters", () => {
+  const step = onDisks(true);
+  takeChange(step, step.change({ removed: [11, 12, 13] }));
+  dropPrior(step.ring);
+  expect(step.ledger.prior).toHaveLength(3);
+});
+
+test("a closing replica that has taken part waits for its removal", () => {
+  const step = onDisks(true);
+  onRingCommand(step, { type: "close", ring: "r" });
+  advance(step);
+  expect(step.ring.hasLeft).toBe(false);
 });
