@@ -183,3 +183,37 @@ test.for(["ours", "theirs", undefined])(
     );
   },
 );
+
+test("watchers see a deletion as no values", () => {
+  const node = new ScriptedNode([row("k", 1, "v")]);
+  node.gossip(row("k", 2));
+  expect(node.eventsOf("durableChanged").at(-1)?.changes).toEqual([{ key: "k", values: [] }]);
+});
+
+test("rows and commands for a map that is not open are ignored", () => {
+  const node = new ScriptedNode();
+  const count = node.events.length;
+  node.gossip(row("k", 1, "v", { map: "closed" }));
+  node.command({ type: "abandonUpdate", map: "closed", key: "k" });
+  expect(node.events).toHaveLength(count);
+});
+
+test("an answer after the timeout does not change a confirmation", () => {
+  const node = inBurst([PEER_A]);
+  node.command({ type: "confirm", id: 9, map: "m" });
+  node.advance(750);
+  node.flushed(PEER_A, 9);
+  expect(node.outcome(9)).toEqual({ copies: 0, unconfirmed: ["a"] });
+});
+
+test("a message has at most the 1000 rows that the wire format allows", () => {
+  const node = inBurst([PEER_A]);
+  const operation = { type: "add", amount: 1, ttlMs: undefined } as const;
+  for (let id = 10; id < 1010; id++)
+    node.command({ type: "operate", id, map: "m", key: `${id}`, operation, timeoutMs: 100 });
+  node.command({ type: "flush" });
+  const { writes, answer } = node.next("write");
+  answer(writes.map(({ key, writer }) => ({ isWritten: true, row: row(key, 3, "1", { writer }) })));
+  node.advance(5);
+  expect(sentTo(node).map(({ length }) => length)).toEqual([1, 1000, 1]);
+});

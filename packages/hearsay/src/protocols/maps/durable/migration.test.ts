@@ -120,6 +120,26 @@ describe("rows", () => {
     ]);
   });
 
+  test("nothing is compared while the table reloads", () => {
+    const node = withPlain([mark("~imported"), row(LONG_AGO, "db")]).tell("plainReady");
+    node.advance(1000);
+    node.next("changes").answer([], { isRestored: true });
+    node.writePlain("k", NOW, "pl");
+    node.advance(0);
+    expect(node.isCalling("write")).toBe(false);
+    node.serve();
+    expect(values(node)).toEqual(["pl", "pl"]);
+  });
+
+  test("if an import loses to a newer row, that row is exported at once", () => {
+    const node = withPlain().tell("plainReady");
+    node.writePlain("k", NOW - 1, "pl");
+    node.advance(0);
+    node.refuse(row(NOW, "db"));
+    node.serve();
+    expect(values(node)).toEqual(["db", "db"]);
+  });
+
   test("a drain and the migration wait for an import of several statements", () => {
     const node = new MigratingNode([], { hasSnapshot: true }).tell("joined");
     for (let i = 0; i < 1001; i++) node.writePlain(`k${i}`, NOW, "v");
@@ -241,6 +261,25 @@ describe("the start", () => {
     },
   );
 
+  test.for(["read", "write"] as const)("a mark has one %s in flight at a time", (method) => {
+    const node = new MigratingNode();
+    node.command({ type: "joined", map: "n" });
+    node.advance(0);
+    if (method === "write") node.next("read").answer();
+    node.next(method);
+    node.advance(1000);
+    expect(node.isCalling(method)).toBe(false);
+  });
+
+  test("late reports of a closed plain store are ignored", () => {
+    const node = new MigratingNode().tell("joined");
+    node
+      .tell("plainChanged", { keys: ["k"] })
+      .tell("plainReady")
+      .tell("ringFound");
+    expect([node.isPlainOpen, node.machine.isMigrating("n")]).toEqual([false, false]);
+  });
+
   test("readiness and updates wait for the directory", () => {
     const node = new MigratingNode([mark("~migrated")]);
     node.isDirectorySettled = false;
@@ -323,6 +362,25 @@ describe("the old ring", () => {
     expect([node.machine.isReady("n"), node.eventsOf("votesWanted").length]).toEqual([false, 10]);
     node.serve(1);
     expect([node.machine.isReady("n"), node.machine.isMigrating("n")]).toEqual([true, true]);
+  });
+
+  test("readiness does not wait for a ring that plain replicas still run", () => {
+    expect(withPlain([], { foundedMs: LONG_AGO }).tell("plainReady").machine.isReady("n")).toBe(
+      true,
+    );
+  });
+
+  test("an update that times out names the voters as the cause", () => {
+    const node = voter();
+    const id = node.operate(ADD, 10, "k", "n");
+    node.serve(10);
+    expect(node.outcome(id)).toMatchObject({ message: expect.stringContaining("voters") });
+  });
+
+  test("a ring that is reported twice counts from its first report", () => {
+    const node = withPlain([mark("~votes", NOW + 1)]).tell("ringFound");
+    node.serve(10);
+    expect(node.tell("ringFound").tell("plainReady").eventsOf("votesImported")).toHaveLength(1);
   });
 
   test("the leader sets the mark after it has imported the confirmed updates", () => {

@@ -289,3 +289,41 @@ test("a failed clean-up is reported and repeated, even without open maps", () =>
     1, 90_000,
   ]);
 });
+
+test("a successful clean-up does not disturb the database's clock", () => {
+  const node = new ScriptedNode();
+  node.advance(10_000);
+  node.next("cleanUp").answer([], { nowMs: undefined });
+  expect(node.machine.databaseMs(node.now as Instant)).toBe(node.databaseMs);
+});
+
+test("closing a map ends its fetches", () => {
+  const node = new ScriptedNode();
+  poll(node, [head("a", 1)]);
+  poll(node, [head("b", 1)]);
+  node.command({ type: "close", map: "m" });
+  node.next("read").answer();
+  expect(node.isCalling("read")).toBe(false);
+});
+
+test("a loaded row is not verified, even if gossip repeats it", () => {
+  const node = new ScriptedNode([row("k", 1, "v")]);
+  node.gossip(row("k", 1, "v"));
+  for (let i = 0; i < 3; i++) poll(node);
+  expect(node.isCalling("read")).toBe(false);
+});
+
+test("a write that starts before a restore and commits after it is readable", () => {
+  const node = new ScriptedNode();
+  node.operate({ type: "add", amount: 1, ttlMs: undefined });
+  restore(node);
+  node.commit(1);
+  expect(node.value("k")).toBe("1");
+});
+
+test("a reload counts although the database's clock has gone back", () => {
+  const node = new ScriptedNode();
+  restore(node);
+  node.next("load").answer([row("k", 1, "v")], { nowMs: node.databaseMs - 1 });
+  expect(node.value("k")).toBe("v");
+});

@@ -285,3 +285,70 @@ test("a write from before a map was reopened does not disturb the new queue of i
   for (const stamp of [1, 2, 3]) node.commit(stamp);
   expect(node.outcome(id)).toEqual({ sum: 8 });
 });
+
+test("a read counts as a statement until its answer", () => {
+  const node = new ScriptedNode();
+  node.operate(READ);
+  expect(node.machine.isBusy).toBe(true);
+  node.next("read").answer();
+  expect(node.machine.isBusy).toBe(false);
+});
+
+test("the answer or failure of a call that has timed out is ignored", () => {
+  const node = new ScriptedNode();
+  const id = node.operate(READ);
+  const late = node.next("read");
+  node.advance(5025);
+  late.answer([storedRow("k", 1, "stale")]);
+  late.fail();
+  expect([node.outcome(id), node.value("k"), node.machine.isBusy]).toEqual([
+    undefined,
+    undefined,
+    true,
+  ]);
+});
+
+test("a slow database is an ERR_DATABASE, and a drain that times out ends once", () => {
+  const node = new ScriptedNode();
+  const id = node.operate(PUT, 10);
+  node.command({ type: "drain", id: 9, map: "m", timeoutMs: 5 });
+  node.advance(1000);
+  expect([node.outcome(id), node.outcome(9)]).toMatchObject([
+    { code: "ERR_DATABASE" },
+    { isDrained: false },
+  ]);
+});
+
+test("additions that gather during a pause are written once", () => {
+  const node = new ScriptedNode();
+  node.operate(ADD);
+  node.next("write").fail();
+  node.operate(ADD);
+  node.advance(25);
+  expect(node.next("write").writes).toHaveLength(1);
+});
+
+test("a claim does not delay other keys", () => {
+  const node = new ScriptedNode();
+  node.receive({ ...CLAIM, key: "other" });
+  node.operate(ADD);
+  expect(node.isCalling("write")).toBe(true);
+});
+
+test.for([
+  [0, 0],
+  [1, 1000],
+] as const)(
+  "only a retry with a reservation overtakes a write: not %i losses after %i ms",
+  ([losses, ms]) => {
+    const node = new ScriptedNode();
+    node.operate(SWAP);
+    node.refuse(storedRow("k", 1, "1"));
+    node.advance(ms);
+    for (const one of [READ, ADD, { ...SWAP, losses }]) node.operate(one);
+    node.next("read").answer([storedRow("k", 1, "1")]);
+    node.advance(1000);
+    node.commit(2);
+    expect(node.value("k")).toBe("2");
+  },
+);

@@ -51,3 +51,7 @@ test("a leader that lacks the checkpoint of a recovery starts a new epoch", () =
   store.mutate({ type: "checkpoint", checkpoint: "s.1" }, scene.turn);
   expect(next(epoch)).toBeUndefined();
 });
+
+test("no value can be taken before the ring has an epoch", () => {
+  expect(mayTake(undefined, replica().write(undefined))).toBe(false);
+});

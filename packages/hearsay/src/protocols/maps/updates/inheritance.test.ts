@@ -66,3 +66,9 @@ test("a follower pulls from the leader when the leader has merged", () => {
 test("an ordinary election needs no pull", () => {
   expect(memberOf("leader", undefined).at(0)).toBe("done");
 });
+
+test("a silent replica is asked at most twice a second", () => {
+  const { at } = memberOf("leader", 0);
+  at(0);
+  expect([at(500, "b"), at(999)]).toEqual(["pull c, wait", "wait"]);
+});

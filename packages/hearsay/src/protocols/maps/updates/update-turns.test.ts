@@ -52,3 +52,25 @@ test("a cancelled write is not decided", () => {
   turns.cancel("k", 3);
   expect(takeAll(turns)).toEqual([2]);
 });
+
+test("a lone caller's write is decided, and its next request for the turn waits in line", () => {
+  const [lone, shared] = [duringTurn(), duringTurn()];
+  lone.cancel("k", 2);
+  lone.add(call(3, "a"));
+  shared.add(call(3, "a", { turn: "take" }));
+  expect([takeAll(lone), takeAll(shared)]).toEqual([[3], [2, 3]]);
+});
+
+test("a caller whose turn has ended does not go first", () => {
+  const turns = duringTurn();
+  turns.pass("a", "k");
+  turns.add(call(3, "a"));
+  expect(takeAll(turns)).toEqual([2, 3]);
+});
+
+test("cancelling the last call of a key leaves nothing", () => {
+  const turns = new UpdateTurns();
+  turns.add(call(1, "a"));
+  turns.cancel("k", 1);
+  expect([turns.isEmpty, takeAll(turns)]).toEqual([true, []]);
+});

@@ -246,3 +246,34 @@ describe("rows from before the ring", () => {
     expect([new Set(pulls(node)), node.events("updatesMissing")]).toEqual([new Set(["b"]), []]);
   });
 });
+
+test("a leader decides again when its store has the missed checkpoint", () => {
+  const node = UpdatesNode.proven();
+  node.receive({ isWhole: true, checkpoints: { base: "s.1", next: "" } });
+  node.store.mutate({ type: "checkpoint", checkpoint: "s.1" }, node.scene.turn);
+  node.advance(50);
+  expect(node.outcome(node.run(READ))).toMatchObject({ isDone: true });
+});
+
+test("a map that still searches is not current, and answers no read", () => {
+  const node = UpdatesNode.proven();
+  node.store = node.scene.node("again", {}, true).store;
+  node.command({ type: "ready" });
+  expect([node.outcome(node.run(READ)), node.events("updatesCurrent")]).toEqual([undefined, []]);
+});
+
+test("commands and events for a map without a ring are ignored", () => {
+  const node = new UpdatesNode();
+  node.hasRing = false;
+  node.command({ type: "flush" });
+  node.receive({ records: firstRecords() });
+  expect([node.events("updateSettled"), node.mutations]).toEqual([[], []]);
+});
+
+test("a leader that is elected before its pull after a merge asks all replicas", () => {
+  const node = new UpdatesNode();
+  node.replicas = ["b", "c"];
+  node.ring.ledger.epoch = { id: 7, adopts: "none", mergedIn: 1 };
+  node.tell("ringChanged");
+  expect(pulls(node)).toEqual(["b", "c"]);
+});
