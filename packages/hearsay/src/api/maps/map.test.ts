@@ -121,14 +121,16 @@ test("a full map refuses a write at once, also if the write waits for copies", (
     expect(map.view().writes).toBe(1);
   }));
 
-test("an encoding may reuse its buffer", () =>
+test.for([false, true])("an encoding may reuse its buffer; durable: %s", (durable) =>
   simulate(async ({ node }) => {
     const buffer = new Uint8Array(1);
     const encoding = { ...BYTE, encode: (value: number) => buffer.fill(value) };
-    const map = (await node("a")).map("m", { encoding });
+    const map = (await node("a")).map("m", { encoding, durable });
+    await map.ready();
     await Promise.all([map.set("x", 1), map.set("y", 0)]);
     expect(contentsOf(map)).toEqual({ x: 1, y: 0 });
-  }));
+  }),
+);
 
 test("an undecodable value is hidden from readers, and an update does not overwrite it", () =>
   simulate(async ({ node }) => {
