@@ -69,6 +69,13 @@ test("a watcher gets a snapshot's value before the later update from the vote fi
   return expectGuarantees(planLifecycle(20_485));
 });
 
+test.each([31_471, 31_507])(
+  "tokens stay valid if replicas without disks reopen: seed %i",
+  (seed) => {
+    return expectGuarantees(planLifecycle(seed));
+  },
+);
+
 const SAMPLE = planOf(
   "500 a set, 0 a update, 2000 a take, 100 b take, 100 b close map, 500 b open",
 );

@@ -130,12 +130,20 @@ export class ClosingMaps {
     return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
   }
 
-  /** `remove` takes the map from the program. Writes that still wait for copies at the end reject with the error that it returns. */
-  close(store: string, remove: () => Error, { keepSnapshot }: CloseOptions): Promise<void> {
+  /**
+   * `remove` takes the map from the program. Writes that still wait for copies at the end reject with the error that it returns.
+   * @param onDrained called just before the store closes, unless the replica gets a new reference
+   */
+  close(
+    store: string,
+    remove: () => Error,
+    { keepSnapshot }: CloseOptions,
+    onDrained?: () => void,
+  ): Promise<void> {
     const { snapshots } = this.#ports.host;
     if (keepSnapshot === false) snapshots?.discardLedger(store);
     const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
-    return this.#release(store, remove(), isKept);
+    return this.#release(store, remove(), isKept, onDrained);
   }
 
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
@@ -226,7 +234,12 @@ export class ClosingMaps {
     this.#writes.abandon(store, closed);
   }
 
-  #release(store: string, closed: Error, keepsSnapshot: boolean | undefined): Promise<void> {
+  #release(
+    store: string,
+    closed: Error,
+    keepsSnapshot: boolean | undefined,
+    onDrained?: () => void,
+  ): Promise<void> {
     const { host, readiness, trouble } = this.#ports;
     let discovery = readiness.successorSearch?.then(() => {
       discovery = undefined;
@@ -243,7 +256,10 @@ export class ClosingMaps {
           done();
         });
       },
-      closing: () => this.#endWrites(store, closed),
+      closing: () => {
+        onDrained?.();
+        this.#endWrites(store, closed);
+      },
     };
     this.#endRequest(store);
     return new Promise((resolve) => this.#hosted.release(store, keepsSnapshot, drain, resolve));

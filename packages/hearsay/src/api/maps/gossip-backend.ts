@@ -86,7 +86,8 @@ export class GossipBackend implements MapBackend {
   }
 
   close(remove: () => Error, options: CloseOptions): Promise<void> {
-    return this.#ports.closing.close(this.storeName, () => (this.detach(), remove()), options);
+    const release = (): Error => (this.released(), remove());
+    return this.#ports.closing.close(this.storeName, release, options, () => this.drained());
   }
 
   evict(remove: () => Error, keepSnapshot: boolean): void {
@@ -125,6 +126,14 @@ export class GossipBackend implements MapBackend {
       host.command({ type: "kept", store: this.storeName, isKept: false });
     hosted.close(this.storeName, keepSnapshot, noop);
   }
+
+  /** The program has closed the map, and the replica starts to drain. */
+  protected released(): void {
+    this.#listener = undefined;
+  }
+
+  /** The store of the released replica is about to close. */
+  protected drained(): void {}
 }
 
 export function noUpdatesError(): HearsayError {

@@ -149,6 +149,7 @@ export class MapBackends {
   }
 
   #migrate(plain: GossipBackend, isPlainOpen: boolean): MigrationBackend {
+    this.#updates?.drained(plain.storeName);
     const backend: MigrationBackend = new MigrationBackend(plain, isPlainOpen, {
       ...this.#ports,
       commands: this.#commands as DurableCommands,

@@ -23,13 +23,15 @@ import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
 
-/** One open map. */
+/** One map that is open, or whose replica drains. */
 interface Entry {
   readonly store: string;
   /** The policy of this map, in place of that of the ring "hearsay.maps". */
   policy: ResolvedRingOptions | undefined;
   own?: OwnUpdates;
   replicas?: MapGroup;
+  /** Whether the program has closed the map. */
+  isReleased?: boolean;
   /** The wait of `whenCurrent`. */
   wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
 }
@@ -69,6 +71,12 @@ export class MapUpdates {
   }
 
   opened(store: string, policy: ResolvedRingOptions | undefined): void {
+    const draining = this.#entries.get(store);
+    if (draining !== undefined && draining.policy?.fingerprint === policy?.fingerprint) {
+      draining.isReleased = false;
+      return;
+    }
+    this.closed(store);
     const entry = { store, policy };
     this.#entries.set(store, entry);
     this.#joinIfUsed(entry);
@@ -120,6 +128,22 @@ export class MapUpdates {
   /** The node has stopped. */
   stop(): void {
     this.#node.stranded.close();
+  }
+
+  /**
+   * The program has closed the map, but can open the draining replica again. A ring without disks loses its epoch with its last
+   * member, so the node stays a member until `drained`.
+   */
+  released(store: string): void {
+    const entry = this.#entries.get(store);
+    const { group, hasPolicy } = entry?.replicas ?? {};
+    if (entry && hasPolicy && group?.state !== undefined && !group.hasDisk) entry.isReleased = true;
+    else this.closed(store);
+  }
+
+  /** The store of a released map is about to close, or passes to a migration. */
+  drained(store: string): void {
+    if (this.#entries.get(store)?.isReleased === true) this.closed(store);
   }
 
   /** While its store is still there. */

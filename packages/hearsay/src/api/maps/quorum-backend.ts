@@ -52,4 +52,13 @@ export class QuorumBackend extends GossipBackend {
     this.#updates.closed(this.storeName);
     super.detach();
   }
+
+  protected override released(): void {
+    this.#updates.released(this.storeName);
+    super.released();
+  }
+
+  protected override drained(): void {
+    this.#updates.drained(this.storeName);
+  }
 }

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import { VirtualCluster } from "../../../../simulator/src/programs/index.ts";
+import type { ReplicatedMap } from "./map.ts";
 import type { MapOptions } from "./open-options.ts";
 import { simulate } from "./test/durable-cluster.ts";
 import type { DurableCluster } from "./test/durable-cluster.ts";
@@ -77,6 +78,49 @@ test("a token survives rolling deployments, and is valid a week later", async ()
     await cluster.sleep("5s");
     expect(await last.map.take("invitation")).toBe("ann");
   });
+});
+
+describe.each(["in the ledger", "compacted"])("without disks, with tokens that are %s", (where) => {
+  type Open = (name: string) => ReplicatedMap<string>;
+
+  async function withTokens(body: (open: Open) => Promise<void>): Promise<void> {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const open: Open = (name) => cluster.node(name).map("tokens", { policy: "majority" });
+    await cluster.run(async () => {
+      cluster.links.setLatency([5, 20]);
+      await cluster.form(NAMES, { discovery: "auto" });
+      for (const name of NAMES) await open(name).update(name, () => "ann");
+      expect(await open("a").take("a")).toBe("ann");
+      if (where === "compacted")
+        for (let i = 0; i < 6; i++) await open("a").update(`large ${i}`, () => "x".repeat(7000));
+      await cluster.sleep("2s");
+      await body(open);
+    });
+  }
+
+  test("all replicas can close and open the map at once", () =>
+    withTokens(async (open) => {
+      await Promise.all(NAMES.flatMap((name) => [open(name).close(), open(name).ready()]));
+      expect([await open("c").take("a"), await open("c").take("b")]).toEqual([undefined, "ann"]);
+    }));
+
+  test.each(NAMES)("the other replicas can close as soon as %s has reopened the map", (last) =>
+    withTokens(async (open) => {
+      await open(last).close();
+      const map = open(last);
+      await Promise.all(NAMES.filter((name) => name !== last).map((name) => open(name).close()));
+      expect([await map.take("a"), await map.take("b")]).toEqual([undefined, "ann"]);
+    }),
+  );
+
+  test("updates resume if all replicas finish closing and then open the map", () =>
+    withTokens(async (open) => {
+      await Promise.all(NAMES.map((name) => open(name).close()));
+      const takes = await Promise.all(NAMES.map((name) => open(name).take("a")));
+      expect(takes).toEqual([undefined, undefined, undefined]);
+      await open("a").update("new", () => "bob");
+      expect(await open("b").take("new")).toBe("bob");
+    }));
 });
 
 describe.each(SAFE)("take with %s", (_, options) => {

@@ -158,7 +158,7 @@ export interface FollowerLeases {
 export interface OwnRequests {
   /** Differs from `wanted` while the node still holds grants. */
   told: MemberSettings;
-  /** The node has asked to be removed, and does not act until the removal is committed. */
+  /** The node has asked to be removed, and does not act until the removal is committed or cancelled. */
   isRetired: boolean;
   readonly claims: ClaimTable<OwnClaim>;
 }

@@ -30,7 +30,7 @@ import type {
   RingStatus,
 } from "../wire.ts";
 import { campaignNow } from "./candidate.ts";
-import { lacksStore, nextRecords } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, lacksStore, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
 import { publish, witnessesOf } from "./leadership.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
@@ -405,7 +405,10 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
   }
   const { pending, endsAt } = lead.finalPoll;
   const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
-  const hasCandidate = [...lead.followers.values()].some(({ settings }) => settings.isEligible);
+  // A replica that was opened again is not eligible until it has copied the compacted records.
+  const hasCandidate = [...lead.followers.values()].some(
+    ({ settings }) => settings.isEligible || (!settings.isClosing && records.has(CHECKPOINTS_KEY)),
+  );
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
   lead.reviewAt = earlier(lead.reviewAt, endsAt);
   return true;

@@ -7,6 +7,8 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
+import { CHECKPOINTS_KEY, hasKeptBase } from "../consensus/checkpoints.ts";
+import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
 import type { MemberProcess } from "../consensus/ledger.ts";
 import { isLeased } from "../consensus/quorums.ts";
 import type { ClaimEnd } from "../events.ts";
@@ -79,6 +81,7 @@ export function reviewClaims(step: RingStep): void {
 export function sendSettings(step: RingStep): void {
   const { ring } = step;
   const { wanted, told } = ring;
+  if (ring.isRetired && mayCancelRetirement(ring)) endRetirement(ring);
   const isWanted = wanted.isEligible && !wanted.isClosing && !ring.isRetired;
   const isEligible = isWanted || (told.isEligible && [...ring.claims.values()].some(isAtWork));
   const isClosing = wanted.isClosing && !isEligible;
@@ -96,6 +99,18 @@ export function sendSettings(step: RingStep): void {
   const { leader } = ring.role;
   if (leader === undefined) return;
   sendTo(step, leader, { type: "wish", settings: ring.told });
+}
+
+/**
+ * A map's ring grants nothing under a lease, so a replica that is opened again need not wait for its
+ * removal, during which the ring could end. Its new store must have the compacted records.
+ */
+function mayCancelRetirement({ name, rule, wanted, ledger }: RingState): boolean {
+  if (!name.startsWith(MAP_RING_PREFIX) || !isLeased(rule)) return false;
+  if (ledger === undefined || !wanted.isEligible || wanted.isClosing) return false;
+  return wanted.kept === undefined
+    ? !ledger.records.has(CHECKPOINTS_KEY)
+    : hasKeptBase(ledger, wanted);
 }
 
 function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
@@ -181,7 +196,7 @@ function sendClaim(step: RingStep, claim: OwnClaim): void {
   sendTo(step, leader, { type: "claim", claim: reportedClaimOf(step, claim) });
 }
 
-/** The node is no longer in the view, so it may be admitted and act again. */
+/** The node may be a member and act again. */
 export function endRetirement(state: OwnRequests): void {
   state.isRetired = false;
 }
