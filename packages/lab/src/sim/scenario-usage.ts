@@ -92,6 +92,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "resume d",
     "slow d 100ms",
   ),
+  usage("blocks the event loop repeatedly", "stall d for 500ms every 1s", "stall d off"),
   usage(
     "makes the wall clock jump, or the monotonic clock run fast or slow",
     "clock d +1h",
@@ -117,6 +118,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "cut a -> b",
     "cut a b <-> c",
   ),
+  usage("cuts links repeatedly, until `repair`", "flap a for 10s every 20s"),
   usage("restores all links, or only the given links", "repair", "repair a", "repair a -> b"),
   usage(
     "packet loss everywhere, in one direction, or around a node",
@@ -140,6 +142,16 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   ),
   usage("bits per second", "bandwidth 1mbit", "bandwidth a -> b 64kbit", "bandwidth off"),
   usage("bytes of the largest datagram", "mtu 1200", "mtu a -> b 1200", "mtu off"),
+  usage(
+    "like `mtu`, but a larger write also stalls its connection",
+    "blackhole a 1400",
+    "blackhole off",
+  ),
+  usage(
+    "open connections deliver nothing more, but new connections work",
+    "silence",
+    "silence a -> b",
+  ),
   usage(
     "holds packets, and then delivers them together",
     "clog a -> b",

@@ -57,6 +57,7 @@ export class TrialNodes {
       case "pause":
       case "resume":
       case "slow":
+      case "stall":
       case "clock":
       case "drift":
       case "disk":
@@ -113,6 +114,8 @@ export class TrialNodes {
         return cluster.resume(name);
       case "slow":
         return cluster.slow(name, command.ms);
+      case "stall":
+        return cluster.stall(name, command.forMs, command.everyMs);
       case "clock":
         return cluster.stepClock(name, command.ms);
       case "drift":
@@ -145,5 +148,16 @@ type NodeFault =
   | DiskCommand
   | Extract<
       ScenarioCommand,
-      { type: "kill" | "restart" | "leave" | "pause" | "resume" | "slow" | "clock" | "drift" }
+      {
+        type:
+          | "kill"
+          | "restart"
+          | "leave"
+          | "pause"
+          | "resume"
+          | "slow"
+          | "stall"
+          | "clock"
+          | "drift";
+      }
     >;

@@ -165,6 +165,7 @@ export class Network {
     this.#obstacles.unblock("udp", EVERY_WAY);
     this.#obstacles.unblock("tcp", EVERY_WAY);
     this.#obstacles.narrow(undefined, EVERY_WAY);
+    this.#obstacles.setBlackHole(undefined, EVERY_WAY);
     this.setLatency(this.#firstLatency);
     this.setLoss(0);
     this.setJitter(0);
@@ -179,9 +180,10 @@ export class Network {
     return this.#obstacles.clogs(from, to);
   }
 
-  /** Whether stream segments currently get from `from` to `to`. */
-  carriesStreams(from: number, to: number): boolean {
-    return this.#isPlain || this.#obstacles.lets("tcp", from, to);
+  /** Whether stream segments of this size currently get from `from` to `to`. */
+  carriesStreams(from: number, to: number, bytes = 0): boolean {
+    if (this.#isPlain) return true;
+    return this.#obstacles.lets("tcp", from, to) && !this.#obstacles.swallows(from, to, bytes);
   }
 
   /** Sends a datagram. Returns its latency in milliseconds, `LOST` or `CLOGGED`. */

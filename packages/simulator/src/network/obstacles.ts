@@ -4,6 +4,7 @@
  *     reach      nothing gets through         reach.ts
  *     block      no UDP, or no TCP
  *     mtu        no larger datagram: it is lost without a message
+ *     black hole no larger packet: a datagram is lost, and a stream stalls
  *     clog       everything waits until the way is free
  *
  * @module
@@ -22,11 +23,13 @@ export class Obstacles {
   readonly #clogged = new WayMap<true>();
   /** Bytes of the largest datagram. */
   readonly #mtu = new WayMap<number>();
+  /** Bytes of the largest datagram or stream segment. */
+  readonly #blackHoles = new WayMap<number>();
 
   get areNone(): boolean {
     const { udp, tcp } = this.#blocked;
     const areOpen = udp.size === 0 && tcp.size === 0 && this.#mtu.size === 0;
-    return this.reach.isWhole && areOpen && this.#clogged.size === 0;
+    return this.reach.isWhole && areOpen && this.#clogged.size === 0 && this.#blackHoles.size === 0;
   }
 
   block(protocol: Protocol, ways: readonly Way[]): void {
@@ -57,14 +60,22 @@ export class Obstacles {
    * removes the limit.
    */
   narrow(bytes: number | undefined, ways: readonly Way[]): void {
-    for (const way of ways) {
-      this.#mtu.deleteWithin(way);
-      if (bytes !== undefined) this.#mtu.set(way, bytes);
-    }
+    setLimit(this.#mtu, bytes, ways);
+  }
+
+  /** Like `narrow`, for both protocols. */
+  setBlackHole(bytes: number | undefined, ways: readonly Way[]): void {
+    setLimit(this.#blackHoles, bytes, ways);
+  }
+
+  /** Whether a black hole drops a packet of this size. */
+  swallows(from: number, to: number, bytes: number): boolean {
+    return from !== to && bytes > (this.#blackHoles.get(from, to) ?? Infinity);
   }
 
   /** Whether a datagram of this size is too large for this link. */
   cutsOff(from: number, to: number, bytes: number): boolean {
+    if (this.swallows(from, to, bytes)) return true;
     return from !== to && bytes > (this.#mtu.get(from, to) ?? Infinity);
   }
 
@@ -80,5 +91,12 @@ export class Obstacles {
   lets(protocol: Protocol, from: number, to: number): boolean {
     if (!this.reach.reaches(from, to)) return false;
     return !this.blocks(protocol, from, to) && !this.clogs(from, to);
+  }
+}
+
+function setLimit(limits: WayMap<number>, bytes: number | undefined, ways: readonly Way[]): void {
+  for (const way of ways) {
+    limits.deleteWithin(way);
+    if (bytes !== undefined) limits.set(way, bytes);
   }
 }

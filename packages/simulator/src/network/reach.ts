@@ -5,24 +5,33 @@
  *     bridge      a b ─ c ─ d e      a group reaches those next to it
  *     ring        a ─ b ─ c ─ d ─ a  each reaches the two next to it
  *     cut         a ──✕──▶ b         one way, in addition to the shape
+ *     flap        a ──?──▶ b         a cut that comes and goes
  *
  * Hosts are indices. A host without a place in the shape reaches all others.
  * @module
  */
-import { WayMap } from "./ways.ts";
+import { ANY_HOST, WayMap } from "./ways.ts";
 import type { Way } from "./ways.ts";
 
 export type Shape = "partition" | "bridge" | "ring";
+
+/** Links that go down and up together. The flap is over when no link is left. */
+export interface Flap {
+  readonly ways: WayMap<true>;
+  isDown: boolean;
+}
 
 export class Reach {
   #places = new Map<number, number>();
   #count = 0;
   #shape: Shape = "partition";
   readonly #cuts = new WayMap<true>();
+  /** Separate from the cuts, so that a link that comes up again does not undo a cut. */
+  readonly #flaps = new Set<Flap>();
 
   /** Whether every host reaches every other. */
   get isWhole(): boolean {
-    return this.#places.size === 0 && this.#cuts.size === 0;
+    return this.#places.size === 0 && this.#cuts.size === 0 && this.#flaps.size === 0;
   }
 
   /** Sets the topology from groups of hosts, and replaces any earlier topology. */
@@ -36,25 +45,44 @@ export class Reach {
     for (const way of ways) this.#cuts.set(way, true);
   }
 
-  /** Restores these cut links. */
+  /** Replaces earlier flaps of these links. The caller switches `isDown`. */
+  flap(ways: readonly Way[]): Flap {
+    this.#endFlaps(ways);
+    const flap = { ways: new WayMap<true>(), isDown: false };
+    for (const way of ways) flap.ways.set(way, true);
+    this.#flaps.add(flap);
+    return flap;
+  }
+
+  /** Restores these cut or flapping links. */
   mend(ways: readonly Way[]): void {
     for (const way of ways) this.#cuts.deleteWithin(way);
+    this.#endFlaps(ways);
   }
 
   /** Removes the topology and restores all cut links. */
   repair(): void {
     this.#places.clear();
     this.#cuts.clear();
+    this.#endFlaps([[ANY_HOST, ANY_HOST]]);
   }
 
   reaches(from: number, to: number): boolean {
     if (from === to) return true;
     if (this.#cuts.get(from, to) === true) return false;
+    for (const { isDown, ways } of this.#flaps) if (isDown && ways.get(from, to)) return false;
     const own = this.#places.get(from);
     const other = this.#places.get(to);
     if (own === undefined || other === undefined || own === other) return true;
     const apart = Math.abs(own - other);
     if (this.#shape === "ring") return apart === 1 || apart === this.#count - 1;
     return this.#shape === "bridge" && apart === 1;
+  }
+
+  #endFlaps(ways: readonly Way[]): void {
+    for (const flap of this.#flaps) {
+      for (const way of ways) flap.ways.deleteWithin(way);
+      if (flap.ways.size === 0) this.#flaps.delete(flap);
+    }
   }
 }

@@ -29,6 +29,7 @@ import { Socket } from "./socket.ts";
 import type { Segment, TcpHost } from "./socket.ts";
 import { SegmentArrival, Drained, GiveUp, segmentSize, StreamPartChunk } from "./tcp-arrivals.ts";
 import type { SegmentReceiver } from "./tcp-arrivals.ts";
+import type { WayMap } from "./ways.ts";
 import type { Timeline } from "../time/timeline.ts";
 
 /** The largest part that arrives at once: the size of a read in Node.js. */
@@ -49,6 +50,8 @@ export class VirtualTcp implements SegmentReceiver {
   readonly #formerHostAt: (address: Address) => TcpHost | undefined;
   /** Sockets with waiting data, in the order in which it began to wait. */
   readonly #held = new Set<Socket>();
+  /** Sockets from which no segment gets through, although their link may work. */
+  #silenced = new WeakSet<Socket>();
   #dials = 0;
 
   constructor(
@@ -97,13 +100,25 @@ export class VirtualTcp implements SegmentReceiver {
     for (const socket of host.sockets.values()) this.#reset(socket);
   }
 
+  /** Holds all further segments of the streams that `host` has open on these links. */
+  silence(host: TcpHost, ways: WayMap<true>): void {
+    for (const socket of host.sockets.values()) {
+      if (ways.get(host.index, socket.otherIndex)) this.#silenced.add(socket);
+    }
+  }
+
+  /** Undoes `silence`. The held data waits for `flush`. */
+  endSilence(): void {
+    this.#silenced = new WeakSet();
+  }
+
   /** Sends waiting data that gets through now, after a repair. */
   flush(): void {
     for (const socket of this.#held) {
-      if (!this.#open(socket, socket.held[0] as Segment)) continue;
-      this.#held.delete(socket);
-      const held = socket.held.splice(0);
-      for (const segment of held) this.#transmit(socket, segment);
+      const stuck = socket.held.findIndex((segment) => !this.#open(socket, segment));
+      if (stuck < 0) this.#held.delete(socket);
+      const freed = socket.held.splice(0, stuck < 0 ? Infinity : stuck);
+      for (const segment of freed) this.#transmit(socket, segment);
     }
   }
 
@@ -194,7 +209,8 @@ export class VirtualTcp implements SegmentReceiver {
   #open(socket: Socket, segment: Segment): boolean {
     const { index } = socket.host;
     const other = socket.otherIndex;
-    if (other < 0 || !this.#network.carriesStreams(index, other)) return false;
+    if (other < 0 || this.#silenced.has(socket)) return false;
+    if (!this.#network.carriesStreams(index, other, segmentSize(segment))) return false;
     return segment !== "syn" || this.#network.carriesStreams(other, index);
   }
 

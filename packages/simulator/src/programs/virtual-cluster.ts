@@ -33,6 +33,7 @@ import type {
 } from "../../../hearsay/src/api/index.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
+import { around } from "../network/place.ts";
 import { rngOfSeed } from "../time/seed.ts";
 import { Fleet } from "../world/fleet.ts";
 import type { WorldLinks } from "../world/world-links.ts";
@@ -415,6 +416,16 @@ export class VirtualCluster {
     this.#hostedOf(target).host.loop.slow(msOf(time));
   }
 
+  /**
+   * Blocks a node's event loop for `time` in each period of `every`, by default half of the time. The
+   * fault survives restarts, and a time of 0 clears it.
+   */
+  stall(target: NodeOrName, time: number | string, every?: number | string): void {
+    const { host } = this.#hostedOf(target);
+    host.stall(msOf(time), every === undefined ? undefined : msOf(every, "every"));
+    this.#story.log("test", `stall ${host.name} for ${time}`);
+  }
+
   /** Moves a node's wall clock forward or back, for example by `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
     const { name, clock } = this.#hostedOf(target).host;
@@ -443,6 +454,13 @@ export class VirtualCluster {
     const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
     this.#story.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
+  }
+
+  /** Cuts a node off from all other nodes for `time` in each period of `every`, until `repair`. */
+  flap(target: NodeOrName, time: number | string, every: number | string): void {
+    const name = this.#nameOf(target);
+    this.links.flap(around(name), msOf(time), msOf(every, "every"));
+    this.#story.log("test", `flap ${name} for ${time} every ${every}`);
   }
 
   /** Heals partitions and restores cut links. TCP streams then deliver their buffered data. */

@@ -21,6 +21,9 @@ const LINK_CHANGES: ReadonlySet<ScenarioCommand["type"]> = new Set<LinkChange["t
   "jitter",
   "bandwidth",
   "mtu",
+  "blackhole",
+  "silence",
+  "flap",
   "duplicate",
   "replay",
   "corrupt",
@@ -58,6 +61,12 @@ export function changeLinks(command: LinkChange, links: WorldLinks): void {
       return links.setBandwidth(command.bitsPerSecond, command.place);
     case "mtu":
       return links.setMtu(command.bytes, command.place);
+    case "blackhole":
+      return links.setBlackHole(command.bytes, command.place);
+    case "silence":
+      return links.silence(command.place);
+    case "flap":
+      return links.flap(command.place, command.forMs, command.everyMs);
     case "duplicate":
       return links.setDuplication(command.share);
     case "replay":

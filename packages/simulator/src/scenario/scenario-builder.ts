@@ -170,6 +170,16 @@ export class Scenario {
     return this.#append("slow", namesText(names), timeText(time));
   }
 
+  /** Blocks the event loops of nodes for `time` in each period of `every`. */
+  stall(names: Names, time: Time, every: Time): this {
+    return this.#append("stall", namesText(names), forTime(time), "every", timeText(every));
+  }
+
+  /** Undoes `stall`. */
+  stallOff(names: Names): this {
+    return this.#append("stall", namesText(names), "off");
+  }
+
   /** Moves the wall clock by a number of milliseconds, or by a duration such as `"+1h"`. */
   clock(names: Names, jump: Time): this {
     return this.#append("clock", namesText(names), jumpText(jump));
@@ -246,6 +256,21 @@ export class Scenario {
   /** Limits the size of datagrams, in bytes. `"off"` removes the limit. */
   mtu(bytes: number | "off", place?: string): this {
     return this.#append("mtu", place, mtuText(bytes === "off" ? undefined : bytes));
+  }
+
+  /** Like `mtu`, but also stalls a connection at its first larger write. */
+  blackhole(bytes: number | "off", place?: string): this {
+    return this.#append("blackhole", place, String(bytes));
+  }
+
+  /** Makes the open connections deliver nothing more. New connections work. */
+  silence(place?: string): this {
+    return this.#append("silence", place);
+  }
+
+  /** Cuts links for `time` in each period of `every`, until `repair`. */
+  flap(place: string, time: Time, every: Time): this {
+    return this.#append("flap", place, forTime(time), "every", timeText(every));
   }
 
   /** Delivers this fraction of the datagrams twice. */

@@ -106,6 +106,13 @@ export type NodeCommand =
     }
   /** Each input takes `ms`. 0 restores the normal speed. */
   | { readonly type: "slow"; readonly names: readonly string[]; readonly ms: number }
+  /** Blocks the event loop for `forMs` in every `everyMs`. 0 clears the fault. */
+  | {
+      readonly type: "stall";
+      readonly names: readonly string[];
+      readonly forMs: number;
+      readonly everyMs: number;
+    }
   /** The wall clock jumps by `ms`, which can be negative. */
   | { readonly type: "clock"; readonly names: readonly string[]; readonly ms: number }
   /** The monotonic clock runs fast by this fraction, or slow if the fraction is negative. */
@@ -152,6 +159,17 @@ export type LinkCommand =
       /** The size of the largest datagram, or `undefined` for no limit. */
       readonly bytes: number | undefined;
       readonly place: Place;
+    }
+  /** Like `mtu`, but also stalls streams. */
+  | { readonly type: "blackhole"; readonly bytes: number | undefined; readonly place: Place }
+  /** The open streams deliver nothing more. */
+  | { readonly type: "silence"; readonly place: Place }
+  /** Cuts the links for `forMs` in every `everyMs`, until `repair`. */
+  | {
+      readonly type: "flap";
+      readonly place: Place;
+      readonly forMs: number;
+      readonly everyMs: number;
     }
   | { readonly type: "duplicate" | "replay" | "corrupt"; readonly share: number }
   | {

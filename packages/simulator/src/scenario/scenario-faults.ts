@@ -65,6 +65,8 @@ function applyToNode(
       return world.resume(name);
     case "slow":
       return world.slow(name, command.ms);
+    case "stall":
+      return world.stall(name, command.forMs, command.everyMs);
     case "clock":
       return world.jumpClock(name, command.ms);
     case "drift":

@@ -7,6 +7,7 @@
  *     pause d for 30s · resume d · slow d 100ms · clock d +1h · drift d 2% · nat d
  *     partition a b | c d · bridge a b | c | d e · ring a b c d · isolate a · cut a -> b · repair
  *     loss 10% · latency a -> b 50ms · jitter 50ms · bandwidth 1mbit · mtu a -> b 1200 · duplicate 5% · replay 10% · corrupt 2%
+ *     silence a · blackhole a 1400 · flap a for 10s every 20s · stall a for 500ms every 1s
  *     clog a -> b for 2s · unclog · block udp · unblock · renew · calm
  *     run 1500ms · run until agreed max 10s · run until agreed among a b max 10s
  *     publish a · set a x=1 · delete a x · tell a · members a · agree · counts · topics · maps · state · judgements
@@ -24,6 +25,7 @@ import type {
   ScenarioCommand,
   TimeCommand,
 } from "./scenario-command.ts";
+import { isCycle } from "../time/cycle.ts";
 import { MAX_DRIFT } from "../world/host-clock.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Protocol } from "../network/place.ts";
@@ -50,9 +52,9 @@ const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only
 
 /** The first words of all commands. */
 export const VERBS: readonly string[] = (
-  "add aggregates agree bandwidth block bridge calm clock clog cluster corrupt counts cut delete drift duplicate isolate " +
+  "add aggregates agree bandwidth blackhole block bridge calm clock clog cluster corrupt counts cut delete drift duplicate flap isolate " +
   "jitter join judgements keys kill label latency leave loss maps members mtu nat partition pause publish renew repair " +
-  "replay restart resume ring run set slow state tags tell topics unblock unclog version"
+  "replay restart resume ring run set silence slow stall state tags tell topics unblock unclog version"
 ).split(" ");
 
 /** @throws ScenarioError */
@@ -206,6 +208,11 @@ function nodeCommand(words: Words): NodeCommand | undefined {
       words.expect(ms <= MAX_WORK_MS, "at most 60s for each input");
       return { type: verb, names: words.names(all.slice(0, -1)), ms };
     }
+    case "stall":
+      if (all.at(-1) === "off") {
+        return { type: verb, names: words.names(all.slice(0, -1)), forMs: 0, everyMs: 0 };
+      }
+      return { type: verb, ...cycle(words), names: words.names(all.slice(0, -4)) };
     case "clock": {
       const ms = words.signedDuration(all.at(-1));
       return { type: verb, names: words.names(all.slice(0, -1)), ms };
@@ -284,7 +291,10 @@ function linkCommand(words: Words): LinkCommand | undefined {
       const bitsPerSecond = words.bandwidth(all.at(-1));
       return { type: verb, bitsPerSecond, place: words.place(all.slice(0, -1)) };
     }
+    case "flap":
+      return { type: verb, ...cycle(words), place: words.place(all.slice(0, -4)) };
     case "mtu":
+    case "blackhole":
       return { type: verb, bytes: words.mtu(all.at(-1)), place: words.place(all.slice(0, -1)) };
     case "duplicate":
     case "replay":
@@ -296,6 +306,7 @@ function linkCommand(words: Words): LinkCommand | undefined {
       return { type: verb, place: words.place(rest), forMs: optionalDuration(words, time) };
     }
     case "unclog":
+    case "silence":
       return { type: verb, place: words.place(all) };
     case "block":
       return { type: verb, protocol: protocol(words), place: words.place(all.slice(1)) };
@@ -305,6 +316,15 @@ function linkCommand(words: Words): LinkCommand | undefined {
     default:
       return undefined;
   }
+}
+
+/** Reads the last four words: `for 10s every 20s`. */
+function cycle(words: Words): { forMs: number; everyMs: number } {
+  const { verb, all } = words;
+  words.expect(all.at(-4) === "for" && all.at(-2) === "every", `${verb} a for 1s every 2s`);
+  const [forMs, everyMs] = [words.duration(all.at(-3)), words.duration(all.at(-1))];
+  words.expect(isCycle(forMs, everyMs), "a time of at least 1ms, and a longer period");
+  return { forMs, everyMs };
 }
 
 function protocol(words: Words): Protocol {

@@ -70,6 +70,10 @@ function words(command: ScenarioCommand): string[] {
       return [type, namesText(command.names), forText(command.forMs)];
     case "slow":
       return [type, namesText(command.names), durationText(command.ms)];
+    case "stall":
+      return [type, namesText(command.names), command.forMs === 0 ? "off" : cycleText(command)];
+    case "flap":
+      return [type, placeText(command.place), cycleText(command)];
     case "clock": {
       const sign = command.ms < 0 ? "-" : "+";
       return [type, namesText(command.names), `${sign}${durationText(Math.abs(command.ms))}`];
@@ -84,6 +88,7 @@ function words(command: ScenarioCommand): string[] {
     case "cut":
     case "repair":
     case "unclog":
+    case "silence":
       return [type, placeText(command.place)];
     case "loss":
       return [type, placeText(command.place), shareText(command.loss)];
@@ -94,6 +99,7 @@ function words(command: ScenarioCommand): string[] {
     case "bandwidth":
       return [type, placeText(command.place), bandwidthText(command.bitsPerSecond)];
     case "mtu":
+    case "blackhole":
       return [type, placeText(command.place), mtuText(command.bytes)];
     case "duplicate":
     case "replay":
@@ -203,6 +209,10 @@ function atText(address: string | undefined): string {
 
 function forText(ms: number | undefined): string {
   return ms === undefined ? "" : `for ${durationText(ms)}`;
+}
+
+function cycleText({ forMs, everyMs }: { forMs: number; everyMs: number }): string {
+  return `${forText(forMs)} every ${durationText(everyMs)}`;
 }
 
 /** In the largest unit that needs no fraction. */

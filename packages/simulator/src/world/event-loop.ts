@@ -174,6 +174,15 @@ export class EventLoop implements Clock {
     this.#workMs = ms;
   }
 
+  /** Runs no callback for `ms`, as during synchronous work. 0 ends the work. */
+  occupy(ms: number): void {
+    if (this.isEnded) return;
+    const until = later(this.#around.timeline.now, ms);
+    if (until < this.#busyUntil) this.#isScheduled = false;
+    this.#busyUntil = until;
+    this.#runWhenFree();
+  }
+
   /** Reschedules the timers after the rate of the clock has changed. */
   rearm(): void {
     for (const timer of this.#timers) this.#schedule(timer);

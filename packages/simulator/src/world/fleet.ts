@@ -70,6 +70,10 @@ export class Fleet implements HostSurroundings {
     this.links = new WorldLinks(this.network, {
       indexOf: (name) => this.get(name).index,
       after: (ms, act) => timeline.schedule(later(timeline.now, ms), { due: act }),
+      silence: (ways) => {
+        for (const host of this.hosts) this.tcp.silence(host, ways);
+      },
+      endSilence: () => this.tcp.endSilence(),
       freed: () => {
         this.tcp.flush();
         this.udp.flush();
@@ -149,6 +153,7 @@ export class Fleet implements HostSurroundings {
     for (const host of this.hosts) {
       host.resume();
       host.loop.slow(0);
+      host.stall(0);
       host.drift(0);
       this.rewrite(host);
     }

@@ -16,6 +16,8 @@ import type { Address, Instant, Rng, StreamId } from "../../../hearsay/src/core/
 import type { Socket, TcpHost } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import type { Datagram, UdpHost } from "../network/udp.ts";
+import { checkCycle } from "../time/cycle.ts";
+import type { Due } from "../time/timeline.ts";
 import { EventLoop } from "./event-loop.ts";
 import type { LoopOptions, LoopSurroundings } from "./event-loop.ts";
 import { HostClock, MAX_DRIFT } from "./host-clock.ts";
@@ -57,6 +59,7 @@ export class VirtualHost implements UdpHost, TcpHost {
   #pauses = 0;
   #pausedAt: Instant = NEVER;
   #accepted = 0;
+  #stall: Due | undefined;
 
   constructor(name: string, index: number, address: Address, rng: Rng, around: HostSurroundings) {
     this.name = name;
@@ -131,6 +134,28 @@ export class VirtualHost implements UdpHost, TcpHost {
     if (!this.#loop.isPaused) return;
     this.#guest?.onResume?.(this.now - this.#pausedAt);
     this.#loop.resume();
+  }
+
+  /**
+   * Blocks the event loop of each process for `forMs` in every `everyMs`. 0 clears the fault.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  stall(forMs: number, everyMs: number = 2 * forMs): void {
+    if (forMs === 0) {
+      if (this.#stall !== undefined) this.#loop.occupy(0);
+      this.#stall = undefined;
+      return;
+    }
+    checkCycle(forMs, everyMs);
+    const stall: Due = {
+      due: () => {
+        if (this.#stall !== stall) return;
+        this.#loop.occupy(forMs);
+        this.#around.timeline.after(everyMs, stall);
+      },
+    };
+    this.#stall = stall;
+    stall.due();
   }
 
   /** Makes the clocks fast by this share from now on. @throws HearsayError `ERR_OPTION` */

@@ -9,16 +9,17 @@
  * @see network.ts
  * @module
  */
-import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
+import { checkInteger, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Latency } from "../network/distributions.ts";
 import { EVERY_WAY } from "../network/network.ts";
 import type { Network } from "../network/network.ts";
 import type { Obstacles } from "../network/obstacles.ts";
 import { around, EVERYWHERE } from "../network/place.ts";
 import type { Place, Protocol } from "../network/place.ts";
-import type { Shape } from "../network/reach.ts";
-import { ANY_HOST } from "../network/ways.ts";
+import type { Flap, Shape } from "../network/reach.ts";
+import { ANY_HOST, WayMap } from "../network/ways.ts";
 import type { Way } from "../network/ways.ts";
+import { checkCycle } from "../time/cycle.ts";
 
 /** What the links need from their world. */
 export interface LinkSurroundings {
@@ -27,6 +28,10 @@ export interface LinkSurroundings {
   after(ms: number, act: () => void): void;
   /** Called when a link may have become usable again. */
   freed(): void;
+  /** @internal Silences the streams that are open on these links. */
+  silence(ways: WayMap<true>): void;
+  /** @internal */
+  endSilence(): void;
 }
 
 export class WorldLinks {
@@ -75,6 +80,28 @@ export class WorldLinks {
    */
   setMtu(bytes: number | undefined, place: Place = EVERYWHERE): void {
     this.#network.setMtu(bytes, this.#ways(place));
+  }
+
+  /**
+   * Drops all packets with more than `bytes` of payload, as a path with a wrong MTU does. Unlike
+   * `setMtu`, this also stalls a TCP connection at its first larger write. `undefined` removes the
+   * limit.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  setBlackHole(bytes: number | undefined, place: Place = EVERYWHERE): void {
+    if (bytes !== undefined) checkInteger("bytes", bytes, 1, 65_535);
+    const ways = this.#ways(place);
+    this.#free((obstacles) => obstacles.setBlackHole(bytes, ways));
+  }
+
+  /**
+   * Makes the open TCP connections deliver nothing more, not even a reset, as when a firewall has
+   * lost its state. New connections and datagrams work. Only `calm` revives the connections.
+   */
+  silence(place: Place = EVERYWHERE): void {
+    const ways = new WayMap<true>();
+    for (const way of this.#ways(place)) ways.set(way, true);
+    this.#around.silence(ways);
   }
 
   /**
@@ -151,6 +178,22 @@ export class WorldLinks {
   }
 
   /**
+   * Cuts these links for `forMs` in every `everyMs`, from now until `repair`.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  flap(place: Place, forMs: number, everyMs: number): void {
+    checkCycle(forMs, everyMs);
+    const ways = this.#ways(place);
+    const toggle = (flap: Flap): void => {
+      if (flap.ways.size === 0) return;
+      flap.isDown = !flap.isDown;
+      if (!flap.isDown) this.#around.freed();
+      this.#around.after(flap.isDown ? forMs : everyMs - forMs, () => toggle(flap));
+    };
+    this.#network.obstruct(({ reach }) => toggle(reach.flap(ways)));
+  }
+
+  /**
    * Restores the given links. Without an argument, restores all links and also undoes `partition`,
    * `bridge` and `ring`. Streams then send their buffered data.
    */
@@ -209,6 +252,7 @@ export class WorldLinks {
   /** Clears all faults, and restores the initial latency. */
   calm(): void {
     this.#network.calm();
+    this.#around.endSilence();
     this.#around.freed();
   }
 

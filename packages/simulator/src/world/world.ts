@@ -272,6 +272,14 @@ export class World<T extends Tenant = Tenant> {
     this.#fleet.get(name).loop.slow(ms);
   }
 
+  /**
+   * Blocks a node's event loop for `forMs` in every `everyMs`, by default half of the time. 0 clears
+   * the fault.
+   */
+  stall(name: string, forMs: number, everyMs?: number): void {
+    this.#fleet.get(name).stall(forMs, everyMs);
+  }
+
   /** The same as `links.partition`. */
   partition(groups: readonly (readonly string[])[]): void {
     this.links.partition(groups);
