@@ -19,6 +19,7 @@ import {
   resolveMembershipConfig,
 } from "../protocols/membership/swim/index.ts";
 import type {
+  DegradedMember,
   Explanation,
   MembershipCommand,
   MemberView,
@@ -359,6 +360,15 @@ export class HearsayNode<Metadata = unknown> {
       const command = { type: "announceGone", name, prune: false } as const;
       await this.#life.request("serf", (id) => ({ ...command, id }));
     }, options);
+  }
+
+  /**
+   * Returns the members that are alive but degraded, because their network or their event loop
+   * keeps failing. The list is ordered by name, and may include this node.
+   * @advanced
+   */
+  degraded(): DegradedMember[] {
+    return this.#life.running?.membership.degradedMembers() ?? [];
   }
 
   /**

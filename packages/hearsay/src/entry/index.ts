@@ -60,6 +60,8 @@ export type {
   ApplicationVersions,
   Candidate,
   ConflictEvent,
+  DegradedMember,
+  DegradedReason,
   Explanation,
   HistoryEntry,
   MemberEvent,

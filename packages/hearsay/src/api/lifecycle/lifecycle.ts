@@ -359,6 +359,7 @@ export class Lifecycle implements ShutdownNode {
       return void this.#running?.exits.check((event as ProcessWanted).process);
     }
     if (this.subsystems.deliver(event)) return;
+    if (event.type === "degradedChanged") return;
     const emitted = asHearsayEvent(event);
     this.emitter.emit(emitted);
     if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);

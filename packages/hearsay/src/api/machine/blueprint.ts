@@ -54,6 +54,8 @@ export interface Blueprint {
   readonly hasSeeds: boolean;
   /** Only for a node with `discovery`. */
   readonly isForming?: boolean;
+  /** @internal */
+  readonly degradation?: false;
   readonly hasExternalWork?: boolean;
   readonly hasDatabase?: boolean;
   /** @internal */
@@ -98,6 +100,7 @@ export function blueprintOf(
     serf: options.serf.config,
     hasSeeds: options.seeds.length > 0 || options.discovery !== undefined,
     ...(options.discovery && { isForming: true }),
+    ...(options.degradation === false && { degradation: false }),
     ...(options.externalWork === true && { hasExternalWork: true }),
     ...(options.database && { hasDatabase: true }),
     ...(options.database?.schema !== undefined && { databaseSchema: options.database.schema }),

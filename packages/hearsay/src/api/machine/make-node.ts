@@ -89,6 +89,7 @@ export function makeNode(
     hasSeeds,
     isForming: blueprint.isForming,
     knowsDraining: true,
+    mayDegrade: blueprint.degradation !== false,
     allows,
     applicationState: () => serf?.sharedState(),
     ackPayload: () => serf?.ackPayload(),

@@ -248,6 +248,13 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
    * @default false
    */
   readonly externalWork?: boolean;
+  /**
+   * Whether this node declares itself degraded, and so gives up keys and leadership, while its
+   * network or its event loop keeps failing. With `false`, the node still avoids other degraded
+   * members, so that all nodes name the same owners.
+   * @default true
+   */
+  readonly degradation?: boolean;
 }
 
 type Defaulted =
@@ -317,6 +324,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
     closeOnSignals: option.boolean(undefined),
     externalWork: option.boolean(undefined),
+    degradation: option.boolean(true),
     ...WIRE_OPTIONS.rows,
     admit: option.function(undefined),
     admitMerge: option.function(undefined),

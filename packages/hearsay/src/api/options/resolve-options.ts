@@ -102,6 +102,7 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly aloneAfterMs: number;
   readonly closeTimeoutMs: number;
   readonly closeOnSignals: boolean | undefined;
+  readonly degradation?: boolean | undefined;
   readonly externalWork: boolean | undefined;
 }
 
@@ -168,6 +169,7 @@ export function checkNodeOptions<Metadata = unknown>(
     seedRetryMs: options.seedRetryMs,
     zoneTag: options.zoneTag,
     aloneAfterMs: options.aloneAfterMs,
+    degradation: options.degradation,
     externalWork: options.externalWork,
     closeTimeoutMs: options.closeTimeoutMs,
     closeOnSignals: options.closeOnSignals,

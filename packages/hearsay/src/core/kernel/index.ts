@@ -11,6 +11,7 @@ export * from "./cidr.ts";
 export * from "./database.ts";
 export * from "./deadlines.ts";
 export * from "./decode-error.ts";
+export type * from "./degraded.ts";
 export * from "./directory.ts";
 export type { Discovery, DiscoveryQuery, InstanceListing } from "./discovery.ts";
 export * from "./durations.ts";

@@ -354,6 +354,8 @@ export type NodeSignal =
     }
   /** A member has become suspect. */
   | { readonly type: "peerSuspected"; readonly peer: PeerId }
+  /** The set of degraded members has changed. `peer` is this node. */
+  | { readonly type: "degradedChanged"; readonly peer: PeerId }
   /** This node has a new incarnation. `peer` is this node. */
   | { readonly type: "incarnationRaised"; readonly peer: PeerId }
   | { readonly type: "channelsLearnt"; readonly peer: PeerId }

@@ -23,6 +23,7 @@ export type {
   ProbedEvent,
   SeedsWantedEvent,
 } from "./events.ts";
+export type { DegradedMember } from "./degradation/declarations.ts";
 export type { Explanation, RunningSuspicion } from "./explanation.ts";
 export type { Candidate, MembershipHooks } from "./hooks.ts";
 export { StateWriter, StreamMessageReader } from "./exchange/state-stream.ts";
@@ -45,7 +46,7 @@ export {
   MAX_CLUSTER_BYTES,
   MAX_META_BYTES,
 } from "./tags.ts";
-export type { Tags } from "./tags.ts";
+export type { DegradedReason, Tags } from "./tags.ts";
 export type { Conflict } from "./claims/claims.ts";
 export type { PathTried } from "./probing/path-trials.ts";
 export type { UdpBlockedEvent, UdpRestoredEvent } from "./probing/udp-watch.ts";

@@ -7,6 +7,7 @@
  *     alive, suspect, dead    Claims ◀────────────┤    claims/     which claims about members are accepted
  *     push/pull               PushPull ───merge───┘    exchange/   whole states: repair, joins, healing
  *                                                      members/    the table that all of them read
+ *                                                      degradation/ which members are half-broken
  *
  * The parts have the rules and the timers. This class connects them, gives each input to its part,
  * runs the application's commands, and answers queries.
@@ -31,6 +32,7 @@ import type {
   Address,
   Audience,
   ChannelSet,
+  DegradedMembers,
   ExchangeId,
   ExchangeInput,
   Incarnation,
@@ -56,6 +58,9 @@ import type { GossiperEffects } from "./claims/gossiper.ts";
 import { resolveMembershipConfig } from "./config.ts";
 import type { MembershipConfig, MembershipOptions } from "./config.ts";
 import { CurrentCall } from "./current-call.ts";
+import { Declarations } from "./degradation/declarations.ts";
+import type { DegradedMember } from "./degradation/declarations.ts";
+import { Symptoms } from "./degradation/symptoms.ts";
 import type { MembershipCommand, MembershipOutcome } from "./events.ts";
 import { Healer } from "./exchange/healer.ts";
 import type { HealerEffects } from "./exchange/healer.ts";
@@ -82,7 +87,7 @@ import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
 import { SelfDistrust } from "./probing/self-distrust.ts";
 import { channelsIn, FORMING, namesTwoClusters } from "./tags.ts";
-import type { DrainState, Tags } from "./tags.ts";
+import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
@@ -119,8 +124,10 @@ export interface MembershipInit extends MembershipHooks {
    * @default false @internal
    */
   readonly isForming?: boolean | undefined;
-  /** Whether the node announces that it takes over the keys of draining members. @default false @internal */
+  /** Whether the node announces that it takes over the keys of draining and degraded members. @default false @internal */
   readonly knowsDraining?: boolean | undefined;
+  /** With `knowsDraining`: whether the node may declare itself degraded. @default false @internal */
+  readonly mayDegrade?: boolean | undefined;
   /**
    * The user state of each state exchange, such as Serf's clocks and recent events.
    * @default nothing
@@ -166,6 +173,8 @@ const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
   newsFor: "present",
 });
 
+const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
+
 export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   readonly name = "membership";
   readonly wire: TenantWire<ReceivedMessage> = WIRE;
@@ -173,6 +182,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   deadline: Instant = NEVER;
   /** The earliest deadline of all parts except the prober, which the fast path reads separately. */
   private othersDeadline: Instant = NEVER;
+  /** `deadline` without the timers of `symptoms`, which must not affect failure detection. */
+  private swimDeadline: Instant = NEVER;
   private readonly self: LocalMember;
   private readonly table: MemberTable;
   private readonly health: LocalHealth;
@@ -193,6 +204,10 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   private tags: Tags;
   private channels: ChannelSet;
   private drainState: DrainState | undefined;
+  private readonly declarations: Declarations | undefined;
+  private readonly symptoms: Symptoms | undefined;
+  /** The reason in this node's metadata. */
+  private declared: DegradedReason | undefined;
   readonly #config: MembershipConfig;
   readonly #cluster: string | undefined;
   readonly #ownName: string;
@@ -229,6 +244,11 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     self.setMeta(ownMeta(tags, this.channels, cluster, this.drainState));
     this.tags = new Map(tags);
 
+    const declarations = init.knowsDraining === true ? new Declarations() : undefined;
+    const symptoms = init.mayDegrade === true ? new Symptoms(config.probeIntervalMs) : undefined;
+    this.declarations = declarations;
+    this.symptoms = symptoms;
+
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
     const pinger = new Pinger(config, init, call, table, self, (target, round) => {
       this.claims.handleUnreachable(target, round);
@@ -237,6 +257,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.pinger = pinger;
     this.prober = new Prober(config, {
       health,
+      symptoms,
       nextTarget: (now, rng) => table.nextTarget(now, rng),
       relays: (target, count, rng) => {
         return table.relays(target, count, rng).filter((relay) => pinger.getsPackets(relay));
@@ -246,7 +267,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.pings = new Pings(config, call, pinger);
     this.pathTrials = new PathTrials(config, init.packetBytes, call, table, self.member, pinger);
 
-    const claims = (this.claims = new Claims(config, init, call, table, self, health, pinger));
+    const claims = new Claims(config, init, call, table, self, health, pinger, declarations, symptoms);
+    this.claims = claims;
     this.gossiper = new Gossiper(config, table);
 
     this.pushPull = new PushPull(config, {
@@ -333,6 +355,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** Lifeguard's local health score: from 0 (healthy) to `awarenessMaxMultiplier - 1`. */
   get localHealth(): number {
     return this.health.score;
+  }
+
+  /** Always the same object, so that other protocols can keep it. @internal */
+  get degraded(): DegradedMembers {
+    return this.declarations ?? NOBODY_DEGRADED;
+  }
+
+  /** The members that have declared themselves, and this node even if it may not, by name. @internal */
+  degradedMembers(): DegradedMember[] {
+    const reasons = new Map(this.declarations?.reasons);
+    if (this.symptoms?.reason !== undefined) reasons.set(this.#ownName, this.symptoms.reason);
+    return [...reasons]
+      .map(([name, reason]) => ({ name, reason, isAvoided: this.degraded.names.has(name) }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   /** Whether the application has set a payload for acks. */
@@ -457,11 +493,14 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     call.now = now;
     call.rng = rng;
     call.effects = effects;
-    const wasLate = this.selfDistrust.handleInput(this.deadline, now, effects);
+    const wasLate = this.selfDistrust.handleInput(this.swimDeadline, now, effects);
+    this.symptoms?.handleInput(this.selfDistrust.lateMs, now);
+    if (input.type === "message") this.symptoms?.handleHeard(now);
     if (this.pathTrials.size > 0 && input.type === "message" && input.carrier === "datagram") {
       this.pathTrials.handleDatagram(input.peer);
     }
-    if (wasLate || !this.#handleFastPath(input, now, rng)) {
+    const isOnlySample = input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
+    if (wasLate || !(isOnlySample || this.#handleFastPath(input, now, rng))) {
       this.claims.hasSentOwnClaim = false;
       const { incarnation } = this;
       this.#dispatch(input, now, rng);
@@ -473,7 +512,29 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       this.claims.releaseForgotten();
       this.othersDeadline = this.#earliestOfOthers();
     }
-    this.deadline = earlier(this.othersDeadline, this.prober.deadline);
+    if (this.declarations !== undefined) this.#settleDegradation(this.declarations);
+    this.swimDeadline = earlier(this.othersDeadline, this.prober.deadline);
+    this.deadline = earlier(this.swimDeadline, this.symptoms?.deadline ?? NEVER);
+  }
+
+  /** Announces a change of this node's condition, and reports a change of the members that count. */
+  #settleDegradation(declarations: Declarations): void {
+    const { effects } = this.#call;
+    const { peer } = this.self.member;
+    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
+    if (reason !== this.declared && !this.self.isLeaving) {
+      this.declared = reason;
+      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
+      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
+      else effects.drop("incarnationsExhausted");
+    }
+    if (!declarations.settle(this.table.living)) return;
+    effects.signal({ type: "degradedChanged", peer });
+    effects.notify({ type: "degradedChanged" });
+  }
+
+  #ownMeta(tags: Tags): Uint8Array {
+    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
   }
 
   /**
@@ -533,7 +594,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for the channels */
   #start(channels: ChannelSet, now: Instant, rng: Rng): void {
     this.channels = (channels | (this.channels & FORMING)) as ChannelSet;
-    this.self.setMeta(ownMeta(this.tags, this.channels, this.#cluster, this.drainState));
+    this.self.setMeta(this.#ownMeta(this.tags));
     this.pinger.start(rng);
     this.prober.start(now, rng);
     this.gossiper.start(now, rng);
@@ -804,7 +865,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   #setTags(id: number, tags: Tags, now: Instant): void {
     this.#refuseAfterLeave("setTags");
     refuseTooMany("setTags", this.updates.ids.length);
-    if (!this.claims.updateSelf(ownMeta(tags, this.channels, this.#cluster, this.drainState))) {
+    if (!this.claims.updateSelf(this.#ownMeta(tags))) {
       throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
     }
     this.tags = new Map(tags);
@@ -816,7 +877,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
     this.formingPartners.clear();
     this.channels = (this.channels & ~FORMING) as ChannelSet;
-    this.claims.updateSelf(ownMeta(this.tags, this.channels, this.#cluster, this.drainState));
+    this.claims.updateSelf(this.#ownMeta(this.tags));
   }
 
   #refuseAfterLeave(command: string): void {

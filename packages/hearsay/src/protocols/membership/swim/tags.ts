@@ -40,8 +40,17 @@ export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
 /** Whether a member will exit soon. A member without this state does not know that members can drain. @internal */
 export type DrainState = "serving" | "draining";
 
-/** The last letter of the capability tag. It has no bit in a `ChannelSet`, and earlier versions ignore it. */
+/** A letter after the channels of the capability tag. It has no bit in a `ChannelSet`, and earlier versions ignore it. */
 export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
+
+/**
+ * Why a member is degraded: it repeatedly loses contact with the other members (`network`), or its
+ * event loop is often blocked (`eventLoop`).
+ */
+export type DegradedReason = "network" | "eventLoop";
+
+/** The last letter of a degraded member's capability tag. */
+export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = { network: "H", eventLoop: "I" };
 
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";
@@ -109,6 +118,15 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
   return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
+}
+
+/** What a member declares, or `undefined` if it does not support degradation. A drain letter implies that support. */
+export function conditionIn(meta: Uint8Array): DegradedReason | "healthy" | undefined {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  if (letters.includes(DEGRADED_LETTERS.network)) return "network";
+  if (letters.includes(DEGRADED_LETTERS.eventLoop)) return "eventLoop";
+  const { serving, draining } = DRAIN_LETTERS;
+  return letters.includes(serving) || letters.includes(draining) ? "healthy" : undefined;
 }
 
 /** The cluster name in a member's metadata, if there is one. */

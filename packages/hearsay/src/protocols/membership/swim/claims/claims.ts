@@ -41,6 +41,8 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
 import type { CurrentCall } from "../current-call.ts";
+import type { Declarations } from "../degradation/declarations.ts";
+import type { Symptoms } from "../degradation/symptoms.ts";
 import type { MemberEvent, MembershipEvent } from "../events.ts";
 import { candidateOf } from "../hooks.ts";
 import type { MembershipHooks } from "../hooks.ts";
@@ -49,7 +51,7 @@ import { GoneMembers } from "../members/gone-members.ts";
 import { History } from "../members/history.ts";
 import type { LocalMember } from "../members/local-member.ts";
 import { LostMembers } from "../members/lost-members.ts";
-import { hasOnlyFormed, NO_META, viewOf } from "../members/member.ts";
+import { isSilentChange, NO_META, viewOf } from "../members/member.ts";
 import type { Member } from "../members/member.ts";
 import type { MemberTable } from "../members/member-table.ts";
 import type { LocalHealth } from "../probing/local-health.ts";
@@ -121,6 +123,8 @@ export class Claims implements SuspicionEffects {
   readonly #local: LocalMember;
   readonly #health: Pick<LocalHealth, "change">;
   readonly #pinger: Pinger;
+  readonly #declarations: Declarations | undefined;
+  readonly #symptoms: Symptoms | undefined;
   #lastInformant: Informant | undefined;
   #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
 
@@ -132,6 +136,8 @@ export class Claims implements SuspicionEffects {
     local: LocalMember,
     health: Pick<LocalHealth, "change">,
     pinger: Pinger,
+    declarations?: Declarations,
+    symptoms?: Symptoms,
   ) {
     this.#config = config;
     this.#admission = { admit, admitMerge, allows, cluster };
@@ -141,6 +147,8 @@ export class Claims implements SuspicionEffects {
     this.#local = local;
     this.#health = health;
     this.#pinger = pinger;
+    this.#declarations = declarations;
+    this.#symptoms = symptoms;
     this.suspicions = new Suspicions(config);
     this.takeovers = new Takeovers(config, pinger);
     this.forgotten = new Forgotten(config);
@@ -535,6 +543,7 @@ export class Claims implements SuspicionEffects {
       const { name, incarnation, peer } = member;
       if (this.gone.add(member, now)) this.drop("goneGivenUp");
       if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
+      this.#declarations?.handleForgotten(name);
       this.#peerDown(peer, "forgotten");
       this.#peers.release(peer);
     }
@@ -554,8 +563,9 @@ export class Claims implements SuspicionEffects {
   updateSelf(meta: Uint8Array): boolean {
     const self = this.#local.member;
     if (!this.#local.raiseAbove(0)) return false;
-    const isNews = !hasOnlyFormed(self.meta, meta);
+    const isNews = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
+    this.#declarations?.handleMember(self);
     this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
     if (isNews) this.#emit("update", self, { type: "tagsSet" });
@@ -568,6 +578,7 @@ export class Claims implements SuspicionEffects {
     const { incarnation, name } = self;
     this.#local.isLeaving = true;
     this.#table.setState(self, "left", { type: "leaving" }, this.#call.now);
+    this.#declarations?.handleMember(self);
     this.#spread({ type: "dead", incarnation, node: name, from: name });
     this.#emit("leave", self, self.reason);
   }
@@ -589,6 +600,8 @@ export class Claims implements SuspicionEffects {
   #join(claim: Alive, address: Address, source: ClaimSource): void {
     const reason = this.#aliveReason(source);
     const member = this.#table.add(claim, address, reason, this.#call.now, this.#call.rng);
+    this.#declarations?.handleMember(member);
+    this.#symptoms?.start(this.#call.now);
     this.#learnFeatures(member);
     this.lost.remove(member.name);
     this.gone.remove(member.name);
@@ -615,7 +628,7 @@ export class Claims implements SuspicionEffects {
     const from = this.#informant(source);
     const aliveClaim = this.#table.internClaim(claim, member.peer);
     const meta = aliveClaim.meta ?? NO_META;
-    const hasNewTags = !equalBytes(meta, member.meta) && !hasOnlyFormed(member.meta, meta);
+    const hasNewTags = !equalBytes(meta, member.meta) && !isSilentChange(member.meta, meta);
     const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
@@ -625,6 +638,7 @@ export class Claims implements SuspicionEffects {
     const hasMoved = cause.type === "moved";
     const reason = previous === "suspect" && !hasMoved ? refuted : cause;
     if (previous !== "alive") this.#table.setState(member, "alive", reason, this.#call.now);
+    this.#declarations?.handleMember(member);
     this.lost.remove(member.name);
     this.gone.remove(member.name);
     this.#spread(aliveClaim);
@@ -683,6 +697,7 @@ export class Claims implements SuspicionEffects {
     }
     // A refutation is a sign that this node is slow.
     this.#health.change(1);
+    if (!isOfEarlierRun) this.#symptoms?.handleRefutation(this.#call.now);
     const reason = { type: "refuting", claim, was, by, from: this.#informant(source) } as const;
     this.#emit("alive", self, reason);
   }
@@ -692,6 +707,7 @@ export class Claims implements SuspicionEffects {
     this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
+    this.#declarations?.handleMember(member);
     this.suspicions.handleFewer(this.#table.living, this.#call.now);
   }
 

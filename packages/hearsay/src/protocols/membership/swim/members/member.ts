@@ -19,6 +19,7 @@ import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
   channelsIn,
+  conditionIn,
   decodeTags,
   drainStateIn,
 } from "../tags.ts";
@@ -169,10 +170,13 @@ export function viewOf(member: Viewed): MemberView {
 }
 
 /**
- * Whether the metadata differs only in the capability `FORMING`. Programs get no event for that.
+ * Whether the metadata differs only in the capability `FORMING`, or in whether the member is
+ * degraded. Programs get no event for that.
  */
-export function hasOnlyFormed(before: Uint8Array | undefined, after: Uint8Array): boolean {
-  if (before === undefined || (channelsIn(before) ^ channelsIn(after)) !== FORMING) return false;
+export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array): boolean {
+  if (before === undefined) return false;
+  const channels = channelsIn(before) ^ channelsIn(after);
+  if (channels === 0 ? conditionIn(before) === conditionIn(after) : channels !== FORMING) return false;
   if (drainStateIn(before) !== drainStateIn(after)) return false;
   const [old, present] = [tagsOf(before), tagsOf(after)];
   return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);

@@ -31,6 +31,7 @@ import type {
   Rng,
 } from "../../../../core/kernel/index.ts";
 import type { MembershipConfig } from "../config.ts";
+import type { Symptoms } from "../degradation/symptoms.ts";
 import type { Member } from "../members/member.ts";
 import { knowsNacks, knowsTcpPings } from "../versions.ts";
 import type { LocalHealth } from "./local-health.ts";
@@ -49,6 +50,7 @@ export type ProberConfig = Pick<
 
 /** The dependencies of a prober. */
 export interface ProberNeeds {
+  readonly symptoms?: Symptoms | undefined;
   readonly health: LocalHealth;
   /** The next member to probe, or `undefined` if there is none. */
   nextTarget(now: Instant, rng: Rng): Member | undefined;
@@ -157,6 +159,7 @@ export class Prober {
     effects: Pick<ProberEffects, "endTcpPing" | "probed">,
   ): boolean {
     if (this.phase === "idle" || seq !== this.seq) return false;
+    if (this.phase === "direct") this.#needs.symptoms?.handleDirectAck();
     const isReported = this.#config.probeEvents && this.phase === "direct" && this.excusedMs === 0;
     if (isReported) effects.probed(this.target as Member, now - this.startedAt, payload);
     this.#succeed(now);
@@ -173,6 +176,7 @@ export class Prober {
     const isNew = !this.nackedBy.includes(from);
     if (!isNew || this.nackedBy.length >= this.nacksExpected) return;
     this.nackedBy = [...this.nackedBy, from];
+    this.#needs.symptoms?.handleNack();
   }
 
   /**
@@ -238,6 +242,7 @@ export class Prober {
     const { indirectChecks, nacks, tcpPing } = this.#config;
     const target = this.target as Member;
     const seq = this.seq;
+    this.#needs.symptoms?.handleMiss(target.name, this.localHealth, this.startedAt, now);
     this.relays = this.#needs.relays(target, indirectChecks, rng);
     this.phase = "indirect";
     this.deadline = later(now, this.intervalMs - this.timeoutMs);
@@ -273,6 +278,10 @@ export class Prober {
     // target.
     const missing = this.nacksExpected - this.nackedBy.length;
     this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
+    if (round.nacksReceived === 0) {
+      const asked = missing === this.relays.length ? this.relays.map(({ name }) => name) : [];
+      this.#needs.symptoms?.handleSilence(target.name, asked, this.startedAt, now);
+    }
     this.#finish(now);
     if (round.tcp !== "notTried") effects.endTcpPing(round.seq);
     effects.unreachable(target, round);

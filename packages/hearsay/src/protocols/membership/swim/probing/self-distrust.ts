@@ -32,6 +32,8 @@ export class SelfDistrust {
   /** The last deadline, and when it became due. */
   private deadline: Instant = NEVER;
   private dueAt: Instant = NEVER;
+  /** How late the current input is for the deadline. Negative if it is early. */
+  lateMs = 0;
   private lastInputAt = -Infinity as Instant;
 
   constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly HasDeadlines[]) {
@@ -50,7 +52,7 @@ export class SelfDistrust {
       this.dueAt = deadline > this.lastInputAt ? deadline : this.lastInputAt;
     }
     this.lastInputAt = now;
-    const lateMs = now - this.dueAt;
+    const lateMs = (this.lateMs = now - this.dueAt);
     if (!(lateMs > this.#allowedMs)) return false;
     this.dueAt = now;
     this.#health.change(1);
