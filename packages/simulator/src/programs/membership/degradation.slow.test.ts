@@ -1,0 +1,124 @@
+/** Which members are degraded, and which are not. */
+import { expect, test } from "vitest";
+import { seeds, sized } from "../../../../../scripts/gate.mjs";
+import { replayNode } from "../../../../hearsay/src/api/index.ts";
+import type { NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
+import { afflict, AILMENTS } from "../../test/half-broken.ts";
+import { VirtualCluster } from "../virtual-cluster.ts";
+
+async function start(size: number, seed = 1, options: Partial<NodeOptions> = {}) {
+  const cluster = new VirtualCluster({ seed });
+  const others = Array.from({ length: size - 1 }, (_, i) => `n${i}`);
+  const nodes = await cluster.form([...others, "sick"], options);
+  for (const node of nodes) node.on("trouble", () => {});
+  await cluster.sleep("5s");
+  const everDegraded = new Set<string>();
+  const watch = (): void => {
+    for (const { name } of nodes.flatMap((node) => node.degraded())) everDegraded.add(name);
+    cluster.setTimeout(watch, "5s");
+  };
+  watch();
+  return { cluster, nodes, others, everDegraded };
+}
+
+test.each(AILMENTS)("%s degrades only that member, and emits no event of its own", async (ailment) => {
+  const { cluster, nodes, others, everDegraded } = await start(5);
+  const events: unknown[] = [];
+  for (const node of nodes) {
+    node.on("update", (event) => events.push(event));
+    node.on("tenant", (event) => events.push(event));
+  }
+  const cure = afflict(cluster, ailment, "sick", others);
+  await cluster.sleep("115s");
+  cure();
+  await cluster.sleep("45s");
+  const reason = ailment === "blocked" ? "eventLoop" : "network";
+  for (const node of nodes) {
+    expect(node.degraded()).toEqual([{ name: "sick", reason, isAvoided: true }]);
+    expect(node.member("sick")?.tags.size).toBe(0);
+  }
+  await cluster.sleep("150s");
+  expect(nodes.flatMap((node) => node.degraded())).toEqual([]);
+  expect([[...everDegraded], events]).toEqual([["sick"], []]);
+});
+
+test.each(seeds(1, 10))("a flapping member is degraded at its second return (seed %i)", async (seed) => {
+  const { cluster, others, everDegraded } = await start(12, seed);
+  afflict(cluster, "flapping", "sick", others);
+  await cluster.sleep("41s");
+  expect([...everDegraded]).toEqual(["sick"]);
+});
+
+test.each(AILMENTS)("of two members, %s never degrades the healthy one", async (ailment) => {
+  const { cluster, others, everDegraded } = await start(2);
+  afflict(cluster, ailment, "sick", others);
+  await cluster.sleep("3m");
+  expect([...everDegraded]).toEqual(ailment === "blocked" ? ["sick"] : []);
+});
+
+test.each(
+  seeds(1, 10).flatMap((seed) =>
+    ["pause", "isolation", "split"].flatMap((fault) =>
+      ["4s", "12s", "2m"].map((time) => ({ seed, fault, time })),
+    ),
+  ),
+)("a single $fault of $time degrades nobody (seed $seed)", async ({ seed, fault, time }) => {
+  const { cluster, others, everDegraded } = await start(7, seed);
+  const companions = fault === "split" ? 2 : 0;
+  if (fault === "pause") cluster.pause("sick");
+  else cluster.partition(["sick", ...others.slice(0, companions)], others.slice(companions));
+  await cluster.sleep(time);
+  cluster.calm();
+  await cluster.sleep("70s");
+  expect([...everDegraded]).toEqual([]);
+});
+
+test("repeated crashes of most other members degrade nobody", async () => {
+  const { cluster, others, everDegraded } = await start(5);
+  for (let round = 0; round < 3; round++) {
+    for (const name of others.slice(1)) await cluster.kill(name);
+    await cluster.sleep("10s");
+    for (const name of others.slice(1)) await cluster.restart(name);
+    await cluster.sleep("10s");
+  }
+  expect([...everDegraded]).toEqual([]);
+});
+
+test("1% loss degrades nobody", { timeout: 600_000 }, async () => {
+  const { cluster, everDegraded } = await start(5);
+  cluster.links.setLoss(0.01);
+  await cluster.sleep(sized("5m", "24h"));
+  expect([...everDegraded]).toEqual([]);
+});
+
+test("a node with `degradation: false` never declares itself, but avoids others", async () => {
+  const { cluster, others, everDegraded } = await start(3, 1, { degradation: false });
+  await cluster.launch({ name: "default", seeds: others });
+  for (const name of ["sick", "default"]) afflict(cluster, "blocked", name, others);
+  await cluster.sleep("2m");
+  expect([...everDegraded]).toEqual(["default"]);
+  expect(cluster.node("n0").degraded()).toMatchObject([{ isAvoided: true }]);
+});
+
+test("recordings replay, also from a degraded state", async () => {
+  const { cluster, others, everDegraded } = await start(3);
+  const files: string[] = [];
+  const sink = {
+    begin: (): void => void files.push(""),
+    write: (text: string): void => void (files[files.length - 1] += text),
+  };
+  const recording = { sink, maxBytes: 65_536, payloads: true };
+  await cluster.launch({ name: "recorded", seeds: others, recording });
+  afflict(cluster, "blocked", "recorded", others);
+  await cluster.sleep("2m");
+  await cluster.close();
+  expect([...everDegraded]).toEqual(["recorded"]);
+  expect(files.at(-1)).toContain('"declared":"eventLoop"');
+  for (const file of files) {
+    const { replayer } = replayNode(readRecording(file));
+    for (let step = replayer.step(); step !== undefined; step = replayer.step()) {
+      expect(step.difference).toBeUndefined();
+    }
+  }
+});
