@@ -98,6 +98,10 @@ export const reportSchema = z.object({
     .optional(),
   /** How far its clock is ahead of other holders of its maps, or behind if negative; 0 while that does no harm. */
   clockOffMs: z.number().optional(),
+  /** Absent if no member is degraded. */
+  degraded: z
+    .array(z.object({ name: z.string(), reason: z.string(), isAvoided: z.boolean() }))
+    .optional(),
   /** How long the trials took. */
   examinedMs: z.number().optional(),
 });

@@ -40,6 +40,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
       ports: [...ports],
     })),
     pauses: [...report.pauses],
+    degraded: report.degraded && [...report.degraded],
     brokenLinks: [...(report.brokenLinks ?? [])],
     snapshots: [...(report.snapshots ?? [])],
     halts: Array.from(report.halts ?? [], (halt) => ({ ...halt, missing: [...halt.missing] })),

@@ -79,7 +79,32 @@ export function metricsText(figures: AgentFigures): string {
 
 /** The metrics that need no agent. */
 export function nodeFamilies(figures: NodeFigures): readonly Family[] {
-  return [...trafficOf(figures), ...membershipOf(figures), ...workOf(figures), ...haltsOf(figures)];
+  return [
+    ...trafficOf(figures),
+    ...membershipOf(figures),
+    ...degradationOf(figures),
+    ...workOf(figures),
+    ...haltsOf(figures),
+  ];
+}
+
+function degradationOf({ name, stats: { degraded = [] } }: NodeFigures): readonly Family[] {
+  const own = degraded.find((member) => member.name === name)?.reason;
+  return [
+    gauge(
+      "hearsay_degraded",
+      "1 while this node is degraded, by reason.",
+      ["network", "eventLoop"].map((reason) => ({
+        labels: { reason },
+        value: Number(reason === own),
+      })),
+    ),
+    gauge(
+      "hearsay_avoided_members",
+      "Degraded members that the cluster moves work away from.",
+      degraded.filter(({ isAvoided }) => isAvoided).length,
+    ),
+  ];
 }
 
 function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): readonly Family[] {

@@ -63,11 +63,13 @@ export async function examine(
     }),
   );
   const { maps } = life.subsystems;
+  const degraded = membership.degradedMembers();
   return {
     ...report,
     snapshots: maps?.snapshots?.troubles ?? [],
     brokenLinks: machine.brokenLinks(),
     halts,
+    ...(degraded.length > 0 && { degraded }),
     seeds: seeds.failed.slice(0, MAX_TRIED),
     clockOffMs: maps?.clockOffMs ?? 0,
   };

@@ -4,7 +4,7 @@
  */
 import type { NodeStats } from "../../core/composition/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
-import type { MemberView } from "../../protocols/membership/swim/index.ts";
+import type { DegradedMember, MemberView } from "../../protocols/membership/swim/index.ts";
 import type { ChannelStats } from "../channels/node-channels.ts";
 import type { DriverStats } from "../host/driver.ts";
 import type { ResolvedSerfOptions } from "../options/serf-options.ts";
@@ -23,6 +23,8 @@ export interface HearsayStats extends NodeStats, DriverStats {
    * `members`; see `members({ gone: true })`.
    */
   readonly gone: Readonly<Record<"dead" | "left", number>>;
+  /** The result of `node.degraded()`. Absent if no member is degraded. */
+  readonly degraded?: readonly DegradedMember[];
   /** The number of events that slow readers of `events()` have missed. */
   readonly missedEvents: number;
   /** The number of topic messages that could not be decoded. */
@@ -80,6 +82,7 @@ export function statsOf(
   for (const member of running?.membership.gone(now) ?? []) {
     if (isListed(member, now)) gone[member.state === "dead" ? "dead" : "left"]++;
   }
+  const degraded = running?.membership.degradedMembers() ?? [];
   const rings = subsystems.need("rings");
   const leased = running ? rings.views().filter(({ policy }) => policy !== "all") : [];
   const held = leased.filter(({ halt }) => halt === undefined).length;
@@ -87,6 +90,7 @@ export function statsOf(
     ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
     members,
     gone,
+    ...(degraded.length > 0 && { degraded }),
     missedEvents: emitter.missed,
     undecodable: subsystems.undecodable,
     snapshots: subsystems.maps?.snapshots?.stats ?? NO_SNAPSHOTS,

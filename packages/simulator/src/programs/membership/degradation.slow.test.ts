@@ -4,6 +4,7 @@ import { seeds, sized } from "../../../../../scripts/gate.mjs";
 import { replayNode } from "../../../../hearsay/src/api/index.ts";
 import type { NodeOptions } from "../../../../hearsay/src/api/index.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
+import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
 import { afflict, AILMENTS } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -22,33 +23,47 @@ async function start(size: number, seed = 1, options: Partial<NodeOptions> = {})
   return { cluster, nodes, others, everDegraded };
 }
 
-test.each(AILMENTS)("%s degrades only that member, and emits no event of its own", async (ailment) => {
-  const { cluster, nodes, others, everDegraded } = await start(5);
-  const events: unknown[] = [];
-  for (const node of nodes) {
-    node.on("update", (event) => events.push(event));
-    node.on("tenant", (event) => events.push(event));
-  }
-  const cure = afflict(cluster, ailment, "sick", others);
-  await cluster.sleep("115s");
-  cure();
-  await cluster.sleep("45s");
-  const reason = ailment === "blocked" ? "eventLoop" : "network";
-  for (const node of nodes) {
-    expect(node.degraded()).toEqual([{ name: "sick", reason, isAvoided: true }]);
-    expect(node.member("sick")?.tags.size).toBe(0);
-  }
-  await cluster.sleep("150s");
-  expect(nodes.flatMap((node) => node.degraded())).toEqual([]);
-  expect([[...everDegraded], events]).toEqual([["sick"], []]);
-});
+test.each(AILMENTS)(
+  "%s degrades only that member, and emits no event of its own",
+  async (ailment) => {
+    const { cluster, nodes, others, everDegraded } = await start(5);
+    const events: unknown[] = [];
+    for (const node of nodes) {
+      node.on("update", (event) => events.push(event));
+      node.on("tenant", (event) => events.push(event));
+    }
+    const cure = afflict(cluster, ailment, "sick", others);
+    await cluster.sleep("115s");
+    cure();
+    await cluster.sleep("45s");
+    const reason = ailment === "blocked" ? "eventLoop" : "network";
+    for (const node of nodes) {
+      expect(node.degraded()).toEqual([{ name: "sick", reason, isAvoided: true }]);
+      expect(node.member("sick")?.tags.size).toBe(0);
+    }
+    const [report] = await Promise.all([cluster.node("n0").examine(), cluster.sleep("10s")]);
+    expect(diagnose({ reports: [report], silent: [] })).toMatchObject([
+      { code: "member-degraded", about: ["sick"] },
+    ]);
+    expect(cluster.node("n0").stats().degraded).toEqual(report.degraded);
+    await cluster.sleep("150s");
+    expect(nodes.flatMap((node) => node.degraded())).toEqual([]);
+    expect([[...everDegraded], events]).toEqual([["sick"], []]);
+  },
+);
 
-test.each(seeds(1, 10))("a flapping member is degraded at its second return (seed %i)", async (seed) => {
-  const { cluster, others, everDegraded } = await start(12, seed);
-  afflict(cluster, "flapping", "sick", others);
-  await cluster.sleep("41s");
-  expect([...everDegraded]).toEqual(["sick"]);
-});
+test.each(seeds(1, 10))(
+  "a flapping member is degraded at its second return (seed %i)",
+  async (seed) => {
+    const { cluster, others } = await start(12, seed);
+    const observer = cluster.node("n0");
+    let returns = 0;
+    observer.on("join", ({ member }) => (returns += Number(member.name === "sick")));
+    afflict(cluster, "flapping", "sick", others);
+    await cluster.until(() => returns === 2, { within: "10m" });
+    expect(observer.degraded()).toMatchObject([{ name: "sick" }]);
+  },
+);
 
 test.each(AILMENTS)("of two members, %s never degrades the healthy one", async (ailment) => {
   const { cluster, others, everDegraded } = await start(2);
@@ -60,7 +75,7 @@ test.each(AILMENTS)("of two members, %s never degrades the healthy one", async (
 test.each(
   seeds(1, 10).flatMap((seed) =>
     ["pause", "isolation", "split"].flatMap((fault) =>
-      ["4s", "12s", "2m"].map((time) => ({ seed, fault, time })),
+      sized(["12s"], ["4s", "12s", "2m"]).map((time) => ({ seed, fault, time })),
     ),
   ),
 )("a single $fault of $time degrades nobody (seed $seed)", async ({ seed, fault, time }) => {

@@ -84,6 +84,7 @@ export function diagnose(
       .flatMap((report) => failedJoins(report, refused)),
     ...reports.flatMap(failingSnapshots),
     ...reports.flatMap(wrongClock),
+    ...reports.flatMap(degradedMembers),
   );
   return [...haltFindings(reports), ...distinct(found)].toSorted((a, b) => rank(a) - rank(b));
 }
@@ -201,6 +202,27 @@ function failedJoins(
       cure: "No node is running there, the network is partitioned, or the seed has a different key, label or cluster name. Check `--join` and the node at the seed's address. The node retries automatically.",
     },
   ];
+}
+
+function degradedMembers({ degraded = [] }: NodeReport): Finding[] {
+  return degraded.map(({ name, reason, isAvoided }) => {
+    const [cause, cure] =
+      reason === "network"
+        ? ["it keeps losing contact with the other members", "Check its network for packet loss."]
+        : [
+            "its event loop is often blocked",
+            "Move long computations to a worker thread, or give it more CPU.",
+          ];
+    const effect = isAvoided
+      ? "other members take over its keys"
+      : "it keeps its keys, since too many members are degraded or a member does not support degradation";
+    return {
+      code: "member-degraded",
+      about: [name],
+      sentence: `${name} is degraded because ${cause}; ${effect}.`,
+      cure: `${cure} The member recovers automatically, a few minutes after the cause has gone.`,
+    };
+  });
 }
 
 function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {

@@ -30,6 +30,7 @@ export const FINDING_CODES = [
   "join-failed",
   "clock-off",
   "cluster-differs",
+  "member-degraded",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md explains each code. */

@@ -39,6 +39,10 @@ export interface NodeReport {
   readonly seeds?: readonly ReportedSeed[];
   /** How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It is 0 while the difference is harmless. */
   readonly clockOffMs?: number;
+  /** The result of `node.degraded()`. Absent if no member is degraded. */
+  readonly degraded?:
+    | readonly { readonly name: string; readonly reason: string; readonly isAvoided: boolean }[]
+    | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
 }

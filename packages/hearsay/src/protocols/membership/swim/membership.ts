@@ -267,7 +267,17 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.pings = new Pings(config, call, pinger);
     this.pathTrials = new PathTrials(config, init.packetBytes, call, table, self.member, pinger);
 
-    const claims = new Claims(config, init, call, table, self, health, pinger, declarations, symptoms);
+    const claims = new Claims(
+      config,
+      init,
+      call,
+      table,
+      self,
+      health,
+      pinger,
+      declarations,
+      symptoms,
+    );
     this.claims = claims;
     this.gossiper = new Gossiper(config, table);
 
@@ -499,7 +509,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     if (this.pathTrials.size > 0 && input.type === "message" && input.carrier === "datagram") {
       this.pathTrials.handleDatagram(input.peer);
     }
-    const isOnlySample = input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
+    const isOnlySample =
+      input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
     if (wasLate || !(isOnlySample || this.#handleFastPath(input, now, rng))) {
       this.claims.hasSentOwnClaim = false;
       const { incarnation } = this;

@@ -50,7 +50,10 @@ export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F
 export type DegradedReason = "network" | "eventLoop";
 
 /** The last letter of a degraded member's capability tag. */
-export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = { network: "H", eventLoop: "I" };
+export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
+  network: "H",
+  eventLoop: "I",
+};
 
 /** Key of the tag that names the member's cluster. */
 export const CLUSTER_TAG = "hc";

@@ -5,7 +5,13 @@
 import { utf8Size } from "../../../../core/codec/index.ts";
 import { formatChannels, NO_CHANNELS, optionError } from "../../../../core/kernel/index.ts";
 import type { ChannelSet, Incarnation } from "../../../../core/kernel/index.ts";
-import { CAPABILITY_TAG, CLUSTER_TAG, DEGRADED_LETTERS, DRAIN_LETTERS, encodeTags } from "../tags.ts";
+import {
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  DEGRADED_LETTERS,
+  DRAIN_LETTERS,
+  encodeTags,
+} from "../tags.ts";
 import type { DegradedReason, DrainState, Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { Member } from "./member.ts";
@@ -98,7 +104,8 @@ export function ownMeta(
     if (tags.has(key)) throw optionError(`tags.${key}`, rule, tags.get(key));
   }
   const own = new Map(tags);
-  const suffix = (drainState ? DRAIN_LETTERS[drainState] : "") + (degraded ? DEGRADED_LETTERS[degraded] : "");
+  const suffix =
+    (drainState ? DRAIN_LETTERS[drainState] : "") + (degraded ? DEGRADED_LETTERS[degraded] : "");
   if (channels !== NO_CHANNELS) own.set(CAPABILITY_TAG, formatChannels(channels) + suffix);
   if (cluster !== undefined) own.set(CLUSTER_TAG, cluster);
   return encodeTags(own);

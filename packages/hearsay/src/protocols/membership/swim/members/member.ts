@@ -176,7 +176,8 @@ export function viewOf(member: Viewed): MemberView {
 export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array): boolean {
   if (before === undefined) return false;
   const channels = channelsIn(before) ^ channelsIn(after);
-  if (channels === 0 ? conditionIn(before) === conditionIn(after) : channels !== FORMING) return false;
+  if (channels === 0 ? conditionIn(before) === conditionIn(after) : channels !== FORMING)
+    return false;
   if (drainStateIn(before) !== drainStateIn(after)) return false;
   const [old, present] = [tagsOf(before), tagsOf(after)];
   return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);
