@@ -182,6 +182,7 @@ export function makeNode(
     probeIntervalMs,
     hasExternalWork,
     hasDatabase,
+    degraded: membership.degraded,
   });
   const hasDiscovery = blueprint.isForming === true;
   all.push(channels, agreement, new Exits(peers, membership, hasDiscovery));

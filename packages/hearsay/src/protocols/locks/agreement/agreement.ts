@@ -21,6 +21,7 @@ import {
   wiring,
 } from "../../../core/kernel/index.ts";
 import type {
+  DegradedMembers,
   InstanceListing,
   Instant,
   NodeSignal,
@@ -63,6 +64,7 @@ import type { StoredLedger } from "./recovery/stored-ledgers.ts";
 import {
   advance,
   deadlineOf,
+  onDegradedChanged,
   onExit,
   onMemberLost,
   onMemberUp,
@@ -93,6 +95,7 @@ export interface AgreementParts {
   readonly hasExternalWork?: boolean | undefined;
   /** Whether the node has the option `database`, which it then advertises. */
   readonly hasDatabase?: boolean | undefined;
+  readonly degraded?: DegradedMembers | undefined;
 }
 
 interface Context {
@@ -130,6 +133,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     probeIntervalMs,
     hasExternalWork = false,
     hasDatabase = false,
+    degraded,
   }: AgreementParts) {
     this.wire = wiring({
       messages: AGREEMENT_MESSAGES,
@@ -140,7 +144,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.cluster = new ClusterState(peers, hasExternalWork, hasDatabase);
+    this.cluster = new ClusterState(peers, hasExternalWork, hasDatabase, degraded);
     this.notices = new Notices({
       self: name,
       peers,
@@ -383,6 +387,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   }
 
   #onSignal(signal: NodeSignal, context: Context): void {
+    if (signal.type === "degradedChanged") return this.#eachRing(context, onDegradedChanged);
     if (signal.type === "processNamed") {
       this.cluster.process = signal.process;
       return this.#eachRing(context, () => {});

@@ -14,7 +14,14 @@ import {
   NO_PEER,
   OMITS_DIRECTORY,
 } from "../../../core/kernel/index.ts";
-import type { Address, Instant, NodeSignal, PeerId, Peers } from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  DegradedMembers,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+} from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import { isAhead } from "./consensus/ledger.ts";
 import type { ViewMember } from "./consensus/ledger.ts";
@@ -60,6 +67,7 @@ export class ClusterState {
   readonly crashedLedgers: Map<string, CrashedLedger> = new LazyMap();
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
+  readonly #degraded: DegradedMembers | undefined;
   /** All other members that the failure detector counts as alive. */
   readonly living: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
@@ -78,7 +86,13 @@ export class ClusterState {
   /** Members whose latest process has certainly exited. */
   private readonly exitedMembers = new LazyMap<string, Instant>();
 
-  constructor(peers: Peers, hasExternalWork = false, hasDatabase = false) {
+  constructor(
+    peers: Peers,
+    hasExternalWork = false,
+    hasDatabase = false,
+    degraded?: DegradedMembers,
+  ) {
+    this.#degraded = degraded;
     this.#hasDatabase = hasDatabase;
     this.hasExternalWork = hasExternalWork;
     this.#peers = peers;
@@ -129,6 +143,11 @@ export class ClusterState {
   participates(name: string): boolean {
     const peer = this.living.get(name);
     return peer !== undefined && this.#peers.understands(peer, HAS_DIRECTORY);
+  }
+
+  /** Whether a member, or this node, counts as degraded. Nodes can disagree, so safety must not depend on it. */
+  isDegraded(name: string): boolean {
+    return this.#degraded?.names.has(name) === true;
   }
 
   peerOf(name: string): PeerId {

@@ -177,6 +177,10 @@ export function onMemberLost(step: RingStep, name: string): void {
   else if (ring.role.leader === name) becomeLeaderless(step);
 }
 
+export function onDegradedChanged({ ring: { role } }: RingStep): void {
+  if (role.lead !== undefined) role.lead.isDue = true;
+}
+
 /** A process has certainly exited. Membership may not have declared its member dead yet. */
 export function onExit(step: RingStep): void {
   const { ring, cluster } = step;

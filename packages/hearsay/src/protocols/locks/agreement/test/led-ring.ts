@@ -50,7 +50,8 @@ export class LedRing implements RingStep {
   readonly self = "a";
   readonly rng: Rng = new Sfc32(1);
   readonly timing: AgreementTiming = timingOf(1000);
-  readonly cluster: ClusterState = new ClusterState(PEERS);
+  readonly degraded: Set<string> = new Set();
+  readonly cluster: ClusterState = new ClusterState(PEERS, false, false, { names: this.degraded });
   readonly lead: Writable<LeaderState> = newLead();
   readonly ledger: Ledger = emptyLedger();
   readonly ring: Writable<RingState>;
