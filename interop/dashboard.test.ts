@@ -94,6 +94,20 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     });
   }
 
+  it("shows that a member is degraded, and why", async () => {
+    const a = await start("a", "--degradation", "false");
+    const degraded = [{ name: "a", reason: "eventLoop", isAvoided: true }];
+    await page.route("**/v1/stats", (route) => route.fulfill({ json: { degraded } }));
+    try {
+      await open(`http://${a.http}/`);
+      await until(async () =>
+        expect(await page.locator("td.state").allInnerTexts()).toEqual(["degraded: event loop"]),
+      );
+    } finally {
+      await page.unrouteAll({ behavior: "wait" });
+    }
+  });
+
   it("says within a second that a member has died, once its agent knows", async () => {
     const a = await start("a");
     await start("b");

@@ -45,6 +45,7 @@ export function nodeOptions(
       ...(settings.snapshotEvery && { snapshotEveryMs: 1000 * settings.snapshotEvery }),
     },
     tcpOnly,
+    ...(settings.degradation === false && { degradation: false }),
     ...(settings.maxPacketBytes && { composition: { packetBytes: settings.maxPacketBytes } }),
     ...(applicationVersions !== undefined && { applicationVersions }),
     serf: {

@@ -209,6 +209,13 @@ export const AGENT_OPTIONS = [
     description: "use only TCP, for networks that block UDP",
   },
   {
+    key: "degradation",
+    flags: "--degradation <true|false>",
+    variable: "HEARSAY_DEGRADATION",
+    description:
+      "give up work while the agent's network or event loop keeps failing (default: true)",
+  },
+  {
     key: "maxPacketBytes",
     flags: "--max-packet-bytes <count>",
     variable: "HEARSAY_MAX_PACKET_BYTES",

@@ -129,6 +129,7 @@ const AGENT_FIELDS = {
   allow: several(ANY_TEXT),
   compress: off,
   tcpOnly: off,
+  degradation: atMostOne(ON_OFF),
   maxPacketBytes: atMostOne(wholeNumber(PACKET_BYTES)),
   http: one(API_ADDRESS, DEFAULT_API),
   httpToken: atMostOne(textThat(TOKEN_RULE, isToken)),

@@ -16,6 +16,7 @@ type Labels = Record<string, string>;
  */
 const AGGREGATED_BY_MAX: ReadonlySet<string> = new Set([
   "hearsay_members",
+  "hearsay_avoided_members",
   "hearsay_halts",
   "hearsay_halt_seconds",
   "hearsay_local_health",

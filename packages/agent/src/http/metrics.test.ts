@@ -10,7 +10,13 @@ function text(name = "a"): string {
     [404, 1],
   ]);
   return metricsText({
-    stats: FAKE_STATS,
+    stats: {
+      ...FAKE_STATS,
+      degraded: [
+        { name, reason: "network", isAvoided: true },
+        { name: "z", reason: "eventLoop", isAvoided: false },
+      ],
+    },
     localHealth: 1,
     name,
     events,
@@ -24,6 +30,9 @@ it("metrics have conventional names, units and types", () => {
   for (const line of [
     "# TYPE hearsay_packets_sent_total counter",
     "hearsay_packets_sent_total 3",
+    'hearsay_degraded{reason="network"} 1',
+    'hearsay_degraded{reason="eventLoop"} 0',
+    "hearsay_avoided_members 1",
     'hearsay_members{state="alive"} 5',
     'hearsay_members{state="dead"} 2',
     'hearsay_drops_total{reason="malformed"} 1',

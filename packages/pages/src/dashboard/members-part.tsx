@@ -3,6 +3,7 @@
  * @module
  */
 import { useRef, useState } from "preact/hooks";
+import type { HearsayStats } from "hearsay";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import { TimeLine } from "../parts/time-line.tsx";
 import type { Cluster } from "./cluster.ts";
@@ -13,6 +14,7 @@ import { latestEntries } from "./latest-events.ts";
 import { MemberStory } from "./member-story.tsx";
 import { Members } from "./members.tsx";
 import { OtherViews } from "./other-views.tsx";
+import { useAnswer } from "./use-answer.ts";
 import { Warnings } from "./warnings.tsx";
 
 export interface MembersPartProps {
@@ -31,6 +33,8 @@ export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }:
   const opener = useRef<Element | null>(null);
   const { now, history, latest } = cluster;
   const members = [...cluster.members.values()];
+  // No event reports that a member is degraded.
+  const degraded = useAnswer<HearsayStats>("v1/stats").value?.degraded ?? [];
   const close = (): void => {
     setOpen(undefined);
     if (opener.current instanceof HTMLElement) opener.current.focus();
@@ -38,6 +42,7 @@ export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }:
   const trouble = members
     .filter((member) => member.state === "suspect" || member.state === "dead")
     .map((member) => `${member.name} ${member.state}`)
+    .concat(degraded.map(({ name }) => `${name} degraded`))
     .sort()
     .join("\n");
   return (
@@ -53,7 +58,7 @@ export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }:
         />
       )}
       <Members
-        {...{ now, open }}
+        {...{ now, open, degraded }}
         members={seen ?? members}
         isOtherView={seen !== undefined}
         onOpen={(name) => {

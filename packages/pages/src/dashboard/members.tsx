@@ -3,6 +3,7 @@
  * @module
  */
 import { useState } from "preact/hooks";
+import type { DegradedMember } from "hearsay";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
 import { counted, figure } from "../parts/amounts.ts";
 import { sharedTag } from "../parts/cluster-sentence.ts";
@@ -14,8 +15,11 @@ import { PagedTable } from "./paged-table.tsx";
 /** Characters of tags in a row. The story of a member has all. Chosen by eye. */
 const TAG_CHARACTERS = 26;
 
+const DEGRADED_LABELS = { network: "degraded: network", eventLoop: "degraded: event loop" };
+
 export interface MembersProps {
   readonly members: readonly MemberJson[];
+  readonly degraded: readonly DegradedMember[];
   readonly now: number;
   readonly open: string | undefined;
   /** Whether the states come from another member, which does not report since when. */
@@ -23,7 +27,7 @@ export interface MembersProps {
   onOpen(name: string): void;
 }
 
-export function Members({ members, now, open, isOtherView, onOpen }: MembersProps) {
+export function Members({ members, degraded, now, open, isOtherView, onOpen }: MembersProps) {
   const [chosen, choose] = useState<string>();
   const [picked, pick] = useState<{ readonly tag: string; readonly value: string | undefined }>();
   const [search, setSearch] = useState("");
@@ -93,7 +97,12 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
         rows={found}
         row={(member) => {
           const { name, state, address } = member;
-          const label = isOtherView ? otherLabel(member) : stateLabel(member, now);
+          const reason =
+            state === "alive" && !isOtherView
+              ? degraded.find((one) => one.name === name)?.reason
+              : undefined;
+          const usual = isOtherView ? otherLabel(member) : stateLabel(member, now);
+          const label = reason ? DEGRADED_LABELS[reason] : usual;
           return (
             <tr key={name} class={name === open ? "open" : ""}>
               <th scope="row">
@@ -107,7 +116,7 @@ export function Members({ members, now, open, isOtherView, onOpen }: MembersProp
                   {name}
                 </button>
               </th>
-              <td class={`state ${state}`}>{label}</td>
+              <td class={`state ${reason ? "suspect" : state}`}>{label}</td>
               <td class="address">{address}</td>
               {hasTags && (
                 <td class="tags" title={tagsOf(member).join(" ")}>

@@ -26,7 +26,7 @@ type Result =
   | "asking"
   | { readonly at: number; readonly findings: readonly Finding[]; readonly failure?: string };
 
-/** `trouble` has a line with name and state for each member that is suspect or dead. */
+/** `trouble` has a line with name and state for each member that is suspect, dead or degraded. */
 export function Warnings({ trouble }: { trouble: string }) {
   const [result, setResult] = useState<Result>();
   const askedAt = useRef(-Infinity);
