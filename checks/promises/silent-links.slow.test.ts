@@ -90,6 +90,23 @@ describe.each(["today", "0.4", "0.4.1"] as const)("with a peer of %s", (version)
     },
   );
 
+  test("a stalled path is reported, but a link of 500 bytes a second is not", async () => {
+    const { cluster, firewall, ask } = await form(version, { secret: SECRET });
+    const a = cluster.node("a");
+    let troubles = "";
+    a.on("trouble", ({ error }) => void (troubles += error.message));
+    cluster.links.setBlackHole(1460);
+    const answer = ask(60_000, "x".repeat(4000));
+    await cluster.until(() => troubles.includes("MTU"), { within: "30s" });
+    cluster.calm();
+    expect(await cluster.run(() => answer)).toBe(1);
+    firewall.bytesPerSecond = 500;
+    const { paths } = await cluster.run(() => a.examine());
+    expect(paths.map(({ stream, isStalled }) => [stream, isStalled])).toEqual([
+      ["answered", undefined],
+    ]);
+  });
+
   test("a link stays under back-pressure", async () => {
     const { cluster, firewall, ask, replaced } = await form(version, { secret: SECRET });
     firewall.bytesPerSecond = 30_000;

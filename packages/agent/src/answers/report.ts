@@ -51,6 +51,8 @@ export const reportSchema = z.object({
       heard: z.boolean(),
       /** If large pings were lost: a size of packets that got through, or 0 if none did. */
       fittingBytes: z.number().optional(),
+      /** Set if small TCP segments reach the member, but large segments do not. */
+      isStalled: z.boolean().optional(),
     }),
   ),
   conflicts: z.array(

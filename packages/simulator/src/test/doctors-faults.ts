@@ -145,6 +145,12 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   "an MTU of 999, with keys": mtu(999, "--max-packet-bytes 800", keys("k")),
   "an MTU of 1,394, with compression": mtu(1394, "--max-packet-bytes 1350", { compression: true }),
   "an MTU of 500": mtu(500, "--tcp-only"),
+  "a path that drops jumbo frames": {
+    cause: "mtu",
+    hit: NAMES,
+    says: { all: /Small TCP segments/u },
+    act: ({ links }) => links.setBlackHole(1460, around("f")),
+  },
   "an MTU that just fits": { options: keys("k"), act: ({ links }) => links.setMtu(1400) },
   "a paused node": {
     cause: "stopped",

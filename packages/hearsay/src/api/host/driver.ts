@@ -40,6 +40,7 @@ import { HostEffects } from "./host-effects.ts";
 import { MemberLists } from "./member-lists.ts";
 import { mayWait, Pacer } from "./pacer.ts";
 import type { CommandArgument, EventOf, NameArgument } from "./protocol-types.ts";
+import { StalledPaths } from "./stalled-paths.ts";
 import { DEAF_LISTENER } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 import { detached } from "./clock.ts";
@@ -104,7 +105,7 @@ export interface DriverOptions<T extends Tenant = Tenant> {
    * @deprecated Use `Driver.whenCaughtUp`.
    */
   readonly onCaughtUp?: () => void;
-  /** Called for a socket error, for incomplete encryption, or for a bug that aborted one input. */
+  /** Called for a socket error, a stalled path, incomplete encryption, or a bug that aborted one input. */
   readonly onTrouble: (error: Error) => void;
 }
 
@@ -132,6 +133,8 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   readonly troubles: RecentTroubles = new RecentTroubles();
   /** @internal */
   readonly memberLists: MemberLists;
+  /** @internal */
+  readonly paths: StalledPaths;
   readonly #envelopeDrops = new LazyMap<string, number>();
   #machine: NodeMachine | undefined;
   #handler: InputHandler | undefined;
@@ -166,7 +169,9 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     this.#envelope = envelope;
     this.#pacer = new Pacer(options.clock);
     this.memberLists = new MemberLists(io, this.#pacer);
+    this.paths = new StalledPaths(io, options.onTrouble);
     this.#effects = new HostEffects(io, (stream, to) => this.#listenerOf(stream, to));
+    this.#effects.paths = this.paths;
   }
 
   /** Opens the sockets. Create the machine afterwards, when the address is known. */
@@ -219,6 +224,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     for (const cancel of this.#timers) cancel();
     this.#timers.clear();
     this.memberLists.close();
+    this.paths.close();
     this.#effects.abortAll();
     await this.#options.transport.close();
   }

@@ -54,6 +54,8 @@ export interface HostIo {
 
 /** Carries out the effects of the machine. */
 export class HostEffects implements NodeEffects {
+  /** Tests the paths of stalled connections. @internal */
+  paths: { suspect(address: Address, name?: string): void } | undefined;
   readonly #transport: Transport;
   readonly #clock: Clock;
   readonly #envelope: Envelope;
@@ -115,6 +117,11 @@ export class HostEffects implements NodeEffects {
 
   requireHandshake(stream: StreamId): void {
     if (this.wrapped(stream)?.isOldFormat === true) this.#fail(stream, "reset");
+  }
+
+  /** @internal */
+  stalled(address: Address, name?: string): void {
+    this.paths?.suspect(address, name);
   }
 
   /** Fails the streams whose cluster key was removed. @internal */

@@ -10,8 +10,9 @@
  */
 import { reportOf, SAFE_PACKET_BYTES } from "../../protocols/membership/diagnosis/index.ts";
 import type { NodeReport, TriedPort } from "../../protocols/membership/diagnosis/index.ts";
-import { HearsayError } from "../../core/kernel/index.ts";
+import { HearsayError, NO_CHANNELS } from "../../core/kernel/index.ts";
 import {
+  channelsIn,
   clusterIn,
   namesTwoClusters,
   resolveMembershipConfig,
@@ -101,18 +102,25 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
   // Only a large cluster needs a pause here.
   if (others.length > MAX_TRIED) await nextTurn(clock);
   const foreign = new Set<string>();
+  const stalled = new Set<string>();
   await paced(chosen, clock, async (member) => {
     const { name, address, state } = member;
     const trial = await tried(examined, name, 0);
     if (trial !== undefined) trials.push(trial);
     // If another member has the address now, its port shows nothing about this one.
     else if (!taken.has(address)) ports.set(name, await driver.knock(address, CONNECT_TIMEOUT_MS));
+    // Serf and memberlist would log the probes as errors.
+    const isTestable = trial?.stream === "answered" && channelsIn(member.meta) !== NO_CHANNELS;
+    if (isTestable && (await driver.paths.isStalled(address))) return void stalled.add(name);
     const isRunning = trial?.stream === "answered" || ports.get(name) === "open";
     // The lists of a large cluster are long. There, state exchanges must have found the member first.
     const isCheap = state !== "alive" || others.length <= MAX_TRIED;
     if (isRunning && isCheap && (await isInOtherCluster(examined, member))) foreign.add(name);
   });
-  const sizes = await fittingSizes(examined, trials);
+  const sizes = await fittingSizes(
+    examined,
+    trials.filter(({ name }) => !stalled.has(name)),
+  );
   const report = reportOf(membership, driver.troubles, trials, members, clock.now());
   return {
     ...report,
@@ -123,6 +131,7 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
       return port === undefined ? member : Object.assign(member, { port });
     }),
     paths: report.paths.map((path) => {
+      if (stalled.has(path.name)) return Object.assign(path, { isStalled: true });
       const fittingBytes = sizes.get(path.name);
       return fittingBytes === undefined ? path : Object.assign(path, { fittingBytes });
     }),

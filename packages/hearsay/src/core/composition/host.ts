@@ -69,6 +69,8 @@ export interface NodeEffects {
   open(stream: StreamId, to: Address, handshake?: HandshakeUse): void;
   /** The other end advertises the handshake: if the stream went without one, nothing more is sent, and it fails. @internal */
   requireHandshake?(stream: StreamId): void;
+  /** A connection has stopped making progress, so the host may test the path. @internal */
+  stalled?(address: Address, name?: string): void;
   /** The host owns the bytes from now on, and buffers them until `opened`. */
   write(stream: StreamId, bytes: Uint8Array): void;
   /** Writes a part unencoded. Without this method, the host gets bytes. */

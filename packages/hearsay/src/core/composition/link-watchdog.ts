@@ -25,6 +25,8 @@ import type { StreamOwner, Streams } from "./streams.ts";
 const SILENCE_MS = 2 * RESPONSE_MS;
 /** The time that a link gets to catch up after the peer has answered a test connection. */
 const GRACE_MS = 3 * RESPONSE_MS;
+/** If a link ends this soon after a ping of the peer, the peer may have given up on the link. */
+const GIVEN_UP_MS = 15 * RESPONSE_MS;
 /** Acknowledgements and heartbeats are smaller, so they cause no unasked pong. */
 const PONG_AFTER_BYTES = 1024;
 
@@ -49,6 +51,8 @@ interface Watch {
   test: StreamId | undefined;
   heardAt: Instant;
   sentAt: Instant;
+  /** When the peer last pinged, because it had heard nothing. */
+  pingedAt: number;
   /** Bytes that have arrived since `sentAt`. */
   unansweredBytes: number;
 }
@@ -88,6 +92,7 @@ export class LinkWatchdog implements StreamOwner {
       test: undefined,
       heardAt: now,
       sentAt: now,
+      pingedAt: -Infinity,
       unansweredBytes: 0,
     });
   }
@@ -98,6 +103,13 @@ export class LinkWatchdog implements StreamOwner {
     this.#endTest(watch);
     this.watches.delete(peer);
     this.timers.delete(peer);
+    // If only the outgoing direction stalls, the peer's messages hide that from this node.
+    if (this.#call.now - watch.pingedAt < GIVEN_UP_MS) this.suspectPath(peer);
+  }
+
+  /** Lets the host test whether the path drops large packets, which a new link would not fix. */
+  suspectPath(peer: PeerId): void {
+    this.#call.host.stalled?.(this.#peers.addressOf(peer), this.#peers.nameOf(peer));
   }
 
   /** Whether bytes have arrived recently. */
@@ -140,7 +152,10 @@ export class LinkWatchdog implements StreamOwner {
     if (frame[0] !== SESSION_FRAME || frame.length !== SESSION_HEADER_BYTES) return false;
     const { kind, from, to } = readHeader(frame);
     const watch = from === NO_SESSION && to === NO_SESSION ? this.watches.get(peer) : undefined;
-    if (watch !== undefined && kind === SESSION_PING) this.#write(watch, RESET);
+    if (watch !== undefined && kind === SESSION_PING) {
+      watch.pingedAt = this.#call.now;
+      this.#write(watch, RESET);
+    }
     return watch !== undefined;
   }
 
@@ -199,8 +214,9 @@ export class LinkWatchdog implements StreamOwner {
     const watch = this.tests.get(stream);
     if (watch === undefined) return;
     this.#endTest(watch);
-    if (hasAnswered) this.#enter(watch, "reached", this.#graceMs(watch.peer));
-    else this.#enter(watch, "pinged", SILENCE_MS);
+    if (!hasAnswered) return this.#enter(watch, "pinged", SILENCE_MS);
+    this.#enter(watch, "reached", this.#graceMs(watch.peer));
+    this.suspectPath(watch.peer);
   }
 
   #endTest(watch: Watch): void {

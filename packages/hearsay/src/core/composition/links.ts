@@ -239,7 +239,9 @@ export class Links implements StreamOwner {
 
   /** For a caller that has reached the peer in another way. A link that is only slow stays. */
   dropIfSilent(peer: PeerId): void {
-    if (!this.watchdog.hears(peer)) this.drop(peer);
+    if (this.watchdog.hears(peer)) return;
+    this.watchdog.suspectPath(peer);
+    this.drop(peer);
   }
 
   /** An accepted stream has opened as a link; its hello follows. */

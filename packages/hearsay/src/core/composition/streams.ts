@@ -24,7 +24,7 @@ import {
   earlier,
   LazyMap,
 } from "../kernel/index.ts";
-import { later } from "../kernel/index.ts";
+import { CONVERGENCE_MS, later, NEVER } from "../kernel/index.ts";
 import type { Address, Instant, StreamFailure, StreamId, StreamPart } from "../kernel/index.ts";
 import type { CompositionConfig } from "./config.ts";
 import type { StreamInput } from "./host.ts";
@@ -71,6 +71,8 @@ interface Stream {
   readonly from: Address;
   /** The end of its lifetime. Links have none. */
   readonly endsAt: Instant;
+  /** When a dialed stream opened. */
+  openedAt: Instant;
   owner: StreamOwner | undefined;
   /** Whether the data may begin with memberlist's compression wrapper. */
   compressible: boolean;
@@ -208,6 +210,7 @@ export class Streams {
       case "writable":
         return stream.owner?.writable(stream.id);
       case "opened":
+        stream.openedAt = this.#call.now;
         this.#measureDial(stream);
         return stream.owner?.opened(stream.id);
       case "ended":
@@ -263,6 +266,7 @@ export class Streams {
       id,
       from,
       endsAt: later(this.#call.now, this.#config.streamLifeMs),
+      openedAt: NEVER,
       owner,
       compressible,
       inflater: undefined,
@@ -329,6 +333,11 @@ export class Streams {
     stream.isGone = true;
     this.silence.delete(stream.id);
     this.#count(stream, -1);
+    // Links have their own watchdog.
+    const isUnanswered = stream.owner === this.acceptors.exchanges && !stream.ended;
+    if (isUnanswered && this.#call.now - stream.openedAt >= CONVERGENCE_MS) {
+      this.#call.host.stalled?.(stream.from);
+    }
     return true;
   }
 

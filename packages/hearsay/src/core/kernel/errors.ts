@@ -188,6 +188,8 @@ export type ErrorCode =
    * Check the firewall and the routes.
    */
   | "ERR_LINK_BROKEN"
+  /** Small TCP segments reach a member, but large segments do not. Correct the MTU. */
+  | "ERR_PATH_STALLED"
   /** Two nodes have the same name. Rename one of them. */
   | "ERR_NAME_TAKEN";
 

@@ -65,6 +65,11 @@ export class Outputs implements NodeEffects {
     this.#host?.requireHandshake?.(stream);
   }
 
+  /** @internal */
+  stalled(address: Address, name?: string): void {
+    this.#host?.stalled?.(address, name);
+  }
+
   write(stream: StreamId, bytes: Uint8Array): void {
     this.#recordWrite(stream, bytes);
     this.#host?.write(stream, bytes);

@@ -31,6 +31,7 @@ export const FINDING_CODES = [
   "clock-off",
   "cluster-differs",
   "member-degraded",
+  "path-stalled",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md explains each code. */

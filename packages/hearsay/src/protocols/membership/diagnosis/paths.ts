@@ -2,6 +2,7 @@
  * What gets through between members, and which way. Paths with the same fault are one finding.
  *
  *     packets      stream        a datagram of the other was heard    finding
+ *     ·            small only    ·                                    path-stalled
  *     answered     answered      ·                                    none, or packets-cut, packets-lost
  *     answered     else          ·                                    tcp-blocked
  *     silent       answered      yes                                  udp-one-way: what we send gets lost
@@ -75,6 +76,11 @@ const DESCRIPTIONS = {
         (bytes === 0 ? "`--tcp-only`." : `\`--max-packet-bytes ${size}.`),
     ];
   },
+  "path-stalled": ({ us, them }: Sides): Description => [
+    `Small TCP segments from ${us} reach ${them}, but large ones do not, so connections stall.`,
+    "The likely cause is a path with a smaller MTU than the interfaces, as with jumbo frames or a tunnel. Lower the MTU of the interfaces, " +
+      'or allow the ICMP messages "fragmentation needed" and "packet too big". On Linux, `sysctl net.ipv4.tcp_mtu_probing=1` is a workaround.',
+  ],
   "packets-lost": ({ us, them, paths }: Sides): Description => {
     const sum = (of: "sent" | "answered"): number => {
       return paths.reduce((count, { packets }) => count + packets[of], 0);
@@ -171,6 +177,8 @@ export function brokenLinks(report: NodeReport, found: readonly Finding[]): Find
 
 function faultsOf(report: NodeReport, path: TriedPath, reports: readonly NodeReport[]): Fault[] {
   const { name, packets, largePackets, stream } = path;
+  // Smaller datagrams, the remedy for `packets-cut`, would not help TCP.
+  if (path.isStalled === true) return ["path-stalled"];
   if (packets.answered > 0) {
     const faults: Fault[] = [];
     // A connection that opens is not blocked.

@@ -134,6 +134,8 @@ export interface TriedPath {
   readonly heard: boolean;
   /** If large pings were lost: a packet size that got through, or 0 if none did. Absent before 0.3. */
   readonly fittingBytes?: number | undefined;
+  /** Set if small TCP segments reach the member, but large segments do not. */
+  readonly isStalled?: boolean | undefined;
 }
 
 export interface ReportedConflict {
