@@ -217,3 +217,22 @@ test("clocks that differ by minutes change no count while the first instance ans
     }
   });
 });
+
+test("no hit waits for a degraded instance, and the count stays exact through its recovery", async () => {
+  await withInstances(3, { latencyMs: 1 }, async (instances, cluster) => {
+    const names = [...instances.keys()];
+    const counting = countingInstances("client", names);
+    const caller = instances.get(names.find((name) => !counting.includes(name))!)!;
+    const add = async (store = caller) => (await store.add("client", 10 * WINDOW_MS)).total;
+    expect(await add()).toBe(1);
+    cluster.stall(counting[0]!, "500ms", "1s");
+    await cluster.sleep(90_100);
+    const before = cluster.now();
+    expect(await add()).toBe(2);
+    expect(cluster.now() - before).toBeLessThan(50);
+    cluster.calm();
+    await cluster.sleep("3m");
+    expect(cluster.nodes.flatMap((node) => node.degraded())).toEqual([]);
+    expect(await add(instances.get(counting[0]!))).toBe(3);
+  });
+});

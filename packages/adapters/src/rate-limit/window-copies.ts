@@ -85,9 +85,17 @@ export class WindowCopies {
     return this.#instances.length;
   }
 
-  /** The instances that count a key and answer, in the order in which to ask them. */
+  /**
+   * The instances that count a key and answer, in the order in which to ask them. A degraded
+   * instance comes last. It still gets the copies, so its counts are current when it recovers.
+   */
   answering(key: string): string[] {
-    return countingInstances(key, this.#instances).filter((name) => !this.#unresponsive.has(name));
+    const degraded = this.#program.node.degraded();
+    const rankOf = (instance: string): number =>
+      Number(degraded.some(({ name, isAvoided }) => isAvoided && name === instance));
+    return countingInstances(key, this.#instances)
+      .filter((name) => !this.#unresponsive.has(name))
+      .toSorted((a, b) => rankOf(a) - rankOf(b));
   }
 
   /** Leaves out an instance until it has caught up with the channel, so that further requests do not wait for it. */

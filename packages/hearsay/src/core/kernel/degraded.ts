@@ -12,4 +12,6 @@
 export interface DegradedMembers {
   /** A change replaces the set, so a reader can detect changes by identity. */
   readonly names: ReadonlySet<string>;
+  /** Whether every member supports degradation, and this node has not turned it off. */
+  readonly isEnabled?: boolean;
 }

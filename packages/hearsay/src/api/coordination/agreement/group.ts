@@ -16,7 +16,7 @@ import {
 } from "../../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { hasTags, Rendezvous, weightOf } from "../../../protocols/locks/ownership/index.ts";
+import { hasTags, preferredMember, weightOf } from "../../../protocols/locks/ownership/index.ts";
 import type { Unsubscribe } from "../../events/emitter.ts";
 import type { ResolvedRingOptions } from "../../options/ring-options.ts";
 import { noop } from "../../noop.ts";
@@ -206,13 +206,14 @@ export class Group {
 
   /**
    * How long this node delays its claim, so that the voter which rendezvous hashing prefers comes
-   * first. This spreads jobs and ticks over the members.
+   * first. This spreads jobs and ticks over the healthy members.
    */
   headStartMs(name: string): number {
     const { ledger, run } = this.state ?? {};
     const voters = ledger?.members.filter((one) => one.isVoter && !isPlaceholder(one)) ?? [];
-    const line = new Rendezvous(voters.map((voter) => ({ name: voter.name, weight: 1 })));
-    const first = line.owner(name);
+    const { degraded } = this.#groups;
+    const names = voters.map((voter) => voter.name);
+    const first = preferredMember(name, names, (voter) => degraded.has(voter));
     return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;
   }
 
@@ -443,6 +444,7 @@ export interface GroupContext {
   readonly readiness: Readiness;
   readonly isLeaving: boolean;
   readonly isDraining: boolean;
+  readonly degraded: ReadonlySet<string>;
   readonly draining: DrainingMembers;
   readonly oldMembers: readonly string[];
   nextId(): number;

@@ -246,6 +246,11 @@ export class Groups implements Subsystem {
     this.refresh();
   }
 
+  /** The members that get work only if no other member can take it. */
+  get degraded(): ReadonlySet<string> {
+    return this.host.running?.membership.degraded.names ?? new Set();
+  }
+
   deliver(event: NodeEvent): boolean {
     if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
     if (!EVENTS.has(event.type)) return false;

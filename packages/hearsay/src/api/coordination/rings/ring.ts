@@ -323,7 +323,8 @@ export class Ring {
       const isReady = rings.groups.readiness.by !== undefined;
       const members = isReady ? rings.visibleMembers() : [];
       const draining = rings.groups.draining.withoutKeys(members);
-      const view = isReady ? makeView(members, this.options, draining) : NO_VIEW;
+      const { degraded } = rings.groups;
+      const view = isReady ? makeView(members, this.options, draining, degraded) : NO_VIEW;
       // Most changes of members move no key, and then no watcher is called.
       if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
       this.#isSeenStale = false;

@@ -198,6 +198,7 @@ export class Rings implements Subsystem {
   }
 
   deliver(event: NodeEvent): boolean {
+    if (event.type === "degradedChanged") this.#changed();
     if (!MEMBER_CHANGES.has(event.type)) return false;
     this.joinTime.handleEvent(event);
     this.groups.draining.update((event as MemberEvent).member);

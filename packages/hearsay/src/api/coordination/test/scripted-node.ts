@@ -132,6 +132,7 @@ export class ScriptedRingNode {
         troubles: { wokenAt() {} },
       },
       membership: {
+        degraded: { names: new Set() },
         local: { name: "a", tags: this.tags },
         member: (name: string) => this.#members.get(name),
         members: () => [...this.#members.values()],

@@ -193,6 +193,10 @@ export class ClusterState {
     return this.departed.has(name);
   }
 
+  get isDegradationEnabled(): boolean {
+    return this.#degraded?.isEnabled === true;
+  }
+
   /** Departed, or its process has ended. */
   isGone(name: string): boolean {
     return this.departed.has(name) || this.refusing.has(name) || this.exitedMembers.has(name);

@@ -299,6 +299,8 @@ export interface LeaderState {
   strangersFloor: number;
   /** By run, the version in which its weight changed. */
   readonly reweighedIn: Map<number, number>;
+  /** By run, its latest eviction for silence, while that is recent. */
+  readonly evictions: Map<number, { readonly until: Instant; readonly isRepeated: boolean }>;
   /** By key, when a tick may be forgotten. */
   readonly ticksEndAt: Deadlines<string>;
   /** The keys of all grants other than taken ticks. See `grant-index.ts`. */

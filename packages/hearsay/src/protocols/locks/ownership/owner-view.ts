@@ -90,6 +90,8 @@ const MAX_WEIGHT = 1_000_000;
 
 /** 2^-52. With this factor on its weight, a draining member is last in line for every key, but still serves if no other member can. */
 const DRAINING_SHARE = Number.EPSILON;
+/** 2^-40. The same for a degraded member. It is greater, because a draining member is about to exit. */
+export const DEGRADED_SHARE: number = 4096 * DRAINING_SHARE;
 
 /**
  * The members that can own keys. Suspects are included: most of them are alive, and their keys
@@ -98,15 +100,27 @@ const DRAINING_SHARE = Number.EPSILON;
 export function makeView(
   members: readonly OwningMember[],
   rules: OwnerRules,
-  draining?: ReadonlySet<string>,
+  draining: ReadonlySet<string>,
+  degraded: ReadonlySet<string>,
 ): OwnerView {
   const able = members.filter((member) => isLivingMember(member) && hasTags(member, rules));
   return ownersAmong(
-    able.map((member) => ({
-      name: member.name,
-      weight: weightOf(member, rules, draining?.has(member.name)),
-    })),
+    able.map((member) => {
+      const { name } = member;
+      const share = degraded.has(name) ? DEGRADED_SHARE : 1;
+      return { name, weight: share * weightOf(member, rules, draining.has(name)) };
+    }),
   );
+}
+
+/** The first member in line for a job or a tick. An avoided member is first only if all are avoided. */
+export function preferredMember(
+  key: string,
+  names: readonly string[],
+  isAvoided: (name: string) => boolean,
+): string | undefined {
+  const members = names.map((name) => ({ name, weight: isAvoided(name) ? DEGRADED_SHARE : 1 }));
+  return new Rendezvous(members).owner(key);
 }
 
 /** Members of weight 0 own nothing. */

@@ -244,7 +244,8 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     self.setMeta(ownMeta(tags, this.channels, cluster, this.drainState));
     this.tags = new Map(tags);
 
-    const declarations = init.knowsDraining === true ? new Declarations() : undefined;
+    const declarations =
+      init.knowsDraining === true ? new Declarations(init.mayDegrade) : undefined;
     const symptoms = init.mayDegrade === true ? new Symptoms(config.probeIntervalMs) : undefined;
     this.declarations = declarations;
     this.symptoms = symptoms;

@@ -6,6 +6,7 @@
 import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../grants/claim-table.ts";
+import { noteEvictions } from "../grants/key-weights.ts";
 import {
   countRound,
   hasQuorum,
@@ -299,6 +300,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     members.length + removed.length + changes.size + writes.length + records.length === 0;
   if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
   for (const run of removed) lead.reweighedIn.delete(run);
+  noteEvictions(step, lead, ledger.members, removed);
   const grants: Grant[] = [];
   const released: string[] = [];
   for (const [key, grant] of changes) {

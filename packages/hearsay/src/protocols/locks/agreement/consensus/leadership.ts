@@ -288,6 +288,7 @@ function newLead(
     floor,
     strangersFloor: 0,
     reweighedIn: new Map(),
+    evictions: new Map(),
     ticksEndAt: new Deadlines(),
     openGrants: new Set(),
     ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },

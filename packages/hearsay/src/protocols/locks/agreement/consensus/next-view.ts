@@ -12,6 +12,7 @@
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
 import { hasKeptBase } from "./checkpoints.ts";
+import { nextWeight } from "../grants/key-weights.ts";
 import {
   meetsFixedQuorum,
   isAnswering,
@@ -47,7 +48,7 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
     // A new leader gives members time to register. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
-    const next = withVote(reweigh(lead, ledger, member, settledVersion), isVoter);
+    const next = withVote(reweigh(step, lead, ledger, member, settledVersion), isVoter);
     // A process that has given up its ledger votes with a new voter id.
     const follower = followerOf(lead, member);
     if (follower === undefined) return next;
@@ -69,7 +70,8 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
 function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boolean {
   const follower = followerOf(lead, member);
   if (follower === undefined || !member.isVoter || isSilent(step, lead, member)) return false;
-  const { isEligible, weight, process } = follower.settings;
+  const { isEligible, process } = follower.settings;
+  const weight = nextWeight(step, lead, follower, member.weight);
   const hasWeight = weight === member.weight && weight === member.settledWeight;
   return (
     isEligible &&
@@ -126,6 +128,7 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
 
 /** A weight changes in two steps. In between, the member uses the smaller one, and all others leave it the greater one. */
 function reweigh(
+  step: RingStep,
   lead: LeaderState,
   ledger: Ledger,
   member: ViewMember,
@@ -139,16 +142,13 @@ function reweigh(
     lead.reweighedIn.delete(run);
     return { ...member, settledWeight: weight };
   }
-  const requested = followerOf(lead, member)?.settings.weight ?? weight;
+  const follower = followerOf(lead, member);
+  const requested = follower === undefined ? weight : nextWeight(step, lead, follower, weight);
   return requested === weight || !(requested >= 0) ? member : { ...member, weight: requested };
 }
 
-function admit(
-  { cluster, now, timing }: RingStep,
-  lead: LeaderState,
-  ledger: Ledger,
-  view: ViewMember[],
-): void {
+function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMember[]): void {
+  const { cluster, now, timing } = step;
   const runs = new Set(ledger.members.map(({ run }) => run));
   const before = view.length;
   for (const follower of lead.followers.values()) {
@@ -168,7 +168,8 @@ function admit(
       return;
     }
     if (holder !== undefined) view[former] = { ...holder, isVoter: false };
-    const { weight, process } = settings;
+    const { process } = settings;
+    const weight = nextWeight(step, lead, follower, 0);
     view.push({ name, voterId, run, weight, settledWeight: 0, isVoter: true, process });
   }
   // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.

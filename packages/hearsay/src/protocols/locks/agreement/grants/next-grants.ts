@@ -1,14 +1,14 @@
 /**
  * The grants that the leader proposes next.
  *
- *     job    goes to the first claimant in the rendezvous order of its name, so jobs spread over the members
+ *     job    goes to the first healthy claimant in the rendezvous order of its name, so jobs spread over the members
  *     lock   goes to the claim that has waited longest
  *     tick   goes to the first claim, and to no other unless that one returns it: a member that falls silent may have run it
  *
  * @module
  */
 import { earlier } from "../../../../core/kernel/index.ts";
-import { Rendezvous } from "../../ownership/index.ts";
+import { preferredMember } from "../../ownership/index.ts";
 import { meetsFixedQuorum, isAnswering } from "./leases.ts";
 import { isPlaceholder } from "../consensus/ledger.ts";
 import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
@@ -17,6 +17,7 @@ import { followerOf } from "../consensus/next-view.ts";
 import { isLeased } from "../consensus/quorums.ts";
 import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";
+import { mayBeDegraded } from "./key-weights.ts";
 import { lowestToken } from "./token-clock.ts";
 import { sendRefusal } from "./try-claims.ts";
 
@@ -76,7 +77,7 @@ export function nextGrants(
     if (token === undefined) continue;
     next.lastToken = token;
     if (before === undefined) size++;
-    next.changes.set(key, grantTo(step, winnerOf(key, queue, before), token));
+    next.changes.set(key, grantTo(step, winnerOf(step, key, queue, before), token));
   }
   for (const grant of next.changes.values())
     next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
@@ -194,22 +195,35 @@ function resolveConflicts(
   }
   if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
     return grant;
-  const { follower, claim } = firstInLine(grant.key, queue);
+  const { follower, claim } = firstInLine(step, grant.key, queue, grant.run);
   return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
 }
 
-function winnerOf(key: string, queue: readonly Claimant[], before: Grant | undefined): Claimant {
+function winnerOf(
+  step: RingStep,
+  key: string,
+  queue: readonly Claimant[],
+  before: Grant | undefined,
+): Claimant {
   const successor = queue.find(({ follower, claim }) => {
     return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
   });
   if (successor !== undefined) return successor;
-  if (key.startsWith("job:")) return firstInLine(key, queue);
+  if (key.startsWith("job:")) return firstInLine(step, key, queue);
   return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
 }
 
-function firstInLine(key: string, queue: readonly Claimant[]): Claimant {
-  const line = new Rendezvous(queue.map(({ follower }) => ({ name: follower.name, weight: 1 })));
-  const first = line.owner(key.slice("job:".length));
+/** The holder keeps its place even if it is degraded, because degradation stops no running job. */
+function firstInLine(
+  { cluster }: RingStep,
+  key: string,
+  queue: readonly Claimant[],
+  holderRun?: number,
+): Claimant {
+  const names = queue.map(({ follower }) => follower.name);
+  const holder = queue.find(({ follower }) => follower.run === holderRun)?.follower.name;
+  const isAvoided = (name: string): boolean => name !== holder && mayBeDegraded(cluster, name);
+  const first = preferredMember(key.slice("job:".length), names, isAvoided);
   return queue.find(({ follower }) => follower.name === first) as Claimant;
 }
 

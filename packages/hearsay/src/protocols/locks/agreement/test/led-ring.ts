@@ -51,7 +51,10 @@ export class LedRing implements RingStep {
   readonly rng: Rng = new Sfc32(1);
   readonly timing: AgreementTiming = timingOf(1000);
   readonly degraded: Set<string> = new Set();
-  readonly cluster: ClusterState = new ClusterState(PEERS, false, false, { names: this.degraded });
+  readonly cluster: ClusterState = new ClusterState(PEERS, false, false, {
+    names: this.degraded,
+    isEnabled: true,
+  });
   readonly lead: Writable<LeaderState> = newLead();
   readonly ledger: Ledger = emptyLedger();
   readonly ring: Writable<RingState>;
@@ -340,6 +343,7 @@ function newLead(): LeaderState {
     floor: 0,
     strangersFloor: 0,
     reweighedIn: new Map(),
+    evictions: new Map(),
     ticksEndAt: new Deadlines(),
     openGrants: new Set(),
     ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },

@@ -30,6 +30,15 @@ export class Declarations {
   /** The members that do not support declarations, and whether each is living. */
   private readonly unaware = new LazyMap<string, boolean>();
   private isStale = false;
+  readonly #mayDegrade: boolean;
+
+  constructor(mayDegrade = false) {
+    this.#mayDegrade = mayDegrade;
+  }
+
+  get isEnabled(): boolean {
+    return this.#mayDegrade && this.isSupported;
+  }
 
   get names(): ReadonlySet<string> {
     return this.counted ?? NO_NAMES;
