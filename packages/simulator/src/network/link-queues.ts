@@ -17,6 +17,10 @@ const HEADER_BYTES = 28;
 /** Bytes that can wait for a link. More are dropped. A small buffer of a router. */
 const LINK_QUEUE_BYTES = 65_536;
 
+/** A slow link delivers a stream gradually: the data of this time at once, and at least one TCP segment. */
+const BURST_MS = 50;
+const TCP_SEGMENT_BYTES = 1460;
+
 export class LinkQueues {
   readonly #bytesPerMs = new WayMap<number>();
   /** For each link, when it will have sent everything in its queue. */
@@ -39,6 +43,12 @@ export class LinkQueues {
       if (bitsPerSecond !== undefined) this.#bytesPerMs.set(way, bitsPerSecond / 8000);
     }
     if (this.isEmpty) this.#freeAt.clear();
+  }
+
+  /** The most bytes of a stream that arrive at once. */
+  burstBytes(from: number, to: number): number {
+    const bytesPerMs = this.isEmpty || from === to ? undefined : this.#bytesPerMs.get(from, to);
+    return Math.max(TCP_SEGMENT_BYTES, Math.floor(BURST_MS * (bytesPerMs ?? Infinity)));
   }
 
   /**

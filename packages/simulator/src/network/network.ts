@@ -231,6 +231,11 @@ export class Network {
     return latency + queued + this.#jitter(this.#segments, OF_STREAMS);
   }
 
+  /** The most bytes of a stream that arrive at once. @internal */
+  burstBytes(from: number, to: number): number {
+    return this.#queues.burstBytes(from, to);
+  }
+
   /** Counts a stream segment that waits because the link is down. */
   hold(from: number, to: number): void {
     this.#counts.held++;

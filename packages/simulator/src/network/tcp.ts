@@ -163,9 +163,10 @@ export class VirtualTcp implements SegmentReceiver {
   #pump(socket: Socket): void {
     if (!socket.connected) return;
     const { unsent } = socket;
+    const burstBytes = this.#network.burstBytes(socket.host.index, socket.otherIndex);
     while (unsent.length > 0 && socket.room > 0) {
       const next = unsent[0] as Uint8Array | StreamPart;
-      const most = Math.min(CHUNK_BYTES, socket.room);
+      const most = Math.min(CHUNK_BYTES, burstBytes, socket.room);
       if (!(next instanceof Uint8Array) && next.size <= most) {
         unsent.shift();
         socket.room -= next.size;
