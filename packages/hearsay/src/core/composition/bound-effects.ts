@@ -4,7 +4,7 @@
  */
 import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type { Address, DirectoryEffects, DirectoryInput, ExchangeId } from "../kernel/index.ts";
-import type { Message, NodeEvent, NodeSignal, PeerId, Peers, StreamPart } from "../kernel/index.ts";
+import type { Instant, Message, NodeEvent, NodeSignal, PeerId, Peers, StreamPart } from "../kernel/index.ts";
 import type { Command, Tenant } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
 import type { Links } from "./links.ts";
@@ -135,6 +135,18 @@ export class BoundEffects implements DirectoryEffects {
 
   isRelayed(peer: PeerId): boolean {
     return this.#parts.sessions.isRelayed(peer);
+  }
+
+  silentSince(peer: PeerId): Instant {
+    return this.#parts.sessions.silentSince(peer);
+  }
+
+  arrivingSince(prefix: readonly number[]): Instant {
+    return this.#parts.sessions.arrivingSince(prefix);
+  }
+
+  transferMs(peer: PeerId): number {
+    return this.#parts.sessions.transferMs(peer);
   }
 
   hurry(peer: PeerId): void {

@@ -41,6 +41,11 @@ export class FrameReader {
     this.maxBytes = maxBytes;
   }
 
+  /** Whether a part of a frame has arrived. */
+  get isInFrame(): boolean {
+    return this.headerLength > 0;
+  }
+
   /**
    * Calls `each` for every frame that is now complete, until it returns false. The bytes may be a
    * view of `chunk`, so they are valid only during that call.

@@ -112,10 +112,13 @@ export class LinkWatchdog implements StreamOwner {
     this.#call.host.stalled?.(this.#peers.addressOf(peer), this.#peers.nameOf(peer));
   }
 
+  heardAt(peer: PeerId): number {
+    return this.watches.get(peer)?.heardAt ?? -Infinity;
+  }
+
   /** Whether bytes have arrived recently. */
   hears(peer: PeerId): boolean {
-    const watch = this.watches.get(peer);
-    return watch !== undefined && this.#call.now < later(watch.heardAt, SILENCE_MS);
+    return this.#call.now < this.heardAt(peer) + SILENCE_MS;
   }
 
   /** Nothing is expected after an answer: if the answer is lost, the peer notices the silence. */

@@ -103,6 +103,8 @@ interface Link {
   identity: ProcessIdentity | undefined;
   up: boolean;
   upAt: Instant;
+  /** When the current frame began to arrive; `NEVER` between frames. */
+  frameSince: Instant;
   backlogBytes: number;
   /** It has passed the high-water mark, and has not drained since. */
   congested: boolean;
@@ -268,6 +270,11 @@ export class Links implements StreamOwner {
     return false;
   }
 
+  /** When the current frame from a peer began to arrive, or `NEVER`. */
+  frameSince(peer: PeerId): Instant {
+    return this.byPeer.get(peer)?.frameSince ?? NEVER;
+  }
+
   /** Unsent bytes on the link to a peer. */
   backlogOf(peer: PeerId): number {
     return this.byPeer.get(peer)?.backlogBytes ?? 0;
@@ -308,13 +315,18 @@ export class Links implements StreamOwner {
 
   chunk(stream: StreamId, bytes: Uint8Array): void {
     const link = this.byStream.get(stream);
-    if (link?.up === true) this.watchdog.received(link.peer as PeerId, bytes.length);
-    link?.frames.push(bytes, (body) => {
+    if (link === undefined) return;
+    if (link.up) this.watchdog.received(link.peer as PeerId, bytes.length);
+    link.frames.push(bytes, (body) => {
       const peer = link.peer as PeerId;
       if (!link.up) this.#onHello(link, readHello(body));
       else if (!this.watchdog.takes(peer, body)) this.#events.message(peer, body);
+      link.frameSince = NEVER;
       return this.byStream.get(stream) === link;
     });
+    // An empty chunk stands for a part of an encrypted record.
+    const isInFrame = bytes.length === 0 || link.frames.isInFrame;
+    if (isInFrame && link.frameSince === NEVER) link.frameSince = this.#call.now;
   }
 
   writable(stream: StreamId): void {
@@ -496,6 +508,7 @@ export class Links implements StreamOwner {
       identity: undefined,
       up: false,
       upAt: NEVER,
+      frameSince: NEVER,
       backlogBytes: 0,
       congested: false,
     };

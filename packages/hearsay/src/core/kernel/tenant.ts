@@ -340,6 +340,15 @@ export interface RouteEffects {
    * relays are tried immediately.
    */
   hurry?(peer: PeerId): void;
+  /** Since when a sign of progress from the peer is awaited. `NEVER` if it has acknowledged everything. */
+  silentSince?(peer: PeerId): Instant;
+  /**
+   * When the oldest message began to arrive that is incomplete, still makes progress, and may start
+   * with these bytes. `NEVER` if there is no such message.
+   */
+  arrivingSince?(prefix: readonly number[]): Instant;
+  /** The time between the first and the last byte of the peer's latest message. */
+  transferMs?(peer: PeerId): number;
   /** Like `post`, but the message may wait this long to share a packet with the next message. */
   postWithin?(peer: PeerId, message: Message, delayMs: number): void;
 }

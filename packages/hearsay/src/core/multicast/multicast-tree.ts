@@ -31,6 +31,12 @@ export const MAX_DIRECT = 12;
  */
 const MAX_DIRECT_IN_PART = 4;
 
+/**
+ * Subtrees into which a subtree is split when its first two members are both unresponsive. Many
+ * members may have failed, and trying them one by one would cost a timeout for each.
+ */
+const DETOUR_FANOUT = 8;
+
 interface Place {
   readonly peer: PeerId;
   readonly zone: string;
@@ -96,6 +102,20 @@ export class MulticastTree {
     return { ...next, reach: distance + reach - next.distance };
   }
 
+  /**
+   * Covers the same parts of the ring, but with the avoided receivers as leaves. An avoided receiver
+   * keeps the reach up to the next member, in case it knows members that this node does not.
+   */
+  around(branches: readonly Branch[], isAvoided: (peer: PeerId) => boolean): readonly Branch[] {
+    if (!branches.some(({ peer, reach }) => reach > 0 && isAvoided(peer))) return branches;
+    return branches.flatMap((branch) => {
+      const next = isAvoided(branch.peer) ? this.substitute(branch) : undefined;
+      if (next === undefined) return branch;
+      const rest = isAvoided(next.peer) ? this.around(this.#split(next), isAvoided) : [next];
+      return [...rest, { ...branch, reach: next.distance - branch.distance }];
+    });
+  }
+
   /** The next members on the ring, of any zone. */
   successors(count: number): PeerId[] {
     return this.#ring.slice(0, count).map(({ peer }) => peer);
@@ -110,6 +130,14 @@ export class MulticastTree {
       else high = middle;
     }
     return low;
+  }
+
+  #split({ zone, distance, reach }: Branch): Branch[] {
+    const end = distance + reach;
+    const part = this.#ring.slice(this.#indexAt(distance), this.#indexAt(end));
+    const members = part.filter((place) => place.zone === zone);
+    const size = Math.ceil(members.length / DETOUR_FANOUT);
+    return branchesUpTo(end, members.filter((_, i) => i % size === 0));
   }
 
   #gateways(): Branch[] {
@@ -138,11 +166,15 @@ export class MulticastTree {
       for (power ||= 1; power <= place.distance; power *= 2);
     }
     // The farthest first: its part is the largest.
-    const branches = fingers.map(({ peer, zone, distance }, i) => {
-      return { peer, zone, distance, reach: (fingers[i + 1]?.distance ?? reach) - distance };
-    });
-    return branches.toReversed();
+    return branchesUpTo(reach, fingers).toReversed();
   }
+}
+
+/** Each receiver reaches up to the next receiver, and the last up to `end`. */
+function branchesUpTo(end: number, receivers: readonly Place[]): Branch[] {
+  return receivers.map(({ peer, zone, distance }, i) => {
+    return { peer, zone, distance, reach: (receivers[i + 1]?.distance ?? end) - distance };
+  });
 }
 
 function leafOf({ peer, zone, distance }: Place): Branch {

@@ -2,7 +2,8 @@
  * Reassembles messages that were split into pieces, for all sessions of a node.
  * @module
  */
-import type { PeerId } from "../../kernel/index.ts";
+import { NEVER } from "../../kernel/index.ts";
+import type { Instant, PeerId } from "../../kernel/index.ts";
 import { BOOKKEEPING_BYTES } from "./send-queue.ts";
 import type { Piece } from "./wire.ts";
 
@@ -12,21 +13,40 @@ import type { Piece } from "./wire.ts";
  */
 const MAX_PARTIAL_BYTES: number = 1 << 30;
 
+interface PartialMessage {
+  readonly parts: Uint8Array[];
+  /** When the first byte arrived. */
+  readonly since: Instant;
+}
+
 export class Reassembly {
   /** By peer and flow. */
-  private readonly parts = new Map<PeerId, Map<number, Uint8Array[]>>();
+  private readonly parts = new Map<PeerId, Map<number, PartialMessage>>();
   private bytes = 0;
 
   get isFull(): boolean {
     return this.bytes > MAX_PARTIAL_BYTES;
   }
 
+  /** When the incomplete message of this flow began to arrive, or `NEVER`. */
+  sinceOfFlow(peer: PeerId, flow: number): Instant {
+    return this.parts.get(peer)?.get(flow)?.since ?? NEVER;
+  }
+
+  /** The same for a message that may start with these bytes. */
+  sinceOfPrefix(peer: PeerId, prefix: readonly number[]): Instant {
+    for (const { parts, since } of this.parts.get(peer)?.values() ?? []) {
+      if (prefix.every((byte, i) => byte === (parts[0]?.[i] ?? byte))) return since;
+    }
+    return NEVER;
+  }
+
   /** Returns the message if this piece completes it. */
-  add(peer: PeerId, { flow, bytes, isLast }: Piece): Uint8Array | undefined {
+  add(peer: PeerId, { flow, bytes, isLast }: Piece, since: Instant): Uint8Array | undefined {
     const flows = this.parts.size === 0 ? undefined : this.parts.get(peer);
-    const parts = flows?.get(flow);
+    const parts = flows?.get(flow)?.parts;
     if (!isLast) {
-      this.#keep(peer, flow, bytes.slice());
+      this.#keep(peer, flow, bytes.slice(), since);
       return undefined;
     }
     if (flows === undefined || parts === undefined) return bytes;
@@ -38,15 +58,15 @@ export class Reassembly {
 
   /** The session with this peer has ended. */
   forget(peer: PeerId): void {
-    for (const parts of this.parts.get(peer)?.values() ?? []) this.#release(parts);
+    for (const { parts } of this.parts.get(peer)?.values() ?? []) this.#release(parts);
     this.parts.delete(peer);
   }
 
-  #keep(peer: PeerId, flow: number, part: Uint8Array): void {
-    const flows = this.parts.get(peer) ?? new Map<number, Uint8Array[]>();
-    const parts = flows.get(flow) ?? [];
-    parts.push(part);
-    this.parts.set(peer, flows.set(flow, parts));
+  #keep(peer: PeerId, flow: number, part: Uint8Array, since: Instant): void {
+    const flows = this.parts.get(peer) ?? new Map<number, PartialMessage>();
+    const message = flows.get(flow) ?? { parts: [], since };
+    message.parts.push(part);
+    this.parts.set(peer, flows.set(flow, message));
     this.bytes += BOOKKEEPING_BYTES + part.length;
   }
 

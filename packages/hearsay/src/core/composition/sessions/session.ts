@@ -50,6 +50,8 @@ export interface Session {
   progressAt: Instant;
   /** When a piece was last sent or received. */
   usedAt: Instant;
+  /** The time between the first and the last byte of the latest received message. */
+  transferMs: number;
   /** The link has ended unannounced while something is expected: the peer may have crashed. */
   isInDoubt: boolean;
   /** One end has announced that it closes the link on purpose. */
@@ -80,6 +82,7 @@ export function newSession(peer: PeerId, id: number, now: Instant): Session {
     dialedAt: -Infinity,
     progressAt: now,
     usedAt: now,
+    transferMs: 0,
     isInDoubt: false,
     isClosedOnPurpose: false,
     hasRelayedPong: false,

@@ -23,6 +23,7 @@ import {
   MAIN_FLOW,
   NEVER,
   NO_PEER,
+  RESPONSE_MS,
 } from "../../kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers, SessionEnd } from "../../kernel/index.ts";
 import type { SessionUse, Tenant } from "../../kernel/index.ts";
@@ -78,6 +79,9 @@ const MAX_ACK_DELAY_MS = 250;
  * the largest size, 64 MiB. More bytes close the session (`overLimit`).
  */
 const MAX_EXCESS_BYTES: number = 128 << 20;
+
+/** Unacknowledged bytes that take half a second on a link of 256 kbit/s. */
+const BULK_BYTES: number = 16 << 10;
 
 const NO_COUNTS = { received: 0, count: 0 };
 
@@ -185,6 +189,34 @@ export class Sessions {
   isRelayed(peer: PeerId): boolean {
     const session = this.sessions.get(peer);
     return session !== undefined && isRelayed(session);
+  }
+
+  silentSince(peer: PeerId): Instant {
+    const session = this.sessions.get(peer);
+    if (session === undefined || session.queue.isEmpty) return NEVER;
+    if (session.route === NO_PEER) return session.search?.since ?? this.#call.now;
+    let bytes = 0;
+    for (const quota of session.quotas.values()) bytes += quota.bytes;
+    if (bytes < BULK_BYTES) return session.progressAt;
+    // In the middle of a frame, the peer's watchdog confirms progress only once a second.
+    const heardAt = Math.max(session.progressAt, this.#links.watchdog.heardAt(peer));
+    return later(heardAt as Instant, RESPONSE_MS);
+  }
+
+  arrivingSince(prefix: readonly number[]): Instant {
+    const links = this.#links;
+    let since = NEVER;
+    for (const { peer, ackRoute } of this.sessions.values()) {
+      const route = ackRoute === NO_PEER ? peer : ackRoute;
+      if (!links.watchdog.hears(route)) continue;
+      const messageSince = this.reassembly.sinceOfPrefix(peer, prefix);
+      since = earlier(since, earlier(messageSince, links.frameSince(route)));
+    }
+    return since;
+  }
+
+  transferMs(peer: PeerId): number {
+    return this.sessions.get(peer)?.transferMs ?? 0;
   }
 
   hurry(peer: PeerId): void {
@@ -446,10 +478,13 @@ export class Sessions {
     session.ackRoute = route;
     session.unackedBytes += BOOKKEEPING_BYTES * pieces.length + frame.length;
     let delayMs = repeats === 0 ? MAX_ACK_DELAY_MS : ACK_DELAY_MS;
+    const frameSince = earlier(this.#links.frameSince(route), this.#call.now);
     for (const piece of repeats === 0 ? pieces : pieces.slice(repeats)) {
       session.received++;
       if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
-      const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece);
+      const since = earlier(this.reassembly.sinceOfFlow(peer, piece.flow), frameSince);
+      const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece, since);
+      if (message !== undefined) session.transferMs = this.#call.now - since;
       const use = message && this.#inbox.posted(peer, message);
       if (use?.acksLate !== true) delayMs = ACK_DELAY_MS;
     }

@@ -5,10 +5,12 @@
  * multicast tree, so no first message has to flood. A graft adds one, and a prune removes it.
  * @module
  */
+import { NEVER } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { EVERY_ZONE } from "../../../core/multicast/index.ts";
 import type { Branch } from "../../../core/multicast/index.ts";
 import type { TopicSendQueues } from "./send-queues.ts";
+import type { SilentRelays } from "./silent-relays.ts";
 import { ageOf, isRelay, payloadsOf, runAt, streamEndOf } from "./stream.ts";
 import type { KeptRun, StreamFeed, TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -23,8 +25,12 @@ const MAX_HOPS = 0xffff;
 export class EagerPush {
   readonly #streams: TopicStreams;
   readonly #queues: TopicSendQueues;
+  readonly #silent: SilentRelays;
+  /** Counts the changes of the members that trees avoid as relays. */
+  private version = 0;
 
-  constructor(streams: TopicStreams, queues: TopicSendQueues) {
+  constructor(streams: TopicStreams, queues: TopicSendQueues, silent: SilentRelays) {
+    this.#silent = silent;
     this.#streams = streams;
     this.#queues = queues;
   }
@@ -32,7 +38,20 @@ export class EagerPush {
   /** The receivers of a stream in the multicast tree. */
   branchesOf(stream: TopicStream): readonly Branch[] {
     const reach = stream.isOwn ? EVERY_ZONE : Math.max(stream.treeReach, stream.graftReach);
-    return reach === 0 ? [] : this.#streams.treeOf(this.#streams.topicOf(stream)).branches(reach);
+    if (reach === 0) return [];
+    const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
+    return tree.around(tree.branches(reach), (peer) => this.#silent.has(peer));
+  }
+
+  /** Other members must be avoided as relays from now on. */
+  invalidate(): void {
+    this.version++;
+  }
+
+  /** Call it before a stream grows. The new run tells each receiver its reach. */
+  refresh(stream: TopicStream): void {
+    if (stream.feedsVersion === this.version || !stream.feeds.some(isRelay)) return;
+    this.reshape(stream, stream.head + 1);
   }
 
   /** The next in line for the part of each branch. */
@@ -66,6 +85,7 @@ export class EagerPush {
       if (stays && !feeds.some(({ peer }) => peer === feed.peer)) feeds.push(feed);
     }
     stream.feeds = feeds;
+    stream.feedsVersion = this.version;
     return changed;
   }
 
@@ -74,6 +94,18 @@ export class EagerPush {
     let latest: RunMessage | undefined;
     for (const feed of stream.feeds)
       latest = this.#send(stream, feed, context, ignoresRoom, latest);
+  }
+
+  /**
+   * Announces the run at `position` instead of sending it, because the receivers may have fetched it
+   * elsewhere. A receiver with data in flight still gets the run: it would not graft a second time.
+   */
+  offer(stream: TopicStream, position: number, context: PubSubContext): void {
+    for (const feed of stream.feeds) {
+      if (feed.next !== position || context.effects.silentSince?.(feed.peer) !== NEVER) continue;
+      feed.next = stream.head + 1;
+      this.announce(stream, feed.peer, 0, context);
+    }
   }
 
   /** Sends a peer what it is due to get, and then announces the stream's head. */

@@ -18,11 +18,13 @@ import {
   NO_PEER,
   OUTAGE_MS,
   RESPONSE_MS,
+  ROUND_TRIP_MS,
 } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId, Peers } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
+import { RUN_MESSAGE } from "./wire.ts";
 import type { GapEnd, PubSubContext, StreamHead } from "./wire.ts";
 
 /**
@@ -69,6 +71,8 @@ interface Gap {
   asked: PeerId;
   /** Since when `sources` has been empty. */
   sourcelessAt: Instant;
+  /** Since when the next request has been postponed. */
+  postponedAt: Instant;
   hasPublisherEnded: boolean;
   /** Whether other subscribers were asked unannounced since the stream last went on. */
   hasAskedAround: boolean;
@@ -142,7 +146,7 @@ export class Grafts {
     if (gap === undefined) return;
     if (head >= gap.head) return this.forget(id);
     for (const source of gap.sources) if (source.head <= head) dropSource(gap, source.peer);
-    gap.sourcelessAt = NEVER;
+    gap.sourcelessAt = gap.postponedAt = NEVER;
     gap.hasAskedAround = false;
     this.timers.set(id, later(now, gap.asked === NO_PEER ? gap.waitMs : NEXT_SOURCE_MS));
   }
@@ -218,6 +222,7 @@ export class Grafts {
       const stream = this.#streams.get(id);
       const gap = this.gaps.get(id) as Gap;
       if (stream === undefined) this.forget(id);
+      else if (postpones(gap, context)) this.timers.set(id, later(context.now, ROUND_TRIP_MS));
       else if (!this.#askNext(stream, gap, context))
         lost.push([stream, this.endOf(id, context.now)]);
     }
@@ -297,6 +302,17 @@ export class Grafts {
   }
 }
 
+/**
+ * A request waits for the runs that were arriving when it became due, because they may fill the gap.
+ * Later runs do not count, so other streams cannot postpone the request forever.
+ */
+function postpones(gap: Gap, { now, effects }: PubSubContext): boolean {
+  const dueAt = earlier(gap.postponedAt, now);
+  const isArriving = (effects.arrivingSince?.(RUN_MESSAGE.prefix) ?? NEVER) <= dueAt;
+  gap.postponedAt = isArriving ? dueAt : NEVER;
+  return isArriving;
+}
+
 function newGap(waitMs: number): Gap {
   return {
     head: 0,
@@ -307,6 +323,7 @@ function newGap(waitMs: number): Gap {
     sources: [],
     asked: NO_PEER,
     sourcelessAt: NEVER,
+    postponedAt: NEVER,
     hasPublisherEnded: false,
     hasAskedAround: false,
   };

@@ -13,6 +13,7 @@ import { earlier, later, LazyMap, LazySet, NEVER } from "../../../core/kernel/in
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { feedOf } from "./eager-push.ts";
 import type { EagerPush } from "./eager-push.ts";
+import type { SilentRelays } from "./silent-relays.ts";
 import { isRelay, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import type { TopicStreams } from "./streams.ts";
@@ -38,6 +39,7 @@ export class LazyPush {
   readonly #streams: TopicStreams;
   readonly #directory: DirectoryView;
   readonly #eager: EagerPush;
+  readonly #silent: SilentRelays;
   readonly #config: LazyPushConfig;
   /** Ids of streams that have grown since their last announcement to substitutes. */
   private readonly grown = new LazySet<number>();
@@ -49,12 +51,14 @@ export class LazyPush {
   constructor(
     streams: TopicStreams,
     eager: EagerPush,
+    silent: SilentRelays,
     directory: DirectoryView,
     config: LazyPushConfig,
   ) {
     this.#directory = directory;
     this.#streams = streams;
     this.#eager = eager;
+    this.#silent = silent;
     this.#config = config;
   }
 
@@ -84,7 +88,9 @@ export class LazyPush {
   }
 
   toSubstitutes(stream: TopicStream, waitMs: number, context: PubSubContext): void {
+    for (const feed of stream.feeds) if (isRelay(feed)) this.#silent.watch(feed.peer, context.now);
     for (const { peer } of this.#eager.substitutesOf(stream)) {
+      this.#silent.watch(peer, context.now);
       if (feedOf(stream, peer) === undefined) this.#eager.announce(stream, peer, waitMs, context);
     }
   }

@@ -13,6 +13,7 @@
  */
 import {
   assertNever,
+  CONVERGENCE_MS,
   earlier,
   LazyMap,
   LazySet,
@@ -55,7 +56,8 @@ import { unpackPayloads } from "./payloads.ts";
 import { StreamPublishers } from "./publishers.ts";
 import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";
-import { headNumber, runAt } from "./stream.ts";
+import { SilentRelays } from "./silent-relays.ts";
+import { headNumber, isRelay, runAt } from "./stream.ts";
 import type { TopicStream } from "./stream.ts";
 import { isFlatGroup, TopicStreams } from "./streams.ts";
 import type { LogLimits, TopicRow } from "./streams.ts";
@@ -82,6 +84,9 @@ export interface PubSubOptions {
 
 type Effects = PubSubContext["effects"];
 
+/** Bytes of a batch from which a relay that is late announces the batch instead of sending it. */
+const LARGE_RUN_BYTES: number = 16 << 10;
+
 const FREE: PubSubProgress = { type: "subscribersFree" };
 
 export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
@@ -96,6 +101,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   readonly #flow: FlowControl;
   private readonly streams: TopicStreams;
   private readonly queues: TopicSendQueues;
+  private readonly silent: SilentRelays;
   private readonly eager: EagerPush;
   private readonly lazy: LazyPush;
   private readonly grafts: Grafts;
@@ -113,14 +119,16 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   constructor({ name, peers, directory, config }: PubSubOptions) {
     const streams = new TopicStreams(directory, config);
     const queues = new TopicSendQueues(peers);
-    const eager = new EagerPush(streams, queues);
-    const lazy = new LazyPush(streams, eager, directory, config);
+    const silent = new SilentRelays(queues, config.graftAfterMs);
+    const eager = new EagerPush(streams, queues, silent);
+    const lazy = new LazyPush(streams, eager, silent, directory, config);
     const grafts = new Grafts(streams, peers, directory);
     this.#self = name;
     this.#peers = peers;
     this.#directory = directory;
     this.streams = streams;
     this.queues = queues;
+    this.silent = silent;
     this.eager = eager;
     this.lazy = lazy;
     this.grafts = grafts;
@@ -132,7 +140,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 
   get deadline(): Instant {
     const edges = earlier(this.lazy.deadline, this.grafts.deadline);
-    const peers = earlier(this.queues.deadline, this.reshapeAt);
+    const peers = earlier(earlier(this.queues.deadline, this.silent.deadline), this.reshapeAt);
     return earlier(
       earlier(edges, peers),
       earlier(this.expected.deadline, this.handOvers.waves.deadline),
@@ -181,6 +189,10 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const context = this.#begin(now, effects);
     const { peer } = input;
     this.handOvers.waves.onSession(input, context);
+    if (input.type === "flushed" && this.silent.has(peer)) {
+      this.silent.forget(peer);
+      this.#reroute(context);
+    }
     if (input.type === "sessionFull") this.queues.onFull(peer, now);
     if (input.type === "sessionFree") this.#release(peer, context);
     if (input.type === "sessionDown") this.#onSessionDown(peer, input.reason, context);
@@ -274,6 +286,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       trace,
     };
+    this.eager.refresh(stream);
     streams.append(stream, run);
     this.eager.pump(stream, context);
     this.lazy.note(stream, context);
@@ -327,6 +340,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   #onSignal(signal: NodeSignal, context: PubSubContext): void {
     if (signal.type !== "peerDown") return;
     this.queues.forget(signal.peer);
+    this.silent.forget(signal.peer);
     if (this.#peers.has(signal.peer)) this.publishers.onGone(this.#peers.nameOf(signal.peer));
     if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
     else this.grafts.onSourceLost(signal.peer, context.now);
@@ -341,6 +355,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
 
   #onTimeout(context: PubSubContext): void {
     if (this.reshapeAt !== NEVER) this.#reshape(context);
+    if (this.silent.timeout(context)) this.#reroute(context);
     for (let peer; (peer = this.queues.takeDue(context.now)) !== undefined;) {
       if (this.queues.stateOf(peer) === "down") this.#release(peer, context);
       else context.effects.notify(FREE);
@@ -354,8 +369,24 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     this.expected.timeout(context);
   }
 
+  /** The members to avoid as relays have changed. Idle streams follow with their next message. */
+  #reroute(context: PubSubContext): void {
+    const { streams, eager, lazy } = this;
+    eager.invalidate();
+    for (const stream of streams.all) {
+      if (!stream.feeds.some(isRelay)) continue;
+      const { head, floor, floorAt } = stream;
+      const grewAt = head > floor ? runAt(stream, head).cameAt : floorAt;
+      if (context.now - grewAt > CONVERGENCE_MS) continue;
+      const changed = eager.reshape(stream, head + 1);
+      for (const { peer } of changed) eager.announce(stream, peer, 0, context);
+      if (changed.length > 0) lazy.note(stream, context);
+    }
+  }
+
   /** Each stream that has waited for this peer goes on. */
   #release(peer: PeerId, context: PubSubContext): void {
+    this.silent.probe(peer, context);
     this.queues.release(peer, (id) => {
       const stream = this.streams.get(id);
       if (stream !== undefined)
@@ -433,7 +464,9 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     }
     const publishedAt = (now - ageMs) as Instant;
     stream.askAfterMs = message.askAfterMs;
+    const isOffered = this.#isLargeAndLate(stream, message, peer, context);
     this.#follow(stream, message, peer, true, context);
+    eager.refresh(stream);
     streams.append(stream, {
       position,
       count,
@@ -444,6 +477,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       payloads,
       trace,
     });
+    if (isOffered) eager.offer(stream, position, context);
     eager.pump(stream, context);
     grafts.onProgress(stream, now);
     lazy.note(stream, context);
@@ -474,6 +508,19 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       ageMs,
       trace,
     });
+  }
+
+  /** Whether the members behind this node have had time to graft, and a second copy would be costly. */
+  #isLargeAndLate(
+    stream: TopicStream,
+    { payloads }: RunMessage,
+    peer: PeerId,
+    { effects }: PubSubContext,
+  ): boolean {
+    const bytes = payloads?.length ?? 0;
+    if (bytes < LARGE_RUN_BYTES || !this.streams.keepsForLong(bytes)) return false;
+    const wasRequested = stream.grafted === peer && this.grafts.has(stream.name.id);
+    return wasRequested || (effects.transferMs?.(peer) ?? 0) >= this.lazy.waitOf(stream);
   }
 
   /** If two edges deliver the same run, the tree's edge stays, unless it lags. */

@@ -65,6 +65,8 @@ export interface TopicStream {
   graftReach: number;
   grafted: PeerId;
   feeds: StreamFeed[];
+  /** The version of `EagerPush` for which `feeds` were computed. */
+  feedsVersion: number;
   /** Whether a peer was told of positions that it was not sent, and may have a gap. */
   wasAnnounced: boolean;
   /** At the publisher: all responsive subscribers have the stream up to this position. */
@@ -92,6 +94,7 @@ export function newStream(name: StreamName, isOwn: boolean): TopicStream {
     graftReach: 0,
     grafted: NO_PEER,
     feeds: [],
+    feedsVersion: 0,
     wasAnnounced: false,
     confirmed: 0,
     delivered: 0,

@@ -75,6 +75,11 @@ export class TopicStreams {
     return this.heldCount >= this.#limits.maxCount || this.heldBytes >= this.#limits.maxBytes;
   }
 
+  /** Whether a run of this size stays in the log while several more arrive. */
+  keepsForLong(bytes: number): boolean {
+    return 4 * bytes <= this.#limits.maxBytes;
+  }
+
   topic(name: string): TopicRow | undefined {
     return this.rows.get(name);
   }

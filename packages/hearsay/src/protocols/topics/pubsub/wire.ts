@@ -30,7 +30,7 @@ import {
   registeredChannel,
   Slab,
 } from "../../../core/kernel/index.ts";
-import type { DirectoryEffects, Instant, MessageType } from "../../../core/kernel/index.ts";
+import type { DirectoryEffects, Instant, MessageType, RouteEffects } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
 import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
@@ -137,8 +137,7 @@ const stream = record<StreamName>({
   epoch: uint32(),
 });
 
-export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
-  channelMessage<RunMessage>(
+export const RUN_MESSAGE: MessageType<RunMessage> = channelMessage<RunMessage>(
     CHANNEL,
     64,
     "run",
@@ -156,7 +155,10 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     },
     undefined,
     1,
-  ),
+  );
+
+export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
+  RUN_MESSAGE,
   channelMessage<HaveMessage>(CHANNEL, 65, "have", {
     stream,
     head: count,
@@ -187,5 +189,5 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
 /** What the parts of `PubSub` get with each input. */
 export interface PubSubContext {
   readonly now: Instant;
-  readonly effects: DirectoryEffects<PubSubMessage>;
+  readonly effects: DirectoryEffects<PubSubMessage> & RouteEffects;
 }
