@@ -124,7 +124,7 @@ export function makeNode(
     datagramBytes,
   };
   const zoneOf = zonesOf(membership, blueprint.zoneTag);
-  const directory = new Directory({ name, epoch, peers, zoneOf });
+  const directory = new Directory({ name, epoch, peers, zoneOf, degraded: membership.degraded });
   const broadcast =
     configs.topics &&
     new BroadcastTenants(configs.topics, context, directory, config.maxFrameBytes);

@@ -4,7 +4,15 @@
  */
 import { BURST_SLAB_BYTES, MAIN_FLOW, NO_PEER, Slab } from "../kernel/index.ts";
 import type { Address, DirectoryEffects, DirectoryInput, ExchangeId } from "../kernel/index.ts";
-import type { Instant, Message, NodeEvent, NodeSignal, PeerId, Peers, StreamPart } from "../kernel/index.ts";
+import type {
+  Instant,
+  Message,
+  NodeEvent,
+  NodeSignal,
+  PeerId,
+  Peers,
+  StreamPart,
+} from "../kernel/index.ts";
 import type { Command, Tenant } from "../kernel/index.ts";
 import type { Exchanges } from "./exchanges.ts";
 import type { Links } from "./links.ts";

@@ -23,6 +23,7 @@ import {
   wiring,
 } from "../kernel/index.ts";
 import type {
+  DegradedMembers,
   DirectoryInput,
   DirectoryKind,
   DirectoryView,
@@ -60,6 +61,7 @@ export interface DirectoryOptions {
   readonly peers: Peers;
   /** The zone of a member or of this node; empty without one. */
   readonly zoneOf: (member: string) => string;
+  readonly degraded?: DegradedMembers;
 }
 
 /**
@@ -119,9 +121,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   private readonly fetched = new LazySet<string>();
   private rounds = 0;
 
-  constructor({ name, epoch, peers, zoneOf }: DirectoryOptions) {
+  constructor({ name, epoch, peers, zoneOf, degraded }: DirectoryOptions) {
     const posts = this.posts;
-    const ring = new MemberRing(name, peers, zoneOf);
+    const ring = new MemberRing(name, peers, zoneOf, degraded);
     const table = new DirectoryTable(ring);
     const own = new OwnRow(name, epoch);
     const missing = new MissingRows(ring, table, posts);
@@ -187,6 +189,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   distanceTo(peer: PeerId): number {
     return this.ring.distanceTo(peer);
+  }
+
+  isDegraded(peer: PeerId): boolean {
+    return this.ring.isDegraded(peer);
   }
 
   membersWith(kind: DirectoryKind, name: string): readonly PeerId[] {

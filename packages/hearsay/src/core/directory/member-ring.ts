@@ -3,7 +3,7 @@
  * @module
  */
 import { HAS_DIRECTORY, LazyMap, PeerSet } from "../kernel/index.ts";
-import type { MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
+import type { DegradedMembers, MemberPlaces, PeerId, Peers } from "../kernel/index.ts";
 import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../multicast/index.ts";
 
 export class MemberRing implements MemberPlaces {
@@ -12,6 +12,7 @@ export class MemberRing implements MemberPlaces {
   readonly #place: number;
   readonly #peers: Peers;
   readonly #lookUpZone: (member: string) => string;
+  readonly #degraded: DegradedMembers | undefined;
   private readonly members: PeerSet;
   /** Only the members that have a zone. */
   private readonly zones = new LazyMap<PeerId, string>();
@@ -19,7 +20,13 @@ export class MemberRing implements MemberPlaces {
   readonly #distances = new LazyMap<PeerId, number>();
   #tree: MulticastTree | undefined;
 
-  constructor(self: string, peers: Peers, lookUpZone: (member: string) => string) {
+  constructor(
+    self: string,
+    peers: Peers,
+    lookUpZone: (member: string) => string,
+    degraded?: DegradedMembers,
+  ) {
+    this.#degraded = degraded;
     this.members = new PeerSet(peers);
     this.#self = self;
     this.#place = ringPlaceOf(self);
@@ -63,6 +70,12 @@ export class MemberRing implements MemberPlaces {
     distance = (ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING) % WHOLE_RING;
     this.#distances.set(peer, distance);
     return distance;
+  }
+
+  isDegraded(peer: PeerId): boolean {
+    const names = this.#degraded?.names;
+    if (names === undefined || names.size === 0) return false;
+    return this.has(peer) && names.has(this.#peers.nameOf(peer));
   }
 
   /** Adds a living member, if it has a directory. Returns whether it has one. */

@@ -25,6 +25,8 @@ export interface MemberPlaces {
   zoneOf(peer: PeerId): string;
   /** How far the member is ahead of this node on the ring of hashed names. */
   distanceTo(peer: PeerId): number;
+  /** Whether the member counts as degraded now. */
+  isDegraded?(peer: PeerId): boolean;
 }
 
 /** What tenants can read of the directory. @internal */

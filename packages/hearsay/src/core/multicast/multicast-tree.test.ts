@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { PeerId } from "../kernel/index.ts";
 import { EVERY_ZONE, MAX_DIRECT, MulticastTree, ringPlaceOf, WHOLE_RING } from "./index.ts";
 
-function world(zones: readonly number[]) {
+function world(zones: readonly number[], isDegraded = (_peer: number, _at: number) => false) {
   const all = zones.map((_, i) => i as PeerId);
   const places = all.map((peer) => ringPlaceOf(`node-${peer}`));
   const trees = all.map((self) => {
@@ -12,6 +12,7 @@ function world(zones: readonly number[]) {
       {
         zone: `${zones[self]}`,
         zoneOf: (peer) => `${zones[peer]}`,
+        isDegraded: (peer) => isDegraded(peer, self),
         distanceTo: (peer) => (places[peer]! - places[self]! + WHOLE_RING) % WHOLE_RING,
       },
     );
@@ -42,6 +43,23 @@ test("each member gets one copy, also beside a silent one, and each other zone i
       expect(entered).toHaveLength(otherZones.size);
     }),
     { numRuns: 40 },
+  );
+});
+
+test("degraded members relay nothing, and each member gets one copy even if the views differ", () => {
+  fc.assert(
+    fc.property(zones, fc.integer({ min: 1, max: 4 }), (zoneOf, step) => {
+      const agreed = world(zoneOf, (peer) => peer % step === 0);
+      expect(agreed.copies().filter(([from]) => from !== 0 && from % step === 0)).toEqual([]);
+      for (const { all, copies } of [
+        agreed,
+        world(zoneOf, (peer, at) => (peer + at) % step === 0),
+      ]) {
+        const receivers = copies().map(([, to]) => to);
+        expect(receivers.toSorted((a, b) => a - b)).toEqual(all.slice(1));
+      }
+    }),
+    { numRuns: 40, seed: 1 },
   );
 });
 

@@ -52,28 +52,30 @@ const NO_BRANCHES: readonly Branch[] = [];
 
 export class MulticastTree {
   readonly #zone: string;
+  readonly #isDegraded: (peer: PeerId) => boolean;
   /** All members, the nearest first. */
   readonly #ring: readonly Place[];
   #fromOrigin: readonly Branch[] | undefined;
 
   /** @param members the group, without this node */
-  constructor(
-    members: Iterable<PeerId>,
-    places: Pick<MemberPlaces, "zone" | "zoneOf" | "distanceTo">,
-  ) {
+  constructor(members: Iterable<PeerId>, places: MemberPlaces) {
     const ring = Array.from(members, (peer) => {
       return { peer, zone: places.zoneOf(peer), distance: places.distanceTo(peer) };
     });
     this.#zone = places.zone;
+    this.#isDegraded = (peer) => places.isDegraded?.(peer) === true;
     this.#ring = ring.toSorted((a, b) => a.distance - b.distance);
   }
 
-  /** The receivers of a message that has come with this reach. Those of `EVERY_ZONE` are the same list each time. */
-  branches(reach: number): readonly Branch[] {
+  /** The receivers of a message that has come with this reach. Degraded and silent members are leaves. */
+  branches(reach: number, isSilent?: (peer: PeerId) => boolean): readonly Branch[] {
     if (reach === 0) return NO_BRANCHES;
     if (reach === EACH_MEMBER) return this.#ring.map(leafOf);
-    if (reach !== EVERY_ZONE) return this.#inZone(reach);
-    return (this.#fromOrigin ??= [...this.#gateways(), ...this.#inZone(WHOLE_RING)]);
+    const usual =
+      reach === EVERY_ZONE
+        ? (this.#fromOrigin ??= [...this.#gateways(), ...this.#inZone(WHOLE_RING)])
+        : this.#inZone(reach);
+    return this.#around(usual, (peer) => this.#isDegraded(peer) || isSilent?.(peer) === true);
   }
 
   /**
@@ -106,12 +108,12 @@ export class MulticastTree {
    * Covers the same parts of the ring, but with the avoided receivers as leaves. An avoided receiver
    * keeps the reach up to the next member, in case it knows members that this node does not.
    */
-  around(branches: readonly Branch[], isAvoided: (peer: PeerId) => boolean): readonly Branch[] {
+  #around(branches: readonly Branch[], isAvoided: (peer: PeerId) => boolean): readonly Branch[] {
     if (!branches.some(({ peer, reach }) => reach > 0 && isAvoided(peer))) return branches;
     return branches.flatMap((branch) => {
       const next = isAvoided(branch.peer) ? this.substitute(branch) : undefined;
       if (next === undefined) return branch;
-      const rest = isAvoided(next.peer) ? this.around(this.#split(next), isAvoided) : [next];
+      const rest = isAvoided(next.peer) ? this.#around(this.#split(next), isAvoided) : [next];
       return [...rest, { ...branch, reach: next.distance - branch.distance }];
     });
   }
@@ -137,7 +139,10 @@ export class MulticastTree {
     const part = this.#ring.slice(this.#indexAt(distance), this.#indexAt(end));
     const members = part.filter((place) => place.zone === zone);
     const size = Math.ceil(members.length / DETOUR_FANOUT);
-    return branchesUpTo(end, members.filter((_, i) => i % size === 0));
+    return branchesUpTo(
+      end,
+      members.filter((_, i) => i % size === 0),
+    );
   }
 
   #gateways(): Branch[] {

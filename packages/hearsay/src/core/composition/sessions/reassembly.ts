@@ -28,6 +28,10 @@ export class Reassembly {
     return this.bytes > MAX_PARTIAL_BYTES;
   }
 
+  has(peer: PeerId): boolean {
+    return this.parts.has(peer);
+  }
+
   /** When the incomplete message of this flow began to arrive, or `NEVER`. */
   sinceOfFlow(peer: PeerId, flow: number): Instant {
     return this.parts.get(peer)?.get(flow)?.since ?? NEVER;

@@ -418,12 +418,20 @@ export class Sessions {
     if (to !== 0) this.#onAcknowledged(session, route, header.received);
     const isWorking = route === peer && to !== 0 && kind !== REST;
     if (isWorking && session.route === NO_PEER) this.routes.take(session, route);
-    if (kind === DATA) this.#onData(session, route, count, frame);
-    else if (kind === SESSION_PING) this.pool.send(session, route, SESSION_PONG, count);
+    if (kind === DATA) return this.#onData(session, route, count, frame);
+    // The direct link is slow, not broken. A change of route would send everything in flight again.
+    if (route !== peer && !isRelayed(session) && this.#isMidMessage(peer)) return;
+    if (kind === SESSION_PING) this.pool.send(session, route, SESSION_PONG, count);
     else if (kind === SESSION_PONG) {
       const { acknowledged } = session.queue;
       this.routes.pong(session, route, unwrap(count, acknowledged) > acknowledged);
     }
+  }
+
+  #isMidMessage(peer: PeerId): boolean {
+    const quietMs = this.#call.now - this.#links.watchdog.heardAt(peer);
+    const isPartial = this.#links.frameSince(peer) !== NEVER || this.reassembly.has(peer);
+    return isPartial && quietMs < RESPONSE_MS / 2;
   }
 
   #sendDelayed(): void {
@@ -483,7 +491,8 @@ export class Sessions {
       session.received++;
       if (piece.bytes.length === 0) session.unackedBytes += ACK_BYTES;
       const since = earlier(this.reassembly.sinceOfFlow(peer, piece.flow), frameSince);
-      const message = piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece, since);
+      const message =
+        piece.bytes.length === 0 ? undefined : this.reassembly.add(peer, piece, since);
       if (message !== undefined) session.transferMs = this.#call.now - since;
       const use = message && this.#inbox.posted(peer, message);
       if (use?.acksLate !== true) delayMs = ACK_DELAY_MS;

@@ -40,7 +40,7 @@ export class EagerPush {
     const reach = stream.isOwn ? EVERY_ZONE : Math.max(stream.treeReach, stream.graftReach);
     if (reach === 0) return [];
     const tree = this.#streams.treeOf(this.#streams.topicOf(stream));
-    return tree.around(tree.branches(reach), (peer) => this.#silent.has(peer));
+    return tree.branches(reach, (peer) => this.#silent.has(peer));
   }
 
   /** Other members must be avoided as relays from now on. */

@@ -55,6 +55,16 @@ test("a graft that is pruned before its answer is made again", () => {
   expect(asked).toEqual(["publisher from 1", "publisher from 1"]);
 });
 
+test("a graft waits for the run that is arriving, but not for later runs", () => {
+  const { context, asked, announce, run } = subscriber();
+  context.effects.arrivingSince = () => (context.now < 5000 ? 0 : 5000) as Instant;
+  announce(B, 5);
+  run(4999);
+  expect(asked).toEqual([]);
+  run(1);
+  expect(asked).toEqual(["b from 1"]);
+});
+
 test("a source that has sent all that it has is followed by one that has more", () => {
   const { grafts, stream, context, members, asked, announce, run } = subscriber();
   members.delete("publisher");

@@ -69,6 +69,8 @@ interface Gap {
   sources: readonly Source[];
   /** The source whose answer is open. */
   asked: PeerId;
+  /** When an open request was last withdrawn. Its answer may be in flight for a round trip. */
+  prunedAt: number;
   /** Since when `sources` has been empty. */
   sourcelessAt: Instant;
   /** Since when the next request has been postponed. */
@@ -126,7 +128,8 @@ export class Grafts {
     if (others.length >= MAX_STREAM_SOURCES) this.#dropSpare(gap, peer);
     gap.sourcelessAt = NEVER;
     if (peer === gap.asked) return;
-    this.#checkWithin(id, gap.asked === NO_PEER ? waitMs : NEXT_SOURCE_MS, now);
+    const delayMs = Math.max(waitMs, gap.prunedAt + ROUND_TRIP_MS - now);
+    this.#checkWithin(id, gap.asked === NO_PEER ? delayMs : NEXT_SOURCE_MS, now);
   }
 
   /** The position up to which a stream is taken, or is known to be history, which is no loss. */
@@ -207,6 +210,7 @@ export class Grafts {
     if (gap?.asked !== grafted) return;
     // Its answer may never come now, and nothing else need follow.
     gap.asked = NO_PEER;
+    gap.prunedAt = now;
     this.#checkWithin(name.id, NEXT_SOURCE_MS, now);
   }
 
@@ -322,6 +326,7 @@ function newGap(waitMs: number): Gap {
     waitMs,
     sources: [],
     asked: NO_PEER,
+    prunedAt: -Infinity,
     sourcelessAt: NEVER,
     postponedAt: NEVER,
     hasPublisherEnded: false,

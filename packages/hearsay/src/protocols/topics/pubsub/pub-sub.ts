@@ -338,6 +338,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   }
 
   #onSignal(signal: NodeSignal, context: PubSubContext): void {
+    if (signal.type === "degradedChanged") this.#reroute(context);
     if (signal.type !== "peerDown") return;
     this.queues.forget(signal.peer);
     this.silent.forget(signal.peer);

@@ -30,7 +30,12 @@ import {
   registeredChannel,
   Slab,
 } from "../../../core/kernel/index.ts";
-import type { DirectoryEffects, Instant, MessageType, RouteEffects } from "../../../core/kernel/index.ts";
+import type {
+  DirectoryEffects,
+  Instant,
+  MessageType,
+  RouteEffects,
+} from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
 import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
@@ -138,24 +143,24 @@ const stream = record<StreamName>({
 });
 
 export const RUN_MESSAGE: MessageType<RunMessage> = channelMessage<RunMessage>(
-    CHANNEL,
-    64,
-    "run",
-    {
-      stream,
-      position: count,
-      count: int(0, MAX_RUN_MESSAGES),
-      number: count,
-      ageMs: count,
-      hops: uint16(),
-      askAfterMs: uint32(),
-      ...edge,
-      payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
-      trace: traceField(),
-    },
-    undefined,
-    1,
-  );
+  CHANNEL,
+  64,
+  "run",
+  {
+    stream,
+    position: count,
+    count: int(0, MAX_RUN_MESSAGES),
+    number: count,
+    ageMs: count,
+    hops: uint16(),
+    askAfterMs: uint32(),
+    ...edge,
+    payloads: bytes(LONGEST_RUN_BYTES, /* @__PURE__ */ new Slab(BURST_SLAB_BYTES)),
+    trace: traceField(),
+  },
+  undefined,
+  1,
+);
 
 export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
   RUN_MESSAGE,
