@@ -137,6 +137,7 @@ export class Notices {
       {
         zone: "",
         zoneOf: () => "",
+        isDegraded: (peer) => cluster.isDegraded(peers.nameOf(peer)),
         distanceTo: (peer) => (ringPlaceOf(peers.nameOf(peer)) - place + WHOLE_RING) % WHOLE_RING,
       },
     );
