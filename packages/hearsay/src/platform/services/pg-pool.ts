@@ -1,5 +1,6 @@
 /**
- * Calls functions of the schema on a pool of `pg`, as prepared statements.
+ * Runs statements on a pool of `pg`, and discards the connection of a statement that is cancelled.
+ * Functions of the schema are called as prepared statements.
  * @see docs/decisions/0089-prepared-statements.md
  * @module
  */
@@ -25,6 +26,15 @@ interface Pool {
   connect(callback: (error: unknown, client: Client, release: Callback) => void): unknown;
 }
 
+interface Execution {
+  readonly statement: string | FunctionCall;
+  readonly values: string[];
+  readonly waiter: Waiter<unknown>;
+  /** Set while the statement is in flight. */
+  checkout: Checkout | undefined;
+  cancellation: Error | undefined;
+}
+
 /** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
 const CALLS_PER_CHECKOUT = 64;
 
@@ -44,15 +54,43 @@ export class PgPool {
     return isPool ? new PgPool(source as Pool) : undefined;
   }
 
-  /** Resolves the waiter with the rows, or with `{ rows }`. */
-  call(call: FunctionCall, values: string[], waiter: Waiter<unknown>): void {
+  /**
+   * Resolves the waiter with the rows, or with `{ rows }`.
+   * @returns a function that discards the statement's connection. A statement that still waits for a
+   *   connection is not sent, and rejects when its turn comes, because the pool's queue has no way out.
+   */
+  call(statement: string | FunctionCall, values: string[], waiter: Waiter<unknown>): () => void {
+    const execution: Execution = {
+      statement,
+      values,
+      waiter,
+      checkout: undefined,
+      cancellation: undefined,
+    };
+    this.#execute(execution);
+    return () => {
+      execution.cancellation = new Error("the statement timed out");
+      execution.checkout?.end(execution.cancellation);
+    };
+  }
+
+  #execute(execution: Execution): void {
+    const { statement, values, waiter } = execution;
     this.#checkOut(waiter.reject, (checkout) => {
-      const name = this.#prepares ? call.name : "";
-      checkout.run(name, call.text, values, (error, result) => {
+      if (execution.cancellation !== undefined) {
+        checkout.release();
+        return waiter.reject(new NoConnection("no connection", { cause: execution.cancellation }));
+      }
+      const isPlain = typeof statement === "string";
+      const name = isPlain ? undefined : this.#prepares ? statement.name : "";
+      execution.checkout = checkout;
+      checkout.run(name, isPlain ? statement : statement.text, values, (error, result) => {
+        execution.checkout = undefined;
         if (!error) {
-          this.#checkIn(checkout);
+          if (isPlain) checkout.release();
+          else this.#checkIn(checkout);
           waiter.resolve(result);
-        } else if (name !== "" && this.#adaptTo(error)) this.call(call, values, waiter);
+        } else if (name && this.#adaptTo(error)) this.#execute(execution);
         else waiter.reject(error);
       });
     });
@@ -111,30 +149,31 @@ class Checkout {
   constructor(client: Client, release: Callback) {
     this.#client = client;
     this.#release = release;
-    client.on("error", this.#end);
+    client.on("error", this.end);
   }
 
-  run(name: string, text: string, values: string[], done: Callback): void {
+  /** @param name `undefined` for a statement that is not a `FunctionCall` */
+  run(name: string | undefined, text: string, values: string[], done: Callback): void {
     const client = this.#client;
     this.calls++;
     this.#done = done;
     try {
-      if (client.connection === undefined || client.pipeline === true) {
-        client.query(text, values, this.#end);
-      } else client.query(new Submittable(name, text, values, this.#end));
+      if (name === undefined || client.connection === undefined || client.pipeline === true) {
+        client.query(text, values, this.end);
+      } else client.query(new Submittable(name, text, values, this.end));
     } catch (error) {
-      this.#end(error);
+      this.end(error);
     }
   }
 
   release(error?: unknown): void {
     if (this.isReleased) return;
     this.isReleased = true;
-    this.#client.removeListener("error", this.#end);
+    this.#client.removeListener("error", this.end);
     this.#release(error);
   }
 
-  readonly #end: Callback = (error, result) => {
+  readonly end: Callback = (error, result) => {
     const done = this.#done;
     this.#done = undefined;
     if (error) this.release(error);

@@ -3,8 +3,9 @@
  * connections to a standby.
  * @module
  */
-import { optionError, waitFor } from "../../core/kernel/index.ts";
+import { MINUTE_MS, optionError, RESPONSE_MS, waitFor } from "../../core/kernel/index.ts";
 import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
+import { realTime } from "../real-time.ts";
 import { PgPool } from "./pg-pool.ts";
 import type { FunctionCall } from "./pg-call.ts";
 import { ServiceFailure } from "./service-failure.ts";
@@ -38,7 +39,15 @@ interface Run extends Waiter<PostgresRow[]> {
   /** The outcome of creating the objects that the statement has missed. */
   creation: { readonly error?: unknown } | undefined;
   isOver: boolean;
+  /** Discards the connection of the latest attempt, if the driver allows that. */
+  cancel: (() => void) | undefined;
+  timer: NodeJS.Timeout | undefined;
 }
+
+/** Callers also abort statements that they no longer need, which should not cost a healthy connection. */
+const ABANDONED_MS = RESPONSE_MS;
+/** The timeout of statements that no signal limits, such as those that create the tables. */
+const UNATTENDED_MS = MINUTE_MS;
 
 /**
  * Statements of one arbiter or provider in PostgreSQL that still run although their callers have
@@ -93,8 +102,9 @@ export class PostgresDatabase {
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
-    this.#query = queryOf(source);
-    this.#pg = PgPool.of(source);
+    const query = queryOf(source);
+    const pg = (this.#pg = PgPool.of(source));
+    this.#query = pg === undefined ? query : (text, values) => callUnattended(pg, text, values);
     this.#objects = objects;
     this.#isPool = !("connectionParameters" in source);
   }
@@ -123,11 +133,18 @@ export class PostgresDatabase {
         attempts: 0,
         creation: undefined,
         isOver: false,
+        cancel: undefined,
+        timer: undefined,
         resolve: (rows) => (this.#end(run), resolve(decode(rows))),
         reject: (error) => (this.#end(run), reject(error)),
       };
       this.#attempt(run);
-      return () => void (run.isOver || this.#abandoned.add(run));
+      if (options.signal === undefined) cancelAfter(run, UNATTENDED_MS);
+      return () => {
+        if (run.isOver) return;
+        this.#abandoned.add(run);
+        cancelAfter(run, ABANDONED_MS);
+      };
     }, options);
   }
 
@@ -151,8 +168,8 @@ export class PostgresDatabase {
     const reject = (error: unknown): void => void this.#recover(run, error).catch(run.reject);
     run.attempts++;
     try {
-      if (typeof statement !== "string" && this.#pg !== undefined) {
-        this.#pg.call(statement, values, { resolve, reject });
+      if (this.#pg !== undefined) {
+        run.cancel = this.#pg.call(statement, values, { resolve, reject });
       } else {
         const text = typeof statement === "string" ? statement : statement.text;
         Promise.resolve(this.#query(text, values)).then(resolve, reject);
@@ -192,6 +209,7 @@ export class PostgresDatabase {
 
   #end(run: Run): void {
     run.isOver = true;
+    if (run.timer !== undefined) realTime.clearTimeout(run.timer);
     if (this.#abandoned.size > 0) this.#abandoned.delete(run);
   }
 
@@ -251,6 +269,20 @@ export class PostgresDatabase {
       // The caller's statement has succeeded, and a later one looks again.
     }
   }
+}
+
+function cancelAfter(run: Run, ms: number): void {
+  if (run.isOver || run.cancel === undefined) return;
+  run.timer = realTime.setTimeout(() => run.cancel?.(), ms);
+  run.timer.unref();
+}
+
+function callUnattended(pg: PgPool, text: string, values: string[]): Promise<unknown> {
+  return waitFor((waiter) => {
+    const timer = realTime.setTimeout(pg.call(text, values, waiter), UNATTENDED_MS);
+    timer.unref();
+    return () => realTime.clearTimeout(timer);
+  });
 }
 
 function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {
