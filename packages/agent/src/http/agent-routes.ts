@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import * as z from "zod";
 import { eventSchema } from "../answers/events.ts";
@@ -21,7 +22,7 @@ import type { StreamSlots } from "./stream-slots.ts";
 
 /** What the agent's own routes need of a node. */
 export type AgentNode = Pick<HearsayNode, "explain" | "local" | "members" | "name" | "stats"> &
-  Partial<Pick<HearsayNode, "halts">>;
+  Partial<Pick<HearsayNode, "addressError" | "halts">>;
 
 export interface AgentRouteOptions {
   readonly ring: EventRing;
@@ -110,6 +111,7 @@ function healthRoutes(
       errors: ["ERR_STATE"],
       handle: () => {
         const { name, state } = node.local;
+        if (node.addressError) throw new HearsayError("ERR_STATE", node.addressError.message);
         return { status: "ok" as const, name, state };
       },
     }),
@@ -126,6 +128,7 @@ function healthRoutes(
         const why = whyNotReady?.();
         if (why !== undefined) throw new ApiError("ERR_NOT_READY", `${node.name} ${why}`);
         const { name, state } = node.local;
+        if (node.addressError) throw new ApiError("ERR_NOT_READY", node.addressError.message);
         if (state !== "alive") throw new ApiError("ERR_NOT_READY", `${name} is ${state}`);
         const members = node.members().filter((member) => member.state === "alive").length;
         wasReady ||= members >= readyMembers;

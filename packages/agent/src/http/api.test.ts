@@ -120,6 +120,13 @@ describe("reading", () => {
     expect(await (await ask("GET", "/health")).json()).toEqual(health);
   });
 
+  it("is unhealthy while the node's address is unusable", async () => {
+    const { node, ask } = setUp();
+    Object.assign(node, { addressError: new HearsayError("ERR_ADDRESS_UNAVAILABLE", "lost") });
+    expect(await failure(ask("GET", "/health"))).toEqual([503, "ERR_STATE"]);
+    expect(await failure(ask("GET", "/ready"))).toEqual([503, "ERR_NOT_READY"]);
+  });
+
   it("is unavailable while the node does not run", async () => {
     const { node, ask } = setUp();
     Object.defineProperty(node, "local", {

@@ -57,6 +57,7 @@ export type { Blueprint } from "./machine/blueprint.ts";
 export * from "./lifecycle/engine.ts";
 export { replayNode } from "./machine/replayed-node.ts";
 export type { ReplayedHearsayNode } from "./machine/replayed-node.ts";
+export { isLoopbackAddress } from "./discovery/address-guard.ts";
 export type { JoinResult } from "./discovery/seeds.ts";
 export type { NeighbourView, OverlayView } from "./machine/broadcast-tenants.ts";
 export type { Delivery, TopicsOptions } from "./options/delivery-options.ts";

@@ -148,6 +148,15 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
+   * Why other hosts cannot reach `address`, for a liveness check: the host has lost the address, or
+   * had only loopback when the node started. Otherwise `undefined`.
+   * @advanced
+   */
+  get addressError(): HearsayError | undefined {
+    return this.#life.addressGuard?.error;
+  }
+
+  /**
    * The value that `ready()` would resolve with now, or `undefined` if the node is not ready yet.
    * @advanced
    */

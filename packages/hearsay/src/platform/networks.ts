@@ -13,7 +13,7 @@ import type { RankedAddress } from "./advertised-address.ts";
 import { maxDatagramBytes } from "./auto/network.ts";
 import { familyOf, toAddress } from "./socket-address.ts";
 import type { Family } from "./socket-address.ts";
-import { isVisible, visibleHostname } from "./probes.ts";
+import { isVisible, visibleHostname, visibleInterfaces } from "./probes.ts";
 
 /**
  * `undefined` if a node that binds `host` has no choice.
@@ -41,6 +41,13 @@ export function hostNetworks(host: string, guess: Address | undefined): HostNetw
     sourceFor,
     maxPacketBytes: maxDatagramBytes,
   };
+}
+
+/** The IP addresses of this machine, or `undefined` if the system does not list them. */
+export function ownHosts(): string[] | undefined {
+  const infos = Object.values(visibleInterfaces()).flatMap((all = []) => all);
+  const hosts = infos.flatMap(({ address }) => toAddress(address, 0) ?? []).map(addressHost);
+  return hosts.length > 0 ? hosts : undefined;
 }
 
 /**

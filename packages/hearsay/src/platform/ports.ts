@@ -11,7 +11,7 @@ import { entropyRng } from "./entropy.ts";
 import { beforeProcessExit } from "./exit-hook.ts";
 import { heapBytes } from "./heap.ts";
 import { hostProcess } from "./host-process.ts";
-import { hostNetworks } from "./networks.ts";
+import { hostNetworks, ownHosts } from "./networks.ts";
 import { checkedNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
@@ -38,6 +38,7 @@ export function nodePorts(): Ports {
     advertisable: advertisableAddress,
     otherAddresses: (bound) => chooseAddress(bound).others,
     networks: hostNetworks,
+    ownHosts,
     transport: (host, port, tcpOnly) => {
       const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       return tcpOnly ? tcpAlone({ bind, handles }) : udpTcp({ bind, handles });

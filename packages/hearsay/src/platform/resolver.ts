@@ -5,18 +5,18 @@
  *     node1.example  node1.example:7946                      every address of the name
  * @module
  */
-import dns from "node:dns/promises";
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
 import type { Resolver } from "../api/index.ts";
 import { systemCode } from "./socket-error.ts";
+import { lookUpName } from "./system-lookup.ts";
 
 /**
  * Resolves with all addresses of a name as strings, or rejects with the operating system's error.
  */
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>;
 
-const systemLookup: Lookup = (name) => dns.lookup(name, { all: true, verbatim: true });
+const systemLookup: Lookup = (name) => lookUpName(name, { verbatim: true });
 
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;

@@ -9,6 +9,7 @@
  */
 import { addressHost, formatAddress, parseIp } from "../core/kernel/index.ts";
 import type { Address } from "../core/kernel/index.ts";
+import { isLoopbackAddress } from "../api/index.ts";
 
 export type Family = 4 | 6;
 
@@ -68,6 +69,19 @@ function learnHost(host: string): string | undefined {
 export function socketHost(to: Address, family: Family, isDual = false): string | undefined {
   if (familyOf(to) === family) return addressHost(to);
   return isDual ? `::ffff:${addressHost(to)}` : undefined;
+}
+
+/** Binding these before a connect would change nothing, but would take a local port for each connection. */
+const DEFAULT_SOURCES: ReadonlySet<string> = new Set(["0.0.0.0", "::", "127.0.0.1", "::1"]);
+
+/**
+ * The source address of a connection from a node at `bound`, or `undefined` to let the system choose.
+ * Not every system connects between loopback and another address, and none connects across families.
+ */
+export function sourceHost(bound: Address, to: Address): string | undefined {
+  const host = addressHost(bound);
+  if (DEFAULT_SOURCES.has(host) || familyOf(bound) !== familyOf(to)) return undefined;
+  return isLoopbackAddress(bound) === isLoopbackAddress(to) ? host : undefined;
 }
 
 /** Whether a socket that is bound to this address serves both families. */

@@ -240,6 +240,11 @@ export class TcpStream implements TransportStream {
         this.#owner.starved(error);
         return "overLimit";
       default:
+        // The host has lost the bound address, or has no free port. That says nothing about the peer.
+        if ((error as NodeJS.ErrnoException).syscall === "bind") {
+          this.#owner.starved(error);
+          return "overLimit";
+        }
         return this.#connected ? "reset" : "refused";
     }
   }

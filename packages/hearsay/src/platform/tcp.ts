@@ -28,7 +28,7 @@ import type {
   TransportStream,
 } from "../api/index.ts";
 import type { ProcessHandles } from "./process-handles.ts";
-import { familyOf, isDualStack, toAddress } from "./socket-address.ts";
+import { familyOf, isDualStack, sourceHost, toAddress } from "./socket-address.ts";
 import { bindError, stateError, systemCode } from "./socket-error.ts";
 import { READ_BYTES, TcpStream } from "./tcp-stream.ts";
 import type { TcpStreamOwner } from "./tcp-stream.ts";
@@ -150,7 +150,9 @@ export class TcpStreams implements StreamTransport {
       stream.receive(CHUNKS.copyOf(filled.subarray(0, length)));
       return true;
     };
+    const localAddress = sourceHost(this.#at, to);
     const socket = net.connect({
+      ...(localAddress !== undefined && { localAddress }),
       host: addressHost(to),
       port: addressPort(to),
       allowHalfOpen: true,

@@ -37,16 +37,16 @@ export async function askProvider(
     .map(describeValue);
   let unresolved: HearsayError | undefined;
   const resolve = async (all: readonly unknown[]): Promise<Address[]> => {
-    const resolved = new Set<Address>();
-    for (const entry of new Set(all.filter(isHostPort))) {
-      if (query.signal.aborted) break;
+    if (query.signal.aborted) return [];
+    const lookups = Array.from(new Set(all.filter(isHostPort)), async (entry) => {
       try {
-        for (const address of await resolver.resolve(entry, defaultPort)) resolved.add(address);
+        return await resolver.resolve(entry, defaultPort);
       } catch (cause) {
         unresolved ??= providerFailed(provider, cause);
+        return [];
       }
-    }
-    return [...resolved];
+    });
+    return [...new Set((await Promise.all(lookups)).flat())];
   };
   const addresses = await resolve(entries);
   const overdue = await resolve(overdueEntries);

@@ -27,7 +27,12 @@ function choose(options: Partial<NodeOptions>, isAmbiguous = true) {
   const reportThrottled = (_: string, describe: () => Error) => troubles.push(describe().message);
   const stop = new AbortController();
   const checked = checkNodeOptions({ name: "a", ...options });
-  const own = chooseOwnAddress(checked, ports as never, { reportThrottled }, stop.signal);
+  const own = chooseOwnAddress(
+    checked,
+    ports as never,
+    { reportThrottled, warnIfUnheard: () => {} },
+    stop.signal,
+  );
   return { own, troubles, stop, elapsed: () => now };
 }
 

@@ -5,23 +5,20 @@
  *     2  the source address of the routes to most listed instances
  *     3  the host's likeliest address
  *
+ * On a host that has only loopback yet, a node that needs other hosts first waits for an address.
  * @see docs/decisions/0079-the-address-is-chosen-before-the-start.md
  * @module
  */
 import { ANSWER_MS } from "../../protocols/membership/discovery/index.ts";
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
 import { addressHost, HearsayError, later, SECOND_MS } from "../../core/kernel/index.ts";
-import { waitFor, within } from "../../core/kernel/index.ts";
-import type { AbortSignalLike, Address, Discovery } from "../../core/kernel/index.ts";
-import type { Troubles } from "../events/troubles.ts";
+import type { AbortSignalLike, Address } from "../../core/kernel/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { HostNetworks } from "../host/networks.ts";
-import { resolveAll } from "./seeds.ts";
-import { noop } from "../noop.ts";
-import { DEFAULT_PORT } from "../options/node-options.ts";
-import { advertisedAddress } from "../options/resolve-options.ts";
+import { isLoopbackAddress } from "./address-guard.ts";
+import type { AddressTroubles } from "./address-guard.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { askProvider, providerHangs } from "./listing.ts";
+import { ListedInstances } from "./listed-instances.ts";
 
 type Options = Pick<
   CheckedNodeOptions,
@@ -44,13 +41,12 @@ export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
 }
 
 /**
- * How long `start()` waits for a discovery provider's first entry on a host with several networks.
- * CoreDNS caches a negative answer for 30 s.
+ * How long `start()` waits for the host's first address, or for a discovery provider's first entry on
+ * a host with several networks. CoreDNS caches a negative answer for 30 s.
  */
 const MAX_ADDRESS_WAIT_MS = 30 * SECOND_MS;
 /** Discovered addresses whose routes a starting node looks up. */
 const MAX_ROUTED = 32;
-const RETRY_MS = 500;
 
 /**
  * `undefined`, without a wait, if the node has no choice or no source of evidence.
@@ -60,35 +56,74 @@ const RETRY_MS = 500;
 export function chooseOwnAddress(
   options: Options,
   ports: Ports,
-  troubles: Pick<Troubles, "reportThrottled">,
+  troubles: AddressTroubles,
   signal: AbortSignalLike,
 ): Promise<OwnAddress> | undefined {
   const { advertise, bind, discovery, seeds, transport } = options;
   if (advertise !== undefined && ports.choice?.isAddressGuessed !== true) return undefined;
   if (transport !== undefined || (discovery === undefined && seeds.length === 0)) return undefined;
-  const networks = ports.networks?.(bind.host, advertise);
-  return networks && new AddressSearch(options, ports, troubles, networks, signal).run();
+  const evidence = new ListedInstances(options, ports, troubles, signal);
+  const search = (): Promise<OwnAddress> | undefined => {
+    const networks = ports.networks?.(bind.host, advertise);
+    return networks && new AddressSearch(options, ports, troubles, networks, evidence).run();
+  };
+  const loopback = advertise === undefined ? loopbackFallback(options, ports) : undefined;
+  if (loopback === undefined) return search();
+  return awaitNetwork(options, ports, troubles, evidence, loopback).then(
+    () => search() ?? { advertise, composition: options.composition },
+  );
+}
+
+/** The loopback address that a node with a wildcard would advertise, if its host has no other address. */
+function loopbackFallback({ bind }: Options, ports: Ports): Address | undefined {
+  if (ports.ownHosts === undefined || !["0.0.0.0", "::"].includes(bind.host)) return undefined;
+  const address = ports.advertisable((bind.host === "::" ? "[::]:0" : "0.0.0.0:0") as Address);
+  return isLoopbackAddress(address) ? address : undefined;
+}
+
+/** A cluster on an offline machine does not wait: its list is empty, or names only this host. */
+async function awaitNetwork(
+  options: Options,
+  ports: Ports,
+  troubles: AddressTroubles,
+  evidence: ListedInstances,
+  loopback: Address,
+): Promise<void> {
+  const waitMs = Math.min(options.aloneAfterMs, MAX_ADDRESS_WAIT_MS);
+  const endsAt = later(ports.clock.now(), waitMs);
+  const isOwn = (address: Address): boolean =>
+    isLoopbackAddress(address) || ports.ownHosts?.()?.includes(addressHost(address)) === true;
+  const message = `this host has only a loopback address, which other hosts cannot reach. start() waits up to ${waitMs} ms for the network. To run on this host alone, set \`bind\` or HEARSAY_BIND to 127.0.0.1`;
+  const error = new HearsayError("ERR_ADDRESS_UNAVAILABLE", message);
+  while (ports.clock.now() < endsAt && loopbackFallback(options, ports) !== undefined) {
+    const listed = await evidence.lookUp(loopback);
+    // A host can resolve its own name to loopback, so one such entry among others proves nothing.
+    if (listed.isWhole && listed.addresses.every(isOwn)) return;
+    troubles.reportThrottled("no address", () => error);
+    troubles.warnIfUnheard(() => error, error.code);
+    await evidence.pause();
+  }
 }
 
 class AddressSearch {
   readonly #options: Options;
   readonly #ports: Ports;
-  readonly #troubles: Pick<Troubles, "reportThrottled">;
+  readonly #troubles: AddressTroubles;
   readonly #networks: HostNetworks;
-  readonly #signal: AbortSignalLike;
+  readonly #evidence: ListedInstances;
 
   constructor(
     options: Options,
     ports: Ports,
-    troubles: Pick<Troubles, "reportThrottled">,
+    troubles: AddressTroubles,
     networks: HostNetworks,
-    signal: AbortSignalLike,
+    evidence: ListedInstances,
   ) {
     this.#options = options;
     this.#ports = ports;
     this.#troubles = troubles;
     this.#networks = networks;
-    this.#signal = signal;
+    this.#evidence = evidence;
   }
 
   async run(): Promise<OwnAddress> {
@@ -117,58 +152,14 @@ class AddressSearch {
     const waitMs = mayWait ? Math.min(aloneAfterMs, MAX_ADDRESS_WAIT_MS) : 0;
     const startedAt = clock.now();
     for (;;) {
-      const listed = await this.#lookUp();
+      const { addresses: listed } = await this.#evidence.lookUp(addresses[0]);
       const waitedMs = clock.now() - startedAt;
       if (listed.length > 0 || waitedMs >= waitMs) return listed;
       if (waitedMs >= ANSWER_MS) {
         const message = `start() waits up to ${waitMs} ms for discovery by ${discovery?.name} to list an instance, because this host has several addresses (${addresses.map(addressHost).join(", ")}). It then advertises the first. Check that discovery lists instances that are not ready yet, or set \`advertise\` or HEARSAY_ADVERTISE`;
         this.#report("waits", new HearsayError("ERR_DISCOVERY", message));
       }
-      const deadline = { clock, at: later(clock.now(), RETRY_MS), onTimeout: noop };
-      await waitFor<void>(noop, { signal: this.#signal, deadline });
-    }
-  }
-
-  /** A lookup that fails lists nothing. */
-  async #lookUp(): Promise<readonly Address[]> {
-    const { discovery, seeds } = this.#options;
-    const { clock, resolver } = this.#ports;
-    const call = new AbortController();
-    const onTimeout = (): Address[] => {
-      if (discovery !== undefined) this.#report("hangs", providerHangs(discovery));
-      return [];
-    };
-    const deadline = { clock, at: later(clock.now(), ANSWER_MS), onTimeout };
-    const lookup =
-      discovery === undefined
-        ? resolveAll(seeds, resolver).then(({ addresses }) => addresses)
-        : this.#askProvider(discovery, call.signal);
-    try {
-      return await within(lookup, { signal: this.#signal, deadline });
-    } finally {
-      call.abort();
-    }
-  }
-
-  async #askProvider(provider: Discovery, signal: AbortSignalLike): Promise<readonly Address[]> {
-    const { name, cluster, bind } = this.#options;
-    const port = bind.port || DEFAULT_PORT;
-    const [guess] = this.#networks.addresses;
-    const address = advertisedAddress(
-      guess,
-      `0.0.0.0:${port}` as Address,
-      this.#ports.advertisable,
-    );
-    // A registry's `find` would publish the guess.
-    const find: Discovery["find"] = (query) =>
-      provider.peek?.(query) ?? (provider.isRegistry === true ? [] : provider.find(query));
-    const query = { name, cluster, address, ttlMs: 0, signal };
-    try {
-      const reader = { name: provider.name, find };
-      return (await askProvider(reader, query, this.#ports.resolver, port)).addresses;
-    } catch (error) {
-      if (!signal.aborted) this.#report("fails", error as HearsayError);
-      return [];
+      await this.#evidence.pause();
     }
   }
 

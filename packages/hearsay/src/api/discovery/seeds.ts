@@ -170,19 +170,19 @@ export function seedDelayMs(retryMs: number, tries: number, rng: Pick<Rng, "unit
   return Math.ceil(retryMs * backoff * (0.5 + rng.unit() / 2));
 }
 
-/** Every address of every text, and what could not be resolved. */
+/** Resolves all seeds concurrently. The results keep the order of the seeds. */
 export async function resolveAll(
   texts: readonly string[],
   resolver: Resolver,
 ): Promise<{ addresses: Address[]; unresolved: { address: string; reason: string }[] }> {
   const addresses = new Set<Address>();
   const unresolved: { address: string; reason: string }[] = [];
-  for (const text of texts) {
-    try {
-      for (const address of await resolver.resolve(text, DEFAULT_PORT)) addresses.add(address);
-    } catch (error) {
-      unresolved.push({ address: text, reason: (error as HearsayError).message });
-    }
+  const results = await Promise.allSettled(
+    Array.from(texts, async (text) => resolver.resolve(text, DEFAULT_PORT)),
+  );
+  for (const [i, result] of results.entries()) {
+    if (result.status === "fulfilled") for (const address of result.value) addresses.add(address);
+    else unresolved.push({ address: texts[i] as string, reason: (result.reason as Error).message });
   }
   return { addresses: [...addresses], unresolved };
 }

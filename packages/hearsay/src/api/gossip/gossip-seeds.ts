@@ -14,6 +14,8 @@ import type { Address, HearsayError } from "../../core/kernel/index.ts";
 import type { Contact } from "../../protocols/topics/overlay/index.ts";
 import { noSeedAnswered, QUIET_START_MS, resolveAll, seedDelayMs } from "../discovery/seeds.ts";
 import type { JoinResult } from "../discovery/seeds.ts";
+import { timedResolver } from "../discovery/timed-resolver.ts";
+import type { Resolver } from "../host/clock.ts";
 import { checkSeeds } from "../options/resolve-options.ts";
 import { pause } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
@@ -30,12 +32,14 @@ export class GossipSeeds {
   /** Whether the seeds name no other node, so that this node waits to be joined. */
   isFirst = false;
   readonly #node: RunningGossip;
+  readonly #resolver: Resolver;
   readonly #onChange: () => void;
   /** By the seed's address, which may differ from the address that the seed advertises. */
   readonly #answers = new Map<Address, Contact>();
 
   constructor(node: RunningGossip, onChange: () => void) {
     this.#node = node;
+    this.#resolver = timedResolver(node.ports);
     this.#onChange = onChange;
   }
 
@@ -73,7 +77,7 @@ export class GossipSeeds {
     } catch (error) {
       return [{ address: "seeds()", reason: describeThrown(error).message }];
     }
-    const { addresses, unresolved } = await resolveAll(seeds, ports.resolver);
+    const { addresses, unresolved } = await resolveAll(seeds, this.#resolver);
     // A node with peers does not ask a known seed again, so that a large cluster spares its seeds.
     for (const known of this.#answers.keys()) {
       if (view.size === 0 || !addresses.includes(known)) this.#answers.delete(known);

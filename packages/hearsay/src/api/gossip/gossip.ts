@@ -23,6 +23,7 @@ import type {
 import { Calls } from "../calls/calls.ts";
 import { nameAndOptions } from "../definitions/defined-calls.ts";
 import type { ValueDefinition } from "../definitions/definitions.ts";
+import { AddressGuard } from "../discovery/address-guard.ts";
 import { chooseOwnAddress } from "../discovery/own-address.ts";
 import { Emitter, EVENT_BUFFER_OPTIONS } from "../events/emitter.ts";
 import type { Unsubscribe } from "../events/emitter.ts";
@@ -269,7 +270,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       seeds: typeof seeds === "function" ? [] : seeds,
       cluster: undefined,
       discovery: undefined,
-      aloneAfterMs: 0,
+      aloneAfterMs: Infinity,
     };
     const options = {
       ...this.#options,
@@ -277,13 +278,20 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     };
     if (signal.aborted) throw signal.reason;
     const tcpOnly = composition.streamsOnly === true;
-    const driver = makeDriver({ ...options, tcpOnly }, ports, this.#wire, troubles, (event) =>
-      this.#onEvent(event),
+    const guard = new AddressGuard(ports, troubles);
+    const driver = makeDriver(
+      { ...options, tcpOnly },
+      ports,
+      this.#wire,
+      troubles,
+      guard,
+      (event) => this.#onEvent(event),
     );
     this.#driver = driver;
     const bound = await driver.bind();
     if (signal.aborted) throw signal.reason;
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
+    guard.start(address, bound, options.advertise !== undefined);
     const made = makeGossipMachine(options, this.#wire, address, ports);
     const inquire: Running["inquire"] = (to) => this.#inquire(to).catch(() => "stopped");
     this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });

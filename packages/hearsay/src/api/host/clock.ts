@@ -113,6 +113,8 @@ export interface Ports {
   readonly otherAddresses?: (bound: Address) => readonly Address[];
   /** `undefined` if a node that binds `host` has only one address. `guess` is the address that `choice` has guessed. @internal */
   readonly networks?: (host: string, guess: Address | undefined) => HostNetworks | undefined;
+  /** The IP addresses that the host has now, or `undefined` if the system does not list them. @internal */
+  readonly ownHosts?: () => readonly string[] | undefined;
   /** Creates the platform's transport, such as UDP and TCP, or only TCP. */
   readonly transport: (host: string, port: number, tcpOnly?: boolean) => Transport;
   /**

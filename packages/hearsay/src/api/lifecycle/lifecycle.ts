@@ -13,6 +13,7 @@ import { HearsayError, LazySet } from "../../core/kernel/index.ts";
 import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
 import type { ProcessWanted } from "../../protocols/membership/exits/index.ts";
 import type { Ports } from "../host/clock.ts";
+import { AddressGuard } from "../discovery/address-guard.ts";
 import { chooseOwnAddress } from "../discovery/own-address.ts";
 import type { Driver } from "../host/driver.ts";
 import type { UnreferencedHandles } from "../host/managed-node.ts";
@@ -50,6 +51,7 @@ export class Lifecycle implements ShutdownNode {
   readonly emitter: Emitter<HearsayEvent>;
   readonly subsystems: Subsystems;
   readonly shutdown: Shutdown;
+  addressGuard: AddressGuard | undefined;
   readonly #options: Options;
   readonly #ports: Ports;
   readonly #troubles: Troubles;
@@ -235,8 +237,14 @@ export class Lifecycle implements ShutdownNode {
       );
       const own = search && (await search);
       if (this.#isStopped()) throw stopped();
-      this.#driver = makeDriver(this.#options, this.#ports, this.wire, this.#troubles, (event) =>
-        this.#onEvent(event),
+      const guard = (this.addressGuard = new AddressGuard(this.#ports, this.#troubles));
+      this.#driver = makeDriver(
+        this.#options,
+        this.#ports,
+        this.wire,
+        this.#troubles,
+        guard,
+        (event) => this.#onEvent(event),
       );
       const driver = this.#driver;
       if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
@@ -251,6 +259,7 @@ export class Lifecycle implements ShutdownNode {
       };
       const options = { ...this.#options, ...own };
       this.#running = compose(options, this.#ports, this.wire, driver, bound, host);
+      guard.start(this.#running.machine.address, bound, options.advertise !== undefined);
       this.#state = "running";
       this.#begin(this.#running, bound, options);
     } catch (error) {

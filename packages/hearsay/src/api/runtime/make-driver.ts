@@ -4,6 +4,7 @@
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { AddressGuard } from "../discovery/address-guard.ts";
 import type { Troubles } from "../events/troubles.ts";
 import { detached } from "../host/clock.ts";
 import type { Ports } from "../host/clock.ts";
@@ -22,11 +23,12 @@ export function makeDriver(
   ports: Ports,
   { envelope, sealing }: NodeWire,
   troubles: Troubles,
+  guard: AddressGuard,
   onEvent: (event: NodeEvent) => void,
 ): Driver {
   const { clock, rng } = ports;
   return new Driver({
-    transport: transport ?? ports.transport(bind.host, bind.port, tcpOnly),
+    transport: transport ?? guard.protect(ports.transport(bind.host, bind.port, tcpOnly)),
     clock,
     rng,
     envelope,

@@ -41,6 +41,7 @@ import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "./readiness.ts";
 import { knowsOthers, noSeedAnswered, QUIET_START_MS, Seeds } from "../discovery/seeds.ts";
 import type { JoinResult, SeedSource } from "../discovery/seeds.ts";
+import { timedResolver } from "../discovery/timed-resolver.ts";
 import { detached } from "../host/clock.ts";
 import { asPromise } from "../calls/listener.ts";
 
@@ -217,7 +218,7 @@ function seedSourceOf(
     commandMembership({ type: "askSeeds", addresses });
   };
   const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
-  const shared = { clock, resolver, rng, ask };
+  const shared = { clock, resolver: timedResolver({ clock, resolver }), rng, ask };
   if (discovery !== undefined) {
     return new BootstrapRunner({
       ...shared,

@@ -5,10 +5,13 @@
 import { ADDRCONFIG } from "node:dns";
 import dns from "node:dns/promises";
 import { option, optionError, optionTable, splitHostPort } from "../../core/kernel/index.ts";
+import { later, RESPONSE_MS, within } from "../../core/kernel/index.ts";
 import type { AbortSignalLike, Discovery, OptionTable } from "../../core/kernel/index.ts";
 import { isHostPort } from "../../api/index.ts";
+import { NodeClock } from "../clock.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
+import { afterLookup, lookUpName } from "../system-lookup.ts";
 import { searchedNames } from "./search-domains.ts";
 
 /** Options of `dnsDiscovery`. */
@@ -51,15 +54,25 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
   if (servers !== undefined) resolverOf(servers);
   const { host, port } = split;
   const find = async (signal: AbortSignalLike): Promise<string[]> => {
-    if (!srv && servers === undefined) return withPort(await bySystem(host), port);
+    if (!srv && servers === undefined) {
+      // Rings rely on the age of a list, so the answer to an earlier query must not count as new.
+      await within(afterLookup(host), { signal });
+      return withPort(await bySystem(host), port);
+    }
     const resolver = resolverOf(servers);
     signal.addEventListener("abort", () => resolver.cancel());
     if (!srv) return withPort(await byServers(resolver, host), port);
     const records = await firstSrv(resolver, servers ? [host] : searchedNames(host), signal);
+    const clock = new NodeClock();
     const found = records.map(async ({ name, port: its }) => {
       // RFC 2782: the target "." says that there is no such service.
       if (name === "" || name === ".") return [];
-      return withPort(await (servers ? byServers(resolver, name) : bySystem(name)), its);
+      // A target that fails or hangs is listed by name. The node then uses the other targets, and
+      // treats the list as incomplete until the name resolves.
+      const byName = (): string[] => [name];
+      const deadline = { clock, at: later(clock.now(), RESPONSE_MS), onTimeout: byName };
+      const hosts = servers ? byServers(resolver, name) : within(bySystem(name), { deadline });
+      return withPort(await within(hosts.catch(byName), { signal }), its);
     });
     return (await Promise.all(found)).flat();
   };
@@ -68,7 +81,7 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
 
 /** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
 async function bySystem(name: string): Promise<string[]> {
-  const found = await orNone(dns.lookup(name, { all: true, hints: ADDRCONFIG }));
+  const found = await orNone(lookUpName(name, { hints: ADDRCONFIG }));
   return found.map(({ address }) => address);
 }
 
@@ -108,7 +121,7 @@ function resolverOf(servers: readonly string[] | undefined): Resolver {
   return resolver;
 }
 
-async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+async function orNone<T>(records: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await records;
   } catch (cause) {

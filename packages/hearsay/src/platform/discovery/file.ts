@@ -23,8 +23,11 @@ const MAX_LIST_FILE_BYTES: number = 1 << 20;
 export function fileDiscovery(path: string): Discovery {
   if (typeof path !== "string" || path === "") throw optionError("path", "a path", path);
   const whole = resolve(path);
+  // A read from a stalled network file system cannot be cancelled, and each read takes a thread.
+  let reading: Promise<string> | undefined;
   const find = async (): Promise<string[]> => {
-    const entries = (await textOf(whole)).replaceAll(/#.*/gu, "").split(/[\s,]+/u);
+    reading ??= textOf(whole).finally(() => (reading = undefined));
+    const entries = (await reading).replaceAll(/#.*/gu, "").split(/[\s,]+/u);
     return entries.filter((entry) => entry !== "");
   };
   return { name: `the file ${whole}`, find };
