@@ -34,6 +34,7 @@ import {
   wakeRing,
 } from "./consensus/roles.ts";
 import { announceTo, askStatus } from "./consensus/status-messages.ts";
+import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
 import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./consensus/voter-state.ts";
 import type { RingCommand } from "./events.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
@@ -177,8 +178,10 @@ export function onMemberLost(step: RingStep, name: string): void {
   else if (ring.role.leader === name) becomeLeaderless(step);
 }
 
-export function onDegradedChanged({ ring: { role } }: RingStep): void {
-  if (role.lead !== undefined) role.lead.isDue = true;
+export function onDegradedChanged(step: RingStep): void {
+  const { lead } = step.ring.role;
+  if (lead === undefined) watchDegradedLeader(step);
+  else lead.isDue = true;
 }
 
 /** A process has certainly exited. Membership may not have declared its member dead yet. */

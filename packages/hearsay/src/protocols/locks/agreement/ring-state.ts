@@ -113,6 +113,8 @@ export interface CampaignState {
   /** The election timer: when the node gives up its leader or its attempt, or begins one. */
   campaignAt: Instant;
   campaignedAt: Instant;
+  /** Until then, this node keeps its leadership even if it is degraded. */
+  transfersPausedUntil?: Instant;
   /** Attempts at an election in all, and failed ones since it last had a leader. */
   attempts: number;
   failures: number;
@@ -279,6 +281,11 @@ export interface LeaderState {
   /** Whether the ledger may need a change. */
   isDue: boolean;
   isPriorCommitSent: boolean;
+  /**
+   * Under `all`, the earliest time of a planned transfer of leadership. While it is set, a map
+   * answers no calls, and records the updates that it has answered without a commit.
+   */
+  resignsAt: Instant | undefined;
   /** When the leader next checks its timeouts. */
   reviewAt: Instant;
   witnesses: Witnesses;

@@ -109,7 +109,7 @@ export class ChangeTree {
       if (mayHold && missing <= 0) held.push(branch);
       else if (!this.#sender.post(change, peer, context)) continue;
       told.set(peer, missing > 0);
-      if (!this.unreliable.has(peer)) missing--;
+      if (!this.#mayBeSlow(peer)) missing--;
     }
     if (held.length > 0) this.#hold(store, held, delta, context.now);
     return told;
@@ -135,9 +135,7 @@ export class ChangeTree {
   candidates(store: string): PeerId[] {
     const byRank: PeerId[][] = [[], [], [], []];
     for (const peer of this.#replicas.treeOf(store).successors(Infinity)) {
-      byRank[2 * Number(this.unreliable.has(peer)) + Number(this.#replicas.isNear(peer))]?.push(
-        peer,
-      );
+      byRank[2 * Number(this.#mayBeSlow(peer)) + Number(this.#replicas.isNear(peer))]?.push(peer);
     }
     return byRank.flat();
   }
@@ -173,6 +171,11 @@ export class ChangeTree {
   onSession(input: SessionInput, now: Instant): void {
     if (input.type !== "sessionDown" || input.reason !== "refused") return;
     this.unreliable.set(input.peer, later(now, REDIAL_MS));
+  }
+
+  /** The confirmation of such a replica counts, but a write asks another replica too. */
+  #mayBeSlow(peer: PeerId): boolean {
+    return this.unreliable.has(peer) || this.#replicas.isDegraded(peer);
   }
 
   #hold(store: string, branches: readonly Branch[], delta: Uint8Array, now: Instant): void {

@@ -97,6 +97,10 @@ export class ListedReplicas {
     return this.#directory?.zoneOf(peer) === this.#directory?.zone;
   }
 
+  isDegraded(peer: PeerId): boolean {
+    return this.#directory?.isDegraded?.(peer) === true;
+  }
+
   /** Whether this node and the other replicas of a store know each other. */
   isSettled(store: string): boolean {
     return this.#directory?.isSettled("store", store) ?? true;

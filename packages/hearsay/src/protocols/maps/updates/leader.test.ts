@@ -280,6 +280,17 @@ describe("without a policy", () => {
     expect(node.published).toHaveLength(count);
   });
 
+  test("a leader that plans to resign records its writes, and refuses further calls", () => {
+    const node = UpdatesNode.proven("all");
+    node.run(ADD);
+    node.commit();
+    node.run(ADD);
+    Object.assign(node.ring.role.lead!, { resignsAt: 1 });
+    node.tell("ringChanged");
+    expect(node.published).toHaveLength(1);
+    expect(node.outcome(node.run(ADD))).toMatchObject(NOT_RUN);
+  });
+
   test("a call waits until the store has the previous write", () => {
     const node = UpdatesNode.proven("all");
     node.storeIs = "silent";

@@ -103,7 +103,8 @@ export function resume(step: MapStep): void {
 export function lead(step: MapStep, isResumed: boolean): void {
   const { map, ring, store, now } = step;
   if (ring.role.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
-  if (now >= map.recordAt) recordWrites(step);
+  const mustFlush = isResigning(ring) && map.writing === undefined;
+  if (now >= map.recordAt || mustFlush) recordWrites(step);
   // The followers wait for this commit before they pull, so it does not wait for a call.
   const mustCommit = ring.role.lead !== undefined && ring.ledger?.epoch?.mergedIn === 0;
   if (map.turns.isEmpty && !mustCommit) return;
@@ -195,7 +196,13 @@ export function refusedUpdate(id: number, message: string, hasRun = false): Upda
 function objection({ parts: { name, agreement }, ring, now }: MapStep): string | undefined {
   const isLeader = ring.role.lead !== undefined && ring.told.isEligible && !ring.wanted.isClosing;
   const mayAct = agreement.mayAct(ring.name, now) && agreement.cluster.oldMembers.length === 0;
-  return isLeader && mayAct ? undefined : `${name} is not the leader of this map now`;
+  return isLeader && mayAct && !isResigning(ring)
+    ? undefined
+    : `${name} is not the leader of this map now`;
+}
+
+function isResigning({ role }: MapStep["ring"]): boolean {
+  return role.lead?.resignsAt !== undefined;
 }
 
 function askToResume({ map, effects }: MapStep): void {

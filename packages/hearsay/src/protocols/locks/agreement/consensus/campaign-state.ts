@@ -14,6 +14,10 @@ export function noteCampaign(state: CampaignState, now: Instant): void {
   state.campaignedAt = now;
 }
 
+export function pauseTransfers(state: CampaignState, until: Instant): void {
+  state.transfersPausedUntil = until;
+}
+
 export function countAttempt(state: CampaignState): void {
   state.attempts++;
 }

@@ -309,6 +309,12 @@ function askAboutMissing(step: RingStep, election: Election): void {
   if (needsList || awaitsDrop(step)) step.notify({ type: "listWanted" });
 }
 
+/** Of two nodes with equal ledgers, a healthy node goes before a degraded node. Names decide between two running campaigns. */
+function goesBefore({ ring, cluster, self }: RingStep, rival: string): boolean {
+  if (cluster.isDegraded(rival) !== cluster.isDegraded(self)) return cluster.isDegraded(rival);
+  return ring.role.election !== undefined && rival > self;
+}
+
 /**
  * Postpones this node's own campaign for another candidate. That one may be unable to win, so each
  * node still campaigns at times; the higher its rank, the more rarely.
@@ -320,7 +326,7 @@ function yieldToCandidate(step: RingStep, from: string, { position }: VoteReques
     awaitElection(ring);
     step.notify({ type: "ringChanged" });
   }
-  if (ring.role.election !== undefined && !isBetter && from > step.self) return;
+  if (!isBetter && goesBefore(step, from)) return;
   if (!isBetter && isAboutToTakeOver(step)) return;
   // A node without a ledger may only be looking for the leader, and is then no rival.
   if (position.historyId === 0 && ring.failures === 0) return;

@@ -31,8 +31,9 @@ import type {
   RingStatus,
 } from "../wire.ts";
 import { campaignNow } from "./candidate.ts";
-import { CHECKPOINTS_KEY, lacksStore, nextRecords } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, nextRecords } from "./checkpoints.ts";
 import { takeCommit } from "./follower.ts";
+import { transferLeadership } from "./leadership-transfer.ts";
 import { publish, witnessesOf } from "./leadership.ts";
 import { snapshotOf, viewsOf } from "./ledger.ts";
 import type { Grant, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
@@ -184,7 +185,8 @@ function onAccepted(
   accepted: Accepted,
 ): void {
   const { version, round, stamp, readStamp } = accepted;
-  const isAwaited = lead.reweighedIn.size > 0 || !step.ring.told.isEligible;
+  const seeksSuccessor = !step.ring.told.isEligible || step.cluster.isDegraded(step.self);
+  const isAwaited = lead.reweighedIn.size > 0 || seeksSuccessor;
   const wasSilent = !isAnswering(follower);
   if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
   follower.version = Math.max(follower.version, version);
@@ -277,8 +279,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     dropFollower(step, lead, name);
   }
   renewWitnesses(step, lead);
-  const isUnfit = !ring.told.isEligible || lacksStore(ledger, ring.told);
-  if (isUnfit && lead.writes.length === 0 && transferLeadership(step, lead, ledger)) return;
+  if (transferLeadership(step, lead, ledger)) return;
   // If only a minority accepted a change, its ledgers would be ahead of those of all electable
   // members.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
@@ -330,43 +331,6 @@ function renewWitnesses(step: RingStep, lead: LeaderState): void {
     return;
   lead.witnesses = witnesses;
   announceToAll(step, new Set());
-}
-
-/**
- * Transfers leadership to the youngest member that has the ledger: a rolling deployment replaces it
- * last.
- */
-function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
-  const { members, position, grants } = ledger;
-  // First publish this node's releases. Otherwise its successor would count a returned tick as run.
-  if ([...grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
-    return false;
-  if (isLeavingPair(step, members)) return false;
-  const listed = step.ring.rule === "arbiter" ? step.ring.arbitration.leader?.seats : undefined;
-  const successor = members.findLast((member) => {
-    const follower = followerOf(lead, member);
-    if (follower === undefined || listed?.includes(member.voterId) === false) return false;
-    if (!isAnswering(follower)) return false;
-    if (step.ring.told.isEligible && lacksStore(ledger, follower.settings)) return false;
-    return (
-      member.name !== step.self &&
-      follower.settings.isEligible &&
-      follower.version >= position.version
-    );
-  });
-  if (successor === undefined) return false;
-  sendTo(step, successor.name, { type: "takeOver" });
-  becomeLeaderless(step, step.timing.heartbeatMs);
-  return true;
-}
-
-/**
- * Whether this node closes as the one of two voters that is a quorum by itself. It then commits its
- * own removal first, which the other voter can complete even if it is blocked until this node has exited.
- */
-function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
-  const own = votersOf(members, ({ run }) => run === ring.run);
-  return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
 }
 
 /** Asks members that have not registered whether they still have the ring open. */

@@ -282,6 +282,7 @@ function newLead(
     committedVersion: 0,
     isDue: true,
     isPriorCommitSent: false,
+    resignsAt: undefined,
     reviewAt: now,
     witnesses: NO_WITNESSES,
     hasTries: false,

@@ -25,6 +25,7 @@ import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.t
 import { isPlaceholder, viewsOf } from "./ledger.ts";
 import { isLeased } from "./quorums.ts";
 import { sendStatus } from "./status-messages.ts";
+import { watchDegradedLeader } from "./unresponsive-members.ts";
 
 /**
  * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
@@ -62,6 +63,7 @@ export function becomeFollower(step: RingStep, leader: string): void {
   becomeLeaderless(step);
   state.role = { type: "follower", leader };
   setElectionTimer(ring, isLeased(ring.rule) ? later(now, timing.silenceMs) : NEVER);
+  watchDegradedLeader(step);
 }
 
 function seeksLeader({ role }: RoleState): boolean {
@@ -171,15 +173,20 @@ export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
 
 /**
  * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
- * ring's name decides.
+ * ring's name decides. A degraded node ranks behind all healthy candidates.
  */
 export function rankOf({ ring, cluster, self }: RingStep): number {
+  const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
   if (ring.ledger === undefined) {
-    const all = [self, ...cluster.participants].map((name) => ({ name, weight: 1 }));
+    const all = [self, ...cluster.participants]
+      .filter(isHealthy)
+      .map((name) => ({ name, weight: 1 }));
     const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
     return rank === -1 ? MAX_RANKS : rank;
   }
-  const line = ring.ledger.members.filter(({ name, isVoter }) => isVoter && !cluster.isGone(name));
+  const line = ring.ledger.members.filter(
+    ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
+  );
   const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
   return rank === -1 ? line.length : rank;
 }

@@ -8,19 +8,20 @@ import type { RingStatus } from "../wire.ts";
 import { isAhead, viewsOf } from "./ledger.ts";
 import type { ViewMember } from "./ledger.ts";
 import { isLeased, isQuorum } from "./quorums.ts";
+import { isPassedOver } from "./unresponsive-members.ts";
 
 export interface VoteCount {
   readonly supporters: ReadonlyMap<string, RingStatus>;
   /** Whether the supporters are a quorum of each view that may be in force. Never under the policy `all`. */
   readonly hasQuorum: boolean;
-  /** Whether no answer is pending, and no member objects. */
+  /** Whether no answer is awaited, and no member objects. */
   readonly isUnanimous: boolean;
 }
 
 /** Returns `undefined` unless the candidate has its own vote, and either a quorum or unanimity. */
 export function countVotes(step: CandidateFacts, election: Election): VoteCount | undefined {
   const { ledger, rule } = step.ring;
-  const isAnswered = election.pending.size === 0;
+  const isAnswered = hasAllAnswers(step, election);
   if (!isAnswered && (ledger === undefined || !isLeased(rule))) return undefined;
   const supporters = supportersOf(step, election);
   if (!supporters.has(step.self)) return undefined;
@@ -36,16 +37,18 @@ export function countVotes(step: CandidateFacts, election: Election): VoteCount 
   return hasQuorum || isUnanimous ? { supporters, hasQuorum, isUnanimous } : undefined;
 }
 
+function hasAllAnswers(step: CandidateFacts, { pending }: Election): boolean {
+  for (const name of pending) if (!isPassedOver(step, name)) return false;
+  return true;
+}
+
 /** The members whose answers support the candidate. */
 export function supportersOf(step: CandidateFacts, election: Election): Map<string, RingStatus> {
   return new Map([...election.answers].filter(([, status]) => supports(step, election, status)));
 }
 
-function supports(
-  { ring, cluster, self }: CandidateFacts,
-  { term, answers }: Election,
-  status: RingStatus,
-): boolean {
+function supports(step: CandidateFacts, { term, answers }: Election, status: RingStatus): boolean {
+  const { ring, cluster, self } = step;
   if (status.rule !== String(ring.rule)) return false;
   // Attempts are counted again after a restart, so an answer that a slow disk has held back can name the same one.
   if (term !== 0) return status.isVote && status.term === term;
@@ -55,7 +58,7 @@ function supports(
   // Without leases there are no heartbeats, so only the failure detector shows that a leader is gone.
   const isAbandoned = isLeased(ring.rule)
     ? cluster.isExitedMember(leaderName)
-    : cluster.isGone(leaderName);
+    : cluster.isGone(leaderName) || isPassedOver(step, leaderName);
   return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
 }
 

@@ -337,6 +337,7 @@ function newLead(): LeaderState {
     committedVersion: 1,
     isDue: false,
     isPriorCommitSent: false,
+    resignsAt: undefined,
     reviewAt: NEVER,
     witnesses: { witnesses: [], processes: [], wantsVoters: false },
     hasTries: false,

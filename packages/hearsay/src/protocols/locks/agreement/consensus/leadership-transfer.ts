@@ -1,0 +1,100 @@
+/**
+ * A leader that is leaving, lacks the store, or is degraded asks a follower to campaign at once.
+ * The successor must still win an election, so a transfer at the wrong time costs only a delay.
+ * @module
+ */
+import { earlier, later } from "../../../../core/kernel/index.ts";
+import { hasQuorum, isAnswering } from "../grants/leases.ts";
+import { sendTo } from "../ring-state.ts";
+import type { LeaderState, RingStep } from "../ring-state.ts";
+import { pauseTransfers } from "./campaign-state.ts";
+import { lacksStore } from "./checkpoints.ts";
+import type { Ledger, ViewMember } from "./ledger.ts";
+import { followerOf } from "./next-view.ts";
+import { isLeased, isQuorum } from "./quorums.ts";
+import { becomeLeaderless } from "./roles.ts";
+import { votersOf } from "./vote-count.ts";
+
+/** Transfers leadership if that is due and possible, and returns whether it did. The ledger must be committed. */
+export function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+  const { told } = step.ring;
+  if (told.isEligible && !lacksStore(ledger, told)) return transferAsDegraded(step, lead, ledger);
+  return lead.writes.length === 0 && transferAsUnfit(step, lead, ledger);
+}
+
+function transferAsUnfit(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+  // First publish this node's releases. Otherwise its successor would count a returned tick as run.
+  if ([...ledger.grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
+    return false;
+  if (isLeavingPair(step, ledger.members)) return false;
+  const successors = successorsOf(step, lead, ledger);
+  const successor = successors.find(({ name }) => !step.cluster.isDegraded(name)) ?? successors[0];
+  if (successor !== undefined) resignFor(step, successor);
+  return successor !== undefined;
+}
+
+/** The node stays a member, so its grants and its lease continue under the successor. */
+function transferAsDegraded(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+  const { ring, cluster, now, timing } = step;
+  const successor = cluster.isDegraded(step.self)
+    ? healthySuccessor(step, lead, ledger)
+    : undefined;
+  if (successor === undefined) {
+    lead.resignsAt = undefined;
+    return false;
+  }
+  const dueAt = lead.resignsAt ?? ring.transfersPausedUntil ?? now;
+  if (now < dueAt) {
+    lead.reviewAt = earlier(lead.reviewAt, dueAt);
+    return false;
+  }
+  if (!isLeased(ring.rule) && lead.resignsAt === undefined) {
+    // Any later input follows the records that this event triggers.
+    lead.resignsAt = later(now, 1);
+    lead.reviewAt = earlier(lead.reviewAt, lead.resignsAt);
+    step.notify({ type: "ringChanged" });
+    return false;
+  }
+  if (lead.writes.length > 0) return false;
+  // The successor may lose its election, or pass leadership back. Leases must be renewed before the next attempt.
+  pauseTransfers(ring, later(now, 2 * timing.leaseMs));
+  resignFor(step, successor);
+  return true;
+}
+
+function healthySuccessor(
+  step: RingStep,
+  lead: LeaderState,
+  ledger: Ledger,
+): ViewMember | undefined {
+  if (step.ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) return undefined;
+  return successorsOf(step, lead, ledger).find(
+    ({ name, isVoter }) => isVoter && !step.cluster.isDegraded(name),
+  );
+}
+
+/** The members that could lead now. The youngest is first, because a rolling deployment replaces it last. */
+function successorsOf({ ring, self }: RingStep, lead: LeaderState, ledger: Ledger): ViewMember[] {
+  const listed = ring.rule === "arbiter" ? ring.arbitration.leader?.seats : undefined;
+  return ledger.members.toReversed().filter((member) => {
+    const follower = followerOf(lead, member);
+    if (follower === undefined || listed?.includes(member.voterId) === false) return false;
+    if (member.name === self || !isAnswering(follower)) return false;
+    if (ring.told.isEligible && lacksStore(ledger, follower.settings)) return false;
+    return follower.settings.isEligible && follower.version >= ledger.position.version;
+  });
+}
+
+function resignFor(step: RingStep, successor: ViewMember): void {
+  sendTo(step, successor.name, { type: "takeOver" });
+  becomeLeaderless(step, step.timing.heartbeatMs);
+}
+
+/**
+ * Whether this node closes as the one of two voters that is a quorum by itself. It then commits its
+ * own removal first, which the other voter can complete even if it is blocked until this node has exited.
+ */
+function isLeavingPair({ ring }: RingStep, members: readonly ViewMember[]): boolean {
+  const own = votersOf(members, ({ run }) => run === ring.run);
+  return ring.told.isClosing && isLeased(ring.rule) && own.length === 2 && isQuorum(ring.rule, own);
+}
