@@ -37,6 +37,11 @@ function sharedProgramNode(node: HearsayNode): ProgramNode {
   return { node, platform: platformOf(node), isOwn: false, started };
 }
 
+/** The time by which the node's maps expire values, in ms since 1970. Unlike the wall clock, it is the same on all instances. */
+export function expiryNowMs({ node, platform }: ProgramNode, isDurable: boolean): number {
+  return node.expiryTime(platform.wallMs(), isDurable);
+}
+
 /** What the node's automatic shutdown must know of an adapter. */
 type AdapterState = Parameters<HearsayNode["addLibraryHook"]>[2];
 

@@ -7,7 +7,7 @@
  * All numbers of a window only grow, so a merge takes the larger ones. A reset is an empty window that replaces all before it. So no
  * old copy can undo a refund or a reset.
  *
- * Times are ms since 1970: a copy that arrives late must not prolong its window.
+ * Times are readings of the `WindowClock`, not durations: a copy that arrives late must not prolong its window.
  * @module
  */
 
@@ -96,6 +96,20 @@ export function added(window: HitWindow, [run, hits, refunds]: Share): HitWindow
 export function held(window: HitWindow, until: number): HitWindow {
   const heldUntil = Math.max(window.heldUntil, until);
   return { ...window, heldUntil, keepUntil: Math.max(window.keepUntil, heldUntil) };
+}
+
+/** Converts a window to a clock that is `ms` ahead. */
+export function shifted(window: HitWindow, ms: number): HitWindow {
+  if (ms === 0) return window;
+  const { begunAt, endsAt, heldUntil, since, keepUntil, shares } = window;
+  return {
+    begunAt: begunAt + ms,
+    endsAt: endsAt + ms,
+    heldUntil: heldUntil && heldUntil + ms,
+    since: since && since + ms,
+    keepUntil: keepUntil + ms,
+    shares,
+  };
 }
 
 /** Of windows that follow each other, the later one stays. Windows that were begun side by side become one, with the earlier end. */

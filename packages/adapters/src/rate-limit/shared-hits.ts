@@ -17,6 +17,8 @@ import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LONGEST_MS } from "./hit-window.ts";
 import type { Hits, HitWindow } from "./hit-window.ts";
+import { WindowClock } from "./window-clock.ts";
+import type { WindowTime } from "./window-clock.ts";
 import { REQUEST_TIMEOUT_MS, WindowCopies } from "./window-copies.ts";
 import { afterStep } from "./window-steps.ts";
 import type { Outcome, Penalty, PointsStep, Step } from "./window-steps.ts";
@@ -27,6 +29,11 @@ interface CountRequest {
   readonly step: Step;
   readonly run: string;
   readonly known?: HitWindow | undefined;
+  readonly time?: WindowTime;
+}
+
+interface CountAnswer extends Outcome {
+  readonly time?: WindowTime;
 }
 
 /**
@@ -47,6 +54,7 @@ export class SharedHits {
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #run: string = randomBytes(6).toString("base64url");
+  readonly #clock: WindowClock;
   readonly #table: WindowTable;
   readonly #copies: WindowCopies;
   readonly #inFlight = new Set<Promise<unknown>>();
@@ -57,15 +65,16 @@ export class SharedHits {
     this.#program = program;
     const adapter = `rate limit ${name}`;
     const full = `it tracks the maximum of ${MAX_CLIENTS} clients, and forgets one client for each new client: use a shorter window`;
+    this.#clock = new WindowClock(program.platform, (ms) => this.#table.shift(ms));
     this.#table = new WindowTable(
-      () => program.platform.wallMs(),
+      () => this.#clock.now(),
       () => this.#report("ERR_QUEUE_FULL", full),
     );
-    const unhandle = program.node.handle<CountRequest, Outcome>(handlerOf(name), (request) => {
-      this.#table.merge(request.key, request.known);
-      return this.#countHere(request);
+    const unhandle = program.node.handle<CountRequest, CountAnswer>(handlerOf(name), (request) => {
+      this.#table.merge(request.key, request.known, this.#clock.heard(request.time));
+      return { ...this.#countHere(request), time: this.#clock.reading };
     });
-    this.#copies = new WindowCopies(program, adapter, this.#table);
+    this.#copies = new WindowCopies(program, adapter, this.#table, this.#clock);
     this.close = endWithNode(
       program,
       adapter,
@@ -150,7 +159,7 @@ export class SharedHits {
         "this instance has not reached all other instances yet, and counts without them: call node.start(), and check the seeds or discovery";
       this.#report("ERR_TIMEOUT", text);
     }
-    const request = { key, step, run: this.#run, known: this.#table.get(key) };
+    const request = { key, step, run: this.#run };
     for (const instance of this.#copies.answering(key)) {
       const outcome =
         instance === node.name ? this.#countHere(request) : await this.#ask(instance, request);
@@ -169,9 +178,10 @@ export class SharedHits {
     const { node } = this.#program;
     const handler = handlerOf(this.name);
     try {
+      const timed = { ...request, known: this.#table.get(request.key), time: this.#clock.reading };
       const options = { timeoutMs: REQUEST_TIMEOUT_MS };
-      const outcome = await node.requestTo<Outcome>(instance, handler, request, options);
-      this.#table.merge(request.key, outcome.window);
+      const outcome = await node.requestTo<CountAnswer>(instance, handler, timed, options);
+      this.#table.merge(request.key, outcome.window, this.#clock.heard(outcome.time));
       return outcome;
     } catch {
       void this.#copies.skipUntilCaughtUp(instance);
@@ -180,7 +190,7 @@ export class SharedHits {
   }
 
   #countHere({ key, step, run }: CountRequest): Outcome {
-    const outcome = afterStep(this.#table.get(key), step, run, this.#program.platform.wallMs());
+    const outcome = afterStep(this.#table.get(key), step, run, this.#clock.now());
     if (outcome.window !== undefined) this.#table.set(key, outcome.window);
     return outcome;
   }

@@ -10,9 +10,10 @@ import { unsentReporter } from "../node/troubles.ts";
 import { countingInstances } from "./counting-instances.ts";
 import { cleared } from "./hit-window.ts";
 import type { HitWindow } from "./hit-window.ts";
+import type { WindowClock, WindowTime } from "./window-clock.ts";
 import type { WindowTable } from "./window-table.ts";
 
-type Copy = readonly [key: string, window: HitWindow];
+type Copy = readonly [key: string, window: HitWindow, time?: WindowTime];
 type Notice = readonly Copy[] | "reset all";
 
 /**
@@ -28,6 +29,7 @@ const COPIES_AT_ONCE = 500;
 export class WindowCopies {
   readonly #program: ProgramNode;
   readonly #table: WindowTable;
+  readonly #clock: WindowClock;
   readonly #channel: ReliableChannel<Notice>;
   readonly #unsent: (error: unknown) => void;
   readonly #unresponsive = new Set<string>();
@@ -40,9 +42,10 @@ export class WindowCopies {
   #knowsAll = false;
   #isClosed = false;
 
-  constructor(program: ProgramNode, name: string, table: WindowTable) {
+  constructor(program: ProgramNode, name: string, table: WindowTable, clock: WindowClock) {
     this.#program = program;
     this.#table = table;
+    this.#clock = clock;
     this.#instances = [program.node.name];
     const report = unsentReporter(program, name);
     this.#unsent = (error) => {
@@ -53,8 +56,8 @@ export class WindowCopies {
       up: () => this.#rebalance(),
       down: () => this.#rebalance(),
       message: (notice) => {
-        if (notice === "reset all") this.#clear();
-        else for (const [key, window] of notice) table.merge(key, window);
+        if (notice === "reset all") return this.#clear();
+        for (const [key, window, time] of notice) table.merge(key, window, clock.heard(time));
       },
     });
     this.#handedOver = this.#awaitHandOver().catch(() => {});
@@ -187,15 +190,16 @@ export class WindowCopies {
   }
 
   #copiesOf(keys: readonly string[]): Copy[] {
+    const { reading } = this.#clock;
     return keys.flatMap((key): Copy[] => {
       const window = this.#table.get(key);
-      return window === undefined ? [] : [[key, window]];
+      return window === undefined ? [] : [[key, window, reading]];
     });
   }
 
   /** Replaces exactly the windows that are here: another instance may have begun the next one already. */
   #clear(): void {
-    const now = this.#program.platform.wallMs();
+    const now = this.#clock.now();
     for (const key of this.#table.keys()) {
       const window = this.#table.get(key);
       if (window?.shares.length) this.#table.set(key, cleared(window, 0, now));

@@ -2,7 +2,7 @@
  * The windows that an instance has, by key: those that it counts, and the latest copy of those that it has asked for.
  * @module
  */
-import { merged } from "./hit-window.ts";
+import { merged, shifted } from "./hit-window.ts";
 import type { HitWindow } from "./hit-window.ts";
 
 /**
@@ -53,8 +53,14 @@ export class WindowTable {
     this.#windows.set(key, window);
   }
 
-  /** Takes the copy of another instance. */
-  merge(key: string, copy: HitWindow | undefined): void {
+  /** The clock has stepped by `ms`, and each window keeps its remaining time. */
+  shift(ms: number): void {
+    for (const [key, window] of this.#windows) this.#windows.set(key, shifted(window, ms));
+  }
+
+  /** Takes the copy of another instance, whose clock is `behindMs` behind. */
+  merge(key: string, given: HitWindow | undefined, behindMs = 0): void {
+    const copy = given && shifted(given, behindMs);
     if (copy === undefined || copy.keepUntil <= this.#now()) return;
     const own = this.get(key);
     this.set(key, own === undefined ? copy : merged(own, copy));

@@ -11,7 +11,7 @@ import type { OptionTable } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
 import { passedOption } from "../node/option-rows.ts";
 import { fakeDateOffsetMs } from "../node/platform.ts";
-import { endWithNode } from "../node/program-node.ts";
+import { endWithNode, expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LoadedSession } from "./loaded-session.ts";
 import {
@@ -22,6 +22,7 @@ import {
   keyOf,
   sessionOf,
   storedOf,
+  withCookieMoved,
 } from "./stored-session.ts";
 import type { Cookie, SessionJson, StoredSession } from "./stored-session.ts";
 
@@ -80,6 +81,7 @@ export class Sessions {
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #map: ReplicatedMap<StoredSession>;
+  readonly #isDurable: boolean;
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
 
@@ -93,6 +95,7 @@ export class Sessions {
       policy: policy ?? "listed-majority",
       forwardUpdates: durable,
     });
+    this.#isDurable = durable;
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
     // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
@@ -106,7 +109,7 @@ export class Sessions {
   }
 
   async get(id: string): Promise<SessionJson | null> {
-    return sessionOf(await this.#latest(keyOf(id)), this.#nowMs);
+    return this.#forFramework(await this.#latest(keyOf(id)));
   }
 
   async set(id: string, session: object): Promise<void> {
@@ -166,7 +169,7 @@ export class Sessions {
   /** From the copy of this instance, which can lack the last milliseconds. */
   async all(): Promise<SessionJson[]> {
     await this.#catchUp();
-    return [...this.#map.values()].flatMap((stored) => sessionOf(stored, this.#nowMs) ?? []);
+    return [...this.#map.values()].flatMap((stored) => this.#forFramework(stored) ?? []);
   }
 
   async clear(): Promise<void> {
@@ -178,11 +181,24 @@ export class Sessions {
   }
 
   get #nowMs(): number {
-    return this.#program.platform.wallMs();
+    return expiryNowMs(this.#program, this.#isDurable);
+  }
+
+  /** How far this machine's clock is ahead of `#nowMs`; 0 unless it is wrong. */
+  get #aheadMs(): number {
+    const { node, platform } = this.#program;
+    const wallMs = platform.wallMs();
+    return wallMs - node.expiryTime(wallMs, this.#isDurable);
+  }
+
+  #forFramework(stored: StoredSession | undefined): SessionJson | null {
+    const session = sessionOf(stored, this.#nowMs);
+    return session && withCookieMoved(session, this.#aheadMs);
   }
 
   #storedOf(id: string, session: object): Required<StoredSession> {
-    return storedOf(id, session, this.#nowMs, this.#ttlMs, fakeDateOffsetMs(this.#program.node));
+    const offsetMs = fakeDateOffsetMs(this.#program.node);
+    return storedOf(id, session, this.#nowMs, this.#ttlMs, offsetMs, this.#aheadMs);
   }
 
   /** The local replica may be behind, so it only decides whether asking the owner may save a write. */
@@ -193,16 +209,17 @@ export class Sessions {
   /**
    * Writes only the cookie and the expiry of a session that exists. A request that has not changed the cookie only extends the
    * session, and only if no other request has changed the cookie.
-   * @param loaded the cookie that the request has loaded, if that is known
+   * @param given the cookie that the request has loaded, if that is known
    */
   async #renew(
     key: string,
     next: Required<StoredSession>,
-    loaded: Cookie | undefined,
+    given: Cookie | undefined,
     matches: (stored: StoredSession) => boolean = () => true,
   ): Promise<void> {
     const { node } = this.#program;
     const { cookie } = next.session;
+    const loaded = given && withCookieMoved({ cookie: given }, -this.#aheadMs).cookie;
     const isChanged = loaded !== undefined && isCookieChanged(loaded, cookie);
     if (!isChanged && endsAlike(this.#map.get(key), next, this.#nowMs)) return pause(node);
     const onlyExtends = loaded !== undefined && !isChanged;

@@ -20,7 +20,7 @@ export interface SessionJson {
 export interface StoredSession {
   /** Missing after a logout. */
   readonly session?: SessionJson;
-  /** Ms since 1970 at which it ends. */
+  /** Ms since 1970 at which it ends, by the clock that expires the map's values. */
   readonly until: number;
 }
 
@@ -50,7 +50,8 @@ export function generationOf(id: string, session: SessionJson): string {
 
 /**
  * @param ttlMs for a cookie without an expiry
- * @param offsetMs how far the cookie's clock is ahead of `nowMs`
+ * @param offsetMs how far a test's fake `Date` is ahead of this machine's clock
+ * @param aheadMs how far this machine's clock is ahead of `nowMs`
  */
 export function storedOf(
   id: string,
@@ -58,14 +59,22 @@ export function storedOf(
   nowMs: number,
   ttlMs: number,
   offsetMs: number,
+  aheadMs: number,
 ): Required<StoredSession> {
-  const session = SESSION_JSON.decode(SESSION_JSON.encode(given)) as SessionJson;
+  const session = withCookieMoved(SESSION_JSON.decode(SESSION_JSON.encode(given)), -aheadMs);
   // The first generation is the id, which must not be stored. Missing metadata means the same.
   if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
   // A deep copy of a session turns this property into an empty object.
   Reflect.deleteProperty(session, LOADED);
   const until = expiryOf(session.cookie) - offsetMs;
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
+}
+
+/** Converts the cookie's expiry to another clock. Frameworks compare it with the clock of their own machine. */
+export function withCookieMoved(session: SessionJson, ms: number): SessionJson {
+  if (ms === 0) return session;
+  const expires: string | null = new Date(expiryOf(session.cookie) + ms).toJSON();
+  return expires === null ? session : { ...session, cookie: { ...session.cookie, expires } };
 }
 
 export function sessionOf(stored: StoredSession | undefined, nowMs: number): SessionJson | null {

@@ -12,7 +12,6 @@ import { HearsayError } from "hearsay";
 import type { HearsayNode, ReadyOptions } from "hearsay";
 import { optionError } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
-import type { Platform } from "../node/platform.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { inBatches } from "./batches.ts";
 import {
@@ -54,7 +53,6 @@ export class SharedStore {
   readonly #isDurable: boolean;
   readonly #name: string;
   readonly #node: HearsayNode;
-  readonly #platform: Platform;
   readonly #rows: StoreRows;
   readonly #writer = randomInt(2 ** 32);
   readonly #writes = new Set<Promise<unknown>>();
@@ -71,7 +69,6 @@ export class SharedStore {
     this.#isDurable = settings.durable;
     this.#name = name;
     this.#node = program.node;
-    this.#platform = program.platform;
     this.#rows = new StoreRows(program, name, settings, onChange);
   }
 
@@ -96,7 +93,7 @@ export class SharedStore {
     if (rows === undefined) return undefined;
     const [{ stamp, expiresAt }] = rows;
     const bytes = rows.reduce((sum, row) => sum + partOf(row).length, 0);
-    return { bytes, writtenAt: stamp / 1000, ttlMs: expiresAt - this.#platform.wallMs() };
+    return { bytes, writtenAt: stamp / 1000, ttlMs: expiresAt - this.#rows.nowMs() };
   }
 
   async has(key: string): Promise<boolean> {
@@ -172,7 +169,7 @@ export class SharedStore {
   /** All rows of a value that is whole and has not expired. The map removes it up to a second later. */
   #rowsOf(key: string): [Row, ...Row[]] | undefined {
     const first = this.#rows.get(rowKeyOf(key));
-    if (first === undefined || first.expiresAt <= this.#platform.wallMs()) return undefined;
+    if (first === undefined || first.expiresAt <= this.#rows.nowMs()) return undefined;
     if (first.pieces === 0) return [first];
     const pieces = pieceKeysOf(first).flatMap((rowKey) => this.#rows.get(rowKey) ?? []);
     return pieces.length === first.pieces ? [first, ...pieces] : undefined;
@@ -223,7 +220,7 @@ export class SharedStore {
 
   async #write(key: string, value: Uint8Array, isText: boolean, ttlMs: number): Promise<void> {
     const rows = this.#rows;
-    const now = this.#platform.wallMs();
+    const now = this.#rows.nowMs();
     const stamp = (rows.latestStamp = Math.max(Math.floor(now * 1000), rows.latestStamp + 1));
     const write = { stamp, writer: this.#writer, isText, expiresAt: now + ttlMs };
     const { header, first, pieces } = encodeRows(key, value, write);

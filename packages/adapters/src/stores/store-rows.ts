@@ -5,6 +5,7 @@
 import type { HearsayNode, ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
 import { DAY_MS } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
+import { expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
 import { Eviction } from "./eviction.ts";
@@ -42,6 +43,8 @@ export class StoreRows {
   readonly #ready: Promise<void>;
   /** The greatest stamp that this instance has seen. */
   latestStamp = 0;
+  /** The clock of stamps and expiries. */
+  readonly nowMs: () => number;
   readonly #node: HearsayNode;
   readonly #map: ReplicatedMap<Uint8Array>;
   readonly #order = new WriteOrder();
@@ -59,6 +62,7 @@ export class StoreRows {
   ) {
     const { node, platform } = program;
     const map = node.map(name, { encoding: AS_THEY_ARE, durable });
+    this.nowMs = () => expiryNowMs(program, durable);
     this.#node = node;
     this.#map = map;
     this.#onChange = onChange;

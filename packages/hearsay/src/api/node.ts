@@ -272,6 +272,12 @@ export class HearsayNode<Metadata = unknown> {
     return shutdown.hooks.add(name, () => calls.detached(end), hook);
   }
 
+  /** @internal Converts the present time of this machine's clock to the time by which maps expire values. @deprecated Internal. */
+  expiryTime(wallMs: number, isDurable: boolean): number {
+    const { running, subsystems } = this.#life;
+    return (running && subsystems.maps?.expiryTime(running, wallMs, isDurable)) ?? wallMs;
+  }
+
   /** @internal Counts a wait of an adapter as a pending call, until the returned function is called. @deprecated Internal. */
   addPendingCall(): () => void {
     let end!: () => void;

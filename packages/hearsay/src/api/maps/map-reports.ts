@@ -52,10 +52,8 @@ export class MapReports {
     this.clockOffMs = offMs;
     if (offMs === 0) return;
     const seconds = Math.round(Math.abs(offMs) / 1000);
-    const message =
-      offMs > 0
-        ? `this machine's clock is ${seconds} s ahead of the other nodes, so its map writes use their time instead. Synchronize the clocks`
-        : `this machine's clock is ${seconds} s behind the other nodes. Synchronize the clocks`;
+    const way = offMs > 0 ? "ahead of" : "behind";
+    const message = `this machine's clock is ${seconds} s ${way} the other nodes, so its maps use their time instead. Synchronize the clocks`;
     this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
   }
 

@@ -46,6 +46,7 @@ import type { MapOptions } from "./open-options.ts";
 import { ReplicatedSet } from "./set.ts";
 import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
+import type { RunningNode } from "../runtime/running-node.ts";
 import type { Calls } from "../calls/calls.ts";
 
 export interface MapsPorts extends ClosingPorts, Omit<DurablePorts, "host"> {
@@ -155,6 +156,14 @@ export class Maps implements Subsystem {
 
   get clockOffMs(): number {
     return this.#reports.clockOffMs;
+  }
+
+  /** Returns `wallMs`, unless the cluster time or the database's clock shows that it is wrong. @internal */
+  expiryTime({ antiEntropy, durable }: RunningNode, wallMs: number, isDurable: boolean): number {
+    const { host, options } = this.#ports;
+    const now = host.now();
+    const ms = isDurable ? durable?.databaseMs(now) : antiEntropy?.clusterMs(wallMs, now);
+    return ms && Math.abs(ms - wallMs) > options.config.maxDriftMs ? Math.floor(ms) : wallMs;
   }
 
   /** Values can be updated by requests to the owners of their keys. */

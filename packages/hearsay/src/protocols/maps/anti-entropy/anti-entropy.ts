@@ -57,10 +57,11 @@ import { HandOverAnswers } from "./hand-over-answers.ts";
 import { HandOvers } from "./hand-overs.ts";
 import { HostedStores } from "./hosted-stores.ts";
 import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
+import { ClusterTime } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas } from "./listed-replicas.ts";
 import { LostReplicas } from "./lost-replicas.ts";
-import type { AntiEntropyMessage, TalkPart } from "./messages.ts";
+import type { AntiEntropyMessage, Seek, Sought, TalkPart } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
@@ -95,6 +96,8 @@ export interface AntiEntropyOptions {
   readonly capabilities?: readonly Channel[];
   /** Lists the replicas of each store. @default each member may hold any store @internal */
   readonly directory?: DirectoryView | undefined;
+  /** How far wall clocks may differ, in ms. @default no limit @internal */
+  readonly maxDriftMs?: number;
 }
 /**
  * Bytes of changes that wait for one peer, enough for 64 of the largest values. The peer gets
@@ -130,6 +133,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   private tendAt: Instant = NEVER;
   /** The wall clock when the host's clock was 0. */
   private wallOrigin: number | undefined = undefined;
+  private readonly time: ClusterTime;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: AntiEntropyOptions) {
@@ -146,6 +150,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.#replicas = new ListedReplicas(directory, peers);
     this.#epoch = epoch;
     this.hosted = new HostedStores(make, config.maxStores);
+    this.time = new ClusterTime(options.maxDriftMs ?? Infinity, () => {
+      const listed = this.stores.flatMap((store) => this.listedHolders(store));
+      return new Set([...listed, ...this.unlistedMembers]);
+    });
     this.throttled = new ThrottledSender(config, peers, {
       answer: (part, count, poster, context) => this.#answersTo(part, context, poster, count),
       streamed: (store, isOpen, hasCome, now) =>
@@ -216,6 +224,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   /** The wall clock, as last set by a command. @internal */
   wallMs(now: Instant): number {
     return now + (this.wallOrigin ?? 0);
+  }
+
+  /** The cluster time at which this node's wall clock shows `wallMs`. @internal */
+  clusterMs(wallMs: number, now: Instant): number {
+    return this.time.read(wallMs, now);
   }
 
   save(): Saved {
@@ -336,8 +349,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       case "summary":
         return guarded(context, () => summaries.onSummary(message, peer, context));
       case "seek":
+        this.#checkClock(message, peer, context.now);
         return searches.onSeek(message, peer, isPosted, context);
       case "sought":
+        this.#checkClock(message, peer, context.now);
         return searches.onSought(message, peer, isPosted, context);
       case "handOver":
         return this.handOverAnswers.onHandOver(message, peer, context);
@@ -361,13 +376,23 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     }
   }
 
+  #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
+    if (clock === undefined || this.store(store) === undefined) return;
+    this.time.heard(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
+  }
+
+  #setClock(wallMs: number, now: Instant): void {
+    this.wallOrigin = wallMs - now;
+    this.time.advance(wallMs, now);
+  }
+
   #onCommand(command: AntiEntropyCommand, context: InputContext): void {
     switch (command.type) {
       case "mutate":
-        this.wallOrigin = command.wallMs - context.now;
+        this.#setClock(command.wallMs, context.now);
         return attempt(command, context, () => this.#mutate(command, context));
       case "clock":
-        this.wallOrigin = command.wallMs - context.now;
+        this.#setClock(command.wallMs, context.now);
         if (command.busyMs !== undefined) this.searches.onBusy(later(context.now, command.busyMs));
         return;
       case "open":
@@ -558,6 +583,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return {
       now,
       wallMs: this.wallMs(now),
+      time: this.time,
       rng,
       maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
       maxRows: this.#config.maxWordsRows,

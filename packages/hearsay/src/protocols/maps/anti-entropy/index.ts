@@ -67,3 +67,4 @@ export type { Fingerprint } from "./fingerprint.ts";
 export { readField, writeField, writeTagged } from "./field-bytes.ts";
 export { HASHER } from "./fingerprint.ts";
 export { RANGE_TAG, versionKey } from "./range-wire.ts";
+export { clockReadingOf, clusterMsOf, ClusterTime, LAST_WALL_MS, wholeMs } from "./cluster-time.ts";

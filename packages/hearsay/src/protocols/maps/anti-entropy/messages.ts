@@ -3,6 +3,7 @@
  * @module
  */
 import type { Message } from "../../../core/kernel/index.ts";
+import type { ClockReading } from "./cluster-time.ts";
 
 /** One store's part of a message of comparisons. */
 export interface TalkPart {
@@ -91,6 +92,8 @@ export interface ChangeEcho extends Message {
 /** A node that has opened a store asks whether the receiver has its contents. */
 export interface Seek extends Message {
   readonly type: "seek";
+  /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
+  readonly clock?: ClockReading | undefined;
   readonly store: string;
   /** All replicas search, and the receiver has seen the most writes: it is to end its search. */
   readonly isChosen: boolean;
@@ -101,6 +104,8 @@ export interface Seek extends Message {
 /** The answer to `seek`. It is sent again when the state changes. */
 export interface Sought extends Message {
   readonly type: "sought";
+  /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
+  readonly clock?: ClockReading | undefined;
   readonly store: string;
   /** `opening`: the sender has not read its snapshot, or does not know its members. */
   readonly state: "opening" | "searching" | "complete" | "closed";
@@ -113,8 +118,12 @@ export interface Sought extends Message {
 /** Fingerprints of the stores that sender and receiver both hold. */
 export interface Summary extends Message {
   readonly type: "summary";
-  /** The sender's wall clock, in ms since 1970. */
+  /** The sender's cluster time, in ms since 1970. */
   readonly wallMs: number;
+  /** @internal See `ClockReading`. */
+  readonly ageMs?: number | undefined;
+  /** @internal */
+  readonly ownMs?: number | undefined;
   /** Two lanes for each bucket of names. */
   readonly sums: readonly number[];
 }

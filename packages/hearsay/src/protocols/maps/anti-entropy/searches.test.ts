@@ -19,6 +19,7 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const searches = new Searches({
     name: "root",
     replicas: { ...replicas, isSettled: () => true },
+    turn: () => ({ wallMs: 0 }),
     lost: new LostReplicas(),
     unlisted: { size: 0, sample: () => [] },
     stores: { get: () => ({ comparison: { search } }) },

@@ -26,6 +26,7 @@ import {
   RESPONSE_MS,
 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
+import { clockReadingOf } from "./cluster-time.ts";
 import { HASHER } from "./fingerprint.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
@@ -218,7 +219,7 @@ export class Searches {
     if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
       return this.#end(store, state, state.doubt ?? inherited(gap), context);
     }
-    send(peer, this.#answer(store, peer, context), context, isPosted);
+    this.#send(peer, this.#answer(store, peer, context), context, isPosted);
   }
 
   onSought(
@@ -403,7 +404,7 @@ export class Searches {
   ): void {
     const seek: Seek = { type: "seek", store, isChosen: false, gap: "" };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
-    send(peer, seek, context, isPosted);
+    this.#send(peer, seek, context, isPosted);
   }
 
   /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
@@ -426,7 +427,7 @@ export class Searches {
     state.awaited.add(richest);
     state.chosen = richest;
     const seek: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
-    send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
+    this.#send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
   }
 
   #end(
@@ -462,7 +463,8 @@ export class Searches {
 
   #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
     for (const peer of askers) {
-      if (this.#parts.peers.has(peer)) send(peer, this.#answer(store, peer, context), context);
+      if (this.#parts.peers.has(peer))
+        this.#send(peer, this.#answer(store, peer, context), context);
     }
   }
 
@@ -493,6 +495,17 @@ export class Searches {
     const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
     const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
     return { type: "sought", store, state, rows, gap };
+  }
+
+  /** In a datagram, unless the session is asked for or goes round a broken link. */
+  #send(peer: PeerId, body: Seek | Sought, context: InputContext, isPosted = false): void {
+    const { stores, turn } = this.#parts;
+    const { effects } = context;
+    // The cluster time of a node starts with its first store.
+    const clock = stores.get(body.store) && clockReadingOf(turn(body.store, context));
+    const message = { ...body, clock };
+    if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
+    else effects.send(peer, message);
   }
 }
 
@@ -539,17 +552,6 @@ function noteLoss(state: SearchState, peer: PeerId): void {
 /** What a search lacks that ends without a complete replica. */
 function gapOf({ mostRows, doubt }: SearchState, search: StoreSearch): SearchGap | undefined {
   return mostRows > search.rows() ? "lost" : doubt;
-}
-
-/** In a datagram, unless the session is asked for or goes round a broken link. */
-function send(
-  peer: PeerId,
-  message: Seek | Sought,
-  { effects }: InputContext,
-  isPosted = false,
-): void {
-  if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
-  else effects.send(peer, message);
 }
 
 function newSearchState(): SearchState {

@@ -25,6 +25,7 @@ import type {
   Rng,
   Saved,
 } from "../../../core/kernel/index.ts";
+import type { ClusterTime } from "./cluster-time.ts";
 import type { Fingerprint } from "./fingerprint.ts";
 
 /** What a store and a comparison are given with each call. Valid during the call. */
@@ -35,6 +36,8 @@ export interface StoreTurn {
    * with other clocks.
    */
   readonly wallMs: number;
+  /** @internal Corrects `wallMs`. @default the wall clock is right */
+  readonly time?: ClusterTime | undefined;
   readonly rng: Rng;
   /** The maximum size in bytes of the requested message or delta. */
   readonly maxBytes: number;

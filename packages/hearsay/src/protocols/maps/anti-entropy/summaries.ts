@@ -16,6 +16,7 @@ import { DecodeError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { PeerId, Rng } from "../../../core/kernel/index.ts";
 import { HASHER } from "./fingerprint.ts";
 import type { StoreRow } from "./hosted-stores.ts";
+import { clockReadingOf } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Change, Summary } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
@@ -31,8 +32,8 @@ const MAX_SUMMARIES = 4;
 const MAX_BUCKETS = 256;
 /** Bytes of a sum: two lanes. */
 const SUM_BYTES = 10;
-/** Bytes of a summary beside its sums and its envelope. The wall clock and headers, rounded up. */
-const HEAD_BYTES = 16;
+/** Bytes of a summary beside its sums and its envelope. The clocks and headers, rounded up. */
+const HEAD_BYTES = 34;
 /** The first message about a store take as many bytes as so many sums. That is about 90 bytes. */
 const SUMS_PER_COMPARISON = 9;
 /** A store that gets so many bytes of changes in a round is busy. About 500 small writes. */
@@ -93,11 +94,14 @@ export class Summaries {
   }
 
   /** @throws DecodeError */
-  onSummary({ wallMs, sums }: Summary, peer: PeerId, context: InputContext): void {
+  onSummary(summary: Summary, peer: PeerId, context: InputContext): void {
+    const { wallMs, sums } = summary;
     const { config, peers, throttled, turn, compare } = this.#parts;
     const buckets = sums.length / 2;
     if (buckets < 1 || !Number.isInteger(buckets))
       throw new DecodeError("malformed", "incomplete checksum");
+    const { time, wallMs: ownMs } = turn("", context);
+    time?.heard(peers.nameOf(peer), summary, ownMs, context.now);
     if (!throttled.mayAnswer(context.effects)) return;
     const shared = this.#sharedWith(peer);
     const own = this.#sumsOf(shared, buckets);
@@ -148,11 +152,11 @@ export class Summaries {
 
   #send(sums: readonly number[], peer: PeerId, context: InputContext): void {
     const { throttled, turn } = this.#parts;
-    const wallMs = Math.min(
-      Math.max(0, Math.floor(turn("", context).wallMs)),
-      Number.MAX_SAFE_INTEGER,
+    throttled.send(
+      { type: "summary", ...clockReadingOf(turn("", context)), sums },
+      peer,
+      context.effects,
     );
-    throttled.send({ type: "summary", wallMs, sums }, peer, context.effects);
   }
 
   /** As many as a round may have, from a place chosen at random. */

@@ -30,6 +30,7 @@ import {
   channelMessage,
   int,
   list,
+  optional,
   NO_BYTES,
   readArrayHeader,
   record,
@@ -59,6 +60,7 @@ import type {
   Talk,
   TalkPart,
 } from "./messages.ts";
+import type { ClockReading } from "./cluster-time.ts";
 
 export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 
@@ -207,6 +209,10 @@ function readsHead(reader: Reader, fields: number): boolean {
   return isSo;
 }
 
+const CLOCK = optional(
+  record<ClockReading>({ wallMs: COUNT, ageMs: optional(COUNT), ownMs: optional(COUNT) }, 1),
+);
+
 /** By kind − 1. */
 const TYPES = [
   TALK,
@@ -223,21 +229,46 @@ const TYPES = [
     answers: uint32(),
     silent: list(HOLDER, MAX_SILENT_NAMES),
   }),
-  channelMessage<Seek>(ANTI_ENTROPY_CHANNEL, 9, "seek", {
-    store: NAME,
-    isChosen: bool(),
-    gap: text(16),
-  }),
-  channelMessage<Sought>(ANTI_ENTROPY_CHANNEL, 10, "sought", {
-    store: NAME,
-    state: text(16),
-    rows: COUNT,
-    gap: text(16),
-  }),
-  channelMessage<Summary>(ANTI_ENTROPY_CHANNEL, 11, "summary", {
-    wallMs: COUNT,
-    sums: list(uint32(), MAX_SUMMARY_LANES),
-  }),
+  channelMessage<Seek>(
+    ANTI_ENTROPY_CHANNEL,
+    9,
+    "seek",
+    {
+      store: NAME,
+      isChosen: bool(),
+      gap: text(16),
+      clock: CLOCK,
+    },
+    undefined,
+    1,
+  ),
+  channelMessage<Sought>(
+    ANTI_ENTROPY_CHANNEL,
+    10,
+    "sought",
+    {
+      store: NAME,
+      state: text(16),
+      rows: COUNT,
+      gap: text(16),
+      clock: CLOCK,
+    },
+    undefined,
+    1,
+  ),
+  channelMessage<Summary>(
+    ANTI_ENTROPY_CHANNEL,
+    11,
+    "summary",
+    {
+      wallMs: COUNT,
+      sums: list(uint32(), MAX_SUMMARY_LANES),
+      ageMs: optional(COUNT),
+      ownMs: optional(COUNT),
+    },
+    undefined,
+    2,
+  ),
   channelMessage<HandOver>(ANTI_ENTROPY_CHANNEL, 12, "handOver", {
     store: NAME,
     ticket: TICKET,

@@ -22,7 +22,7 @@ export type { CrdtOptions, RowsOutcome } from "./delta-store.ts";
 export { DotSet } from "./dots.ts";
 export type { Dot, DotRuns } from "./dots.ts";
 export { GSet } from "./g-set.ts";
-export { HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
+export { HYBRID_CLOCK_OPTIONS, HybridClock, stampCount, stampMs, stampOf } from "./hlc.ts";
 export type { AgedRow, HybridClockOptions } from "./hlc.ts";
 export { KeyTable } from "./key-table.ts";
 export { CRDT_DEFAULTS, CRDT_OPTIONS, resolveCrdtLimits } from "./limits.ts";

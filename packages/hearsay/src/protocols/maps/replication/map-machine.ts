@@ -5,6 +5,7 @@
 import { ANTI_ENTROPY_CHANNEL, AntiEntropy, ROW_RANGES } from "../anti-entropy/index.ts";
 import type { AntiEntropyConfig, StoreMaker } from "../anti-entropy/index.ts";
 import type { DirectoryView, Peers, PeerSampler } from "../../../core/kernel/index.ts";
+import { HYBRID_CLOCK_OPTIONS } from "../crdt/index.ts";
 import { Speakers } from "../../topics/overlay/index.ts";
 import { kindNamed } from "./kinds/kinds.ts";
 import { MapMemory } from "./map-room.ts";
@@ -41,7 +42,7 @@ export function mapMaker(holder: string): StoreMaker {
 
 export function mapMachine(
   context: MapMachineContext,
-  { antiEntropy }: Partial<Pick<MapsConfig, "antiEntropy">>,
+  { antiEntropy, maxDriftMs }: Partial<Pick<MapsConfig, "antiEntropy" | "maxDriftMs">>,
   packetBytes: number,
 ): AntiEntropy {
   const { name, peers, sampler, epoch, directory } = context;
@@ -52,6 +53,7 @@ export function mapMachine(
     sampler: new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),
     make: mapMaker(name),
     epoch,
+    ...HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }),
     config: { packetBytes, ...antiEntropy },
     capabilities: [ROW_RANGES],
   });

@@ -15,7 +15,7 @@
  * all rows of the sender, and is saved only with the rows. So a store that has seen a checkpoint has all rows from before it.
  * @module
  */
-import { writeField } from "../anti-entropy/index.ts";
+import { clusterMsOf, wholeMs, writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { Reader, viewedBytes } from "../../../core/codec/index.ts";
 import { HybridClock, PackedRows } from "../crdt/index.ts";
@@ -29,7 +29,6 @@ import {
   wiring,
 } from "../../../core/kernel/index.ts";
 import type { Instant, Saved } from "../../../core/kernel/index.ts";
-import { ClusterTime } from "./cluster-time.ts";
 import type { CounterFolding } from "./counter/folding.ts";
 import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
 import type { Expiries } from "./expiries.ts";
@@ -45,7 +44,7 @@ import { Search } from "./search.ts";
 import { SnapshotLoading } from "./snapshot-loading.ts";
 import { TombstoneSweep } from "./tombstone-sweep.ts";
 import { Transfer } from "./transfer.ts";
-import { MapCodec, wallOf } from "./wire.ts";
+import { MapCodec } from "./wire.ts";
 
 /** The same for all maps of a node. */
 export interface MapStoreConfig extends ByteLimits {
@@ -108,7 +107,6 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   private readonly sweep: TombstoneSweep;
   readonly #packed: PackedRows | undefined;
   private readonly clock: HybridClock;
-  private readonly time: ClusterTime;
   /** When each other replica last sent a message, the latest last. */
   private readonly replicas = new Map<string, Instant>();
   /** @internal */
@@ -119,6 +117,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** @internal Whether it has loaded a snapshot with rows. */
   isRestored = false;
   private offMs = 0;
+  private hasPeerRows = false;
   /** Saved, because the depth of the index decides how messages are divided. */
   private reservedRows = 0;
 
@@ -170,10 +169,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.#expiries = this.#packed ? new SlotExpiries(this.#packed) : new KeyExpiries();
     this.sweep = new TombstoneSweep(this.map);
     this.codec = wiring(new MapCodec(kind.value, this.map.limits, this.#packed && viewedBytes));
-    this.time = new ClusterTime(maxDriftMs);
     this.forgetting = new Forgetting(forgetAfterMs);
     const { map, codec, forgetting, search } = this;
-    const clusterMs = (turn: StoreTurn): number => this.#clusterMs(turn);
+    const clusterMs = clusterMsOf;
     const folding = kind.folding?.(map, {
       name,
       forgetAfterMs,
@@ -349,13 +347,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     this.index.tree.reserve(this.reservedRows);
   }
 
-  /** @internal The time by which values expire, in whole ms since 1970. */
-  clusterMsAt(wallMs: number, now: Instant): number {
-    return Math.floor(this.time.read(wallOf({ wallMs }), now).clusterMs);
+  /** @internal @deprecated It notices a jump of the clock only in the next round. Use `AntiEntropy.clusterMs`. */
+  clusterMsAt(wallMs: number, _now: Instant): number {
+    return wholeMs(wallMs - this.offMs);
   }
 
   /**
-   * The row that a write would make now; without a value, a deletion. Nothing changes.
+   * The row that a write would make at the cluster time `wallMs`; without a value, a deletion. Nothing changes.
    * @throws HearsayError as the write would
    */
   draft(
@@ -365,10 +363,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       ttlMs,
     }: { key: string; value: Uint8Array | undefined; ttlMs: number | undefined },
     wallMs: number,
-    now: Instant,
+    _now: Instant,
   ): Row<unknown> {
     if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
-    const writeMs = this.clusterMsAt(wallMs, now);
+    const writeMs = wholeMs(wallMs);
     const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
     const row = this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
     this.room.checkWrite(key, value?.length, expires !== undefined, this.map.rowsAt(key));
@@ -388,6 +386,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   takeRows(given: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
     const { map, folding, forgetting, room } = this;
     const before = map.refusals;
+    this.hasPeerRows = true;
     const rows = folding?.admit(given, "peer", turn) ?? given;
     const alive = this.#withoutDeleted(map.withImplied?.(rows) ?? rows, turn);
     const fitting = room.admit(alive, map);
@@ -427,21 +426,15 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.room.shortage !== undefined;
   }
 
-  /** A replica has sent a message that shows its wall clock. */
-  heard(holder: string, wallMs: number, { now, wallMs: ours, ...turn }: StoreTurn): void {
-    if (!this.isInStep && !this.hasReplicas) this.time.follow();
-    this.time.heard(holder, wallMs, now);
+  /** A replica has sent a message. */
+  heard(holder: string, _wallMs: number, turn: StoreTurn): void {
+    const { now } = turn;
     this.heardAt = now;
     this.replicas.delete(holder);
     this.replicas.set(holder, now);
     const [oldest = holder] = this.replicas.keys();
     if (this.replicas.size > MAX_KNOWN_REPLICAS) this.replicas.delete(oldest);
-    const { offMs } = this.time.read(ours, now);
-    if ((offMs === 0) !== (this.offMs === 0)) {
-      turn.notify<MapEvent>({ type: "mapClockOff", map: this.name, offMs });
-    }
-    this.offMs = offMs;
-    if (offMs === 0) this.time.agrees(ours, now);
+    this.#reportClock(turn);
   }
 
   /**
@@ -474,6 +467,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
 
   tend(turn: StoreTurn): void {
     const { now } = turn;
+    this.#reportClock(turn);
     this.loading.tend(turn);
     this.transfer.prune(now);
     if (!this.#lacksRoom()) this.room.lacked = 0;
@@ -482,9 +476,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       if (now - at <= KNOWN_REPLICA_MS) break;
       this.replicas.delete(node);
     }
-    const nowMs = this.#clusterMs(turn);
-    const expired = this.#expiries.expire(this.map, nowMs);
-    this.expiringMs = this.#expiries.next <= nowMs ? nowMs : undefined;
+    const nowMs = clusterMsOf(turn);
+    const expiryMs = this.#expiryMs(turn);
+    const expired = this.#expiries.expire(this.map, expiryMs);
+    this.expiringMs = this.#expiries.next <= expiryMs ? expiryMs : undefined;
     if (expired.length > 0) this.#notifyChanges(expired, false, turn);
     this.folding?.tend(turn);
     if (this.sweep.isOn) this.sweep.step(this.forgetting.beforeMs, nowMs);
@@ -505,7 +500,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
    * them than there may be keys. `earlyMs` is up to when another node has forgotten them.
    */
   forget(turn: StoreTurn, earlyMs = 0): void {
-    const nowMs = this.#clusterMs(turn);
+    const nowMs = clusterMsOf(turn);
     const isTooMany = !this.sweep.isOn && this.map.tombstones > this.map.limits.maxEntries;
     const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs(nowMs)) : earlyMs;
     if (early > 0) this.forgetting.forgetEarly(early, nowMs);
@@ -515,9 +510,17 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (this.isInStep) this.map.tidySeen();
   }
 
-  /** The time of the cluster, in whole ms since 1970. */
-  #clusterMs(turn: StoreTurn): number {
-    return Math.floor(this.time.read(wallOf(turn), turn.now).clusterMs);
+  /** Pushed rows can reach a new replica before a comparison has checked its clock. Nothing expires until then. */
+  #expiryMs(turn: StoreTurn): number {
+    return this.hasPeerRows && this.search.isOn && !this.hasReplicas ? 0 : clusterMsOf(turn);
+  }
+
+  #reportClock(turn: StoreTurn): void {
+    const { time, wallMs, now } = turn;
+    const offMs = wallMs - (time?.read(wallMs, now) ?? wallMs);
+    if ((offMs === 0) !== (this.offMs === 0))
+      notify(turn, { type: "mapClockOff", map: this.name, offMs });
+    this.offMs = offMs;
   }
 
   /** The rows are saved as a delta, from which `restore` rebuilds the index, the expiries and the used memory. */
@@ -569,8 +572,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
     const { map, forgetting } = this;
     const { beforeMs, horizonMs } = forgetting;
-    const nowMs = this.#clusterMs(turn);
-    return this.#withoutExpired(rows, nowMs).filter((row) => {
+    const nowMs = clusterMsOf(turn);
+    return this.#withoutExpired(rows, this.#expiryMs(turn)).filter((row) => {
       // If the clocks differ by more than `forgetAfterMs`, a deletion can look forgotten although it is new here.
       if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
       if (!map.wasDeleted(row, horizonMs, nowMs)) return true;
@@ -587,7 +590,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   #merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean {
-    const { changed, refused, ahead } = this.map.mergeRows(rows, this.#clusterMs(turn), context);
+    const { changed, refused, ahead } = this.map.mergeRows(rows, clusterMsOf(turn), context);
     if (refused.length > 0) this.forgetting.refused();
     if (changed.length > 0) {
       this.search.gained();

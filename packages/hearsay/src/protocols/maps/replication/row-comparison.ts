@@ -9,12 +9,12 @@
  * The nodes take turns until an answer on a connection exceeds one message. They then continue in a `Pipeline`.
  *
  * Nothing depends on the number or the names of writers. Every message names its sender and shows
- * the sender's wall clock. From time to time a node asks what the other has seen, to recognise
+ * the sender's clocks. From time to time a node asks what the other has seen, to recognise
  * deletions: see `Forgetting`.
  * @see protocols/maps/anti-entropy/range-comparison.ts
  * @module
  */
-import { HASHER, RangeBacklog, RangeComparison } from "../anti-entropy/index.ts";
+import { clockReadingOf, HASHER, RangeBacklog, RangeComparison } from "../anti-entropy/index.ts";
 import type {
   Comparison,
   RangeStore,
@@ -28,7 +28,7 @@ import type { ChannelSet } from "../../../core/kernel/index.ts";
 import type { MapEvent, MapMutation } from "./map-events.ts";
 import type { MapStore } from "./map-store.ts";
 import { Pipeline } from "./pipeline.ts";
-import { ROW_HEAD_BYTES, wallOf } from "./wire.ts";
+import { ROW_HEAD_BYTES } from "./wire.ts";
 import type { PipelineHead, RowMessage } from "./wire.ts";
 import { rowVersion } from "./row-index.ts";
 
@@ -126,6 +126,7 @@ export class RowComparison implements Comparison {
     const heard = this.#renumbered(store.codec.readRowMessage(words), turn);
     const { sender, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
+    turn.time?.heard(sender, heard, turn.wallMs, turn.now, store.search.isOn);
     store.heard(sender, heard.wallMs, turn);
     store.forget(turn, heard.earlyMs);
     if (total !== undefined) store.folding?.peerHasTotal(total, turn);
@@ -310,11 +311,10 @@ export class RowComparison implements Comparison {
     const asks = search.isOn || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen nothing.
     const asksContext = mayAsk && isFirst && (forgetting.wantsContext || search.isOn || isLoading);
-    const [sender, wallMs] = [this.#self, wallOf(turn)];
     const earlyMs = Math.floor(forgetting.earlyMs);
     return codec.writeRowMessage({
-      sender,
-      wallMs,
+      sender: this.#self,
+      ...clockReadingOf(turn),
       replica: map.replica,
       to,
       comparisonId,
@@ -369,7 +369,7 @@ function summaryOf(store: MapStore): StoreSummary {
     },
     isDue: () => store.forgetting.wantsContext || store.isLoading,
     agreed(holder, wallMs, turn) {
-      store.heard(holder, wallOf({ wallMs }), turn);
+      store.heard(holder, wallMs, turn);
       store.copies.custody.compared(holder, true, turn.now);
       store.nothingMissing(holder, turn, false, false);
     },

@@ -1,5 +1,6 @@
 /** The rules of one store: its writes, its memory limits, its snapshot and its housekeeping. */
 import { describe, expect, test, vi } from "vitest";
+import { ClusterTime } from "../anti-entropy/index.ts";
 import type { StoreTurn } from "../anti-entropy/index.ts";
 import { DAY_MS } from "../../../core/kernel/index.ts";
 import { kindOf } from "./kinds/kinds.ts";
@@ -397,8 +398,11 @@ describe.for(MAPS)("a %s map", (label) => {
 
 test("a wrong clock is reported once, and so is its recovery", () => {
   const { store, turn, events } = setUp();
+  const time = new ClusterTime(60_000, () => new Set(["peer"]));
+  const { wallMs, now } = turn();
+  time.advance(wallMs, now);
   for (const offMs of [0, 100_000, 200_000, 0, 0])
-    store.heard("peer", turn().wallMs - offMs, turn());
+    store.tend({ ...turn(), time, wallMs: wallMs + offMs });
   expect(events("mapClockOff")).toMatchObject([{ offMs: 100_000 }, { offMs: 0 }]);
 });
 

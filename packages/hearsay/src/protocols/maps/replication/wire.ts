@@ -1,8 +1,8 @@
 /**
  * The messages of a comparison of two replicas.
  *
- *     rows       02 · [sender, wall, replica, to, id, forgotten, asks, asks context, context or nil, total, can pipeline, pipeline]
- *                   · message about ranges, or nothing
+ *     rows       02 · [sender, time, replica, to, id, forgotten, asks, asks context, context or nil, total, can pipeline, pipeline,
+ *                      age of the time, own clock] · message about ranges, or nothing
  *     pipeline   [id, sent, received, is idle]
  *
  * See `RowComparison`.
@@ -20,8 +20,7 @@ import {
   Writer,
 } from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
-import { writeField } from "../anti-entropy/index.ts";
-import type { StoreTurn } from "../anti-entropy/index.ts";
+import { LAST_WALL_MS, writeField } from "../anti-entropy/index.ts";
 import { compactRowsField, contextField, deltaField, rowsField } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../crdt/index.ts";
 import { DecodeError, Slab } from "../../../core/kernel/index.ts";
@@ -37,8 +36,12 @@ export interface RowMessage extends RowHead {
 interface RowHead {
   /** The sender. */
   readonly sender: string;
-  /** Its wall clock, in ms since 1970. */
+  /** Its cluster time, in ms since 1970. */
   readonly wallMs: number;
+  /** @internal See `ClockReading`. */
+  readonly ageMs?: number | undefined;
+  /** @internal */
+  readonly ownMs?: number | undefined;
   /** The name of the sender's replica. */
   readonly replica: string;
   /** The replica that is answered; "" in the first message. An answer to an earlier run of a node says nothing about this one. */
@@ -76,18 +79,10 @@ export interface PipelineHead {
 /** The first byte of a message about rows. */
 const ROW_TAG = 2;
 
-/** The wall clock as messages show it. */
-export function wallOf({ wallMs }: Pick<StoreTurn, "wallMs">): number {
-  return Math.min(Math.max(0, Math.floor(wallMs)), LAST_WALL_MS);
-}
-
-/** Far beyond this year, and within what a stamp can hold. */
-const LAST_WALL_MS = 4_000_000_000_000;
-
 /** Bytes of a replica's name. Nodes generate names of up to eleven bytes. */
 const MAX_REPLICA_BYTES = 64;
 /** Bytes before the message about ranges, at most. */
-export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 56;
+export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 74;
 
 /** More than a packet has. */
 const LATEST_BYTES = 2048;
@@ -135,8 +130,10 @@ export class MapCodec<V> {
             isIdle: bool(),
           }),
         ),
+        ageMs: optional(int(0, LAST_WALL_MS)),
+        ownMs: optional(int(0, LAST_WALL_MS)),
       },
-      3,
+      5,
     );
   }
 

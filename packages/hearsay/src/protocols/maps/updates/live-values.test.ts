@@ -18,7 +18,8 @@ test.for([
   scene.compare(ann, bob);
   const live = (): readonly Uint8Array[] => {
     const { now, wallMs } = scene.turn;
-    return liveValues({ now } as MapStep, ann.store, { store: "map", key: "k", amount: 1 }, wallMs);
+    const step = { now, parts: { maps: { clusterMs: () => wallMs } } } as unknown as MapStep;
+    return liveValues(step, ann.store, { store: "map", key: "k", amount: 1 }, wallMs);
   };
 
   expect(live()).toEqual([brief, lasting]);

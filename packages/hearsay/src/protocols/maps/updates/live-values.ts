@@ -22,7 +22,7 @@ export function liveValues(
   const rows = store.map.rowsAt(asked.key);
   const isTake = "before" in asked && asked.isTake === true;
   if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
-  const nowMs = store.clusterMsAt(wallMs, step.now);
+  const nowMs = step.parts.maps.clusterMs(wallMs, step.now);
   const unexpired = rows.filter(({ expires = Infinity }) => expires > nowMs);
   const live = unexpired.filter((row) => !isTake || mayTake(step.ring.ledger?.epoch, row));
   if (live.length === rows.length) return values;

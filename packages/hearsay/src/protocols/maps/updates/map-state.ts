@@ -98,7 +98,7 @@ export interface UpdatesParts {
     AgreementProtocol,
     "name" | "cluster" | "ring" | "mayAct" | "hasReadLease"
   >;
-  readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs">;
+  readonly maps: Pick<AntiEntropy, "name" | "store" | "listedHolders" | "wallMs" | "clusterMs">;
 }
 
 /** One input at one map. */

@@ -65,6 +65,7 @@ export class ModelReplica {
         name: STORE,
         store: () => this.store,
         listedHolders: () => protocol.cluster.participants,
+        clusterMs: (wallMs) => wallMs,
         wallMs: (now) => this.wallMs(now),
       },
     });

@@ -2,7 +2,7 @@
  * Replicas of one map that compare their rows, at a time that the test sets.
  * @module
  */
-import { turnOf } from "../../anti-entropy/index.ts";
+import { ClusterTime, turnOf } from "../../anti-entropy/index.ts";
 import type { StoreTurn } from "../../anti-entropy/index.ts";
 import type { CrdtLimits, Delta } from "../../crdt/index.ts";
 import { Sfc32 } from "../../../../core/kernel/index.ts";
@@ -35,6 +35,7 @@ export interface Node {
   readonly comparison: RowComparison;
   /** How far its clock is off. */
   offMs: number;
+  readonly time?: ClusterTime;
 }
 
 export class Scene {
@@ -53,11 +54,11 @@ export class Scene {
     return this.turnOf({ offMs: 0 });
   }
 
-  turnOf({ offMs }: Pick<Node, "offMs">): StoreTurn {
+  turnOf({ offMs, time }: Pick<Node, "offMs" | "time">): StoreTurn {
     const wallMs = NOON + this.now + offMs;
     const turn = turnOf({ rng: this.#rng, wallMs, maxBytes: this.#maxBytes });
     const notify = (event: NodeEvent): void => void this.events.push(event);
-    return { ...turn, now: this.now as Instant, notify };
+    return { ...turn, now: this.now as Instant, time, notify };
   }
 
   /** A node, which forgets deletions after a day. */
@@ -66,7 +67,8 @@ export class Scene {
     const own = { maxValueBytes: 8000, ...limits };
     const options = { ...STORE_CONFIG, replica: name, limits: own };
     const store = new MapStore("map", this.#kind, { ...options, searches });
-    return { store, comparison: new RowComparison(name, store), offMs: 0 };
+    const time = new ClusterTime(options.maxDriftMs, () => new Set(store.holders));
+    return { store, comparison: new RowComparison(name, store), offMs: 0, time };
   }
 
   write(node: Node, key: string, bytes = 100): void {

@@ -109,6 +109,7 @@ export class UpdatesNode {
       maps: {
         store: () => this.store,
         listedHolders: () => this.replicas,
+        clusterMs: (wallMs: number) => wallMs,
         wallMs: () => this.#time.wallMs,
       },
     } as unknown as UpdatesParts);
