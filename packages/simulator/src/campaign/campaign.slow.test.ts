@@ -4,6 +4,7 @@ import { allCheckers } from "../checkers/watch.ts";
 import { runCampaignSeed } from "./campaign.ts";
 import type { SeedReport } from "./campaign.ts";
 import { FAULTS } from "./faults.ts";
+import { PARTIAL_FAULTS } from "./partial-faults.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 
 /** Enough seeds for every class of faults. The nightly run adds fresh ones. */
@@ -31,7 +32,7 @@ describe("a campaign of 64 seeds", () => {
 
   test("plays every class of faults, and they fire", () => {
     const played = new Set(reports.flatMap(({ faults }) => faults));
-    const all = [...FAULTS, ...RARE_FAULTS].map(({ name }) => name);
+    const all = [...FAULTS, ...RARE_FAULTS, ...PARTIAL_FAULTS].map(({ name }) => name);
     expect([...played].toSorted()).toEqual(all.toSorted());
     const fired = new Map<string, number>();
     for (const report of reports) {

@@ -17,6 +17,7 @@ import { mapsWord } from "../hosted/map-kinds.ts";
 import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
 import { FAULTS } from "./faults.ts";
+import { hasPartialFaults, insertPartialFaults } from "./partial-faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
@@ -165,6 +166,9 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   if (maps !== "" && isWhole && haveEnoughRightClocks(planned, lines)) lines.push("maps");
   if (state !== "" && isWhole) lines.push("state");
   if (detector !== "" && isWhole) lines.push("judgements");
+  if (hasPartialFaults(seed)) {
+    for (const name of insertPartialFaults(lines, seed, nodes)) played.add(name);
+  }
   const carried = Object.entries(words).flatMap(([name, word]) => (word === "" ? [] : [name]));
   return { text: `${lines.join("\n")}\n`, nodes, isSealed, carried, faults: [...played] };
 }

@@ -105,3 +105,18 @@ test("the same seed has the same faults, and only those that are asked for", () 
   );
   expect(() => planTrial(1, { nodes: [0, 3] })).toThrow(/nodes/u);
 });
+
+test("partial faults are drawn by default and by name", () => {
+  const plans = Array.from({ length: 60 }, (_, seed) => planTrial(seed)).join("");
+  const lines = {
+    silence: /^silence n/mu,
+    blackhole: /^blackhole n/mu,
+    heavyLoss: /^loss n/mu,
+    flap: /^flap n/mu,
+    stall: /^stall n/mu,
+  };
+  for (const [name, line] of Object.entries(lines)) {
+    expect(plans).toMatch(line);
+    expect(planTrial(1, { faults: [name] })).toMatch(line);
+  }
+});

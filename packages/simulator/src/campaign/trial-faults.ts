@@ -5,6 +5,7 @@
 import { optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Fault } from "./fault.ts";
 import { FAULTS } from "./faults.ts";
+import { PARTIAL_FAULTS } from "./partial-faults.ts";
 import { RARE_FAULTS } from "./rare-faults.ts";
 import type { PlannedNodes } from "./planned-nodes.ts";
 
@@ -93,7 +94,7 @@ function ofDisks(name: string, state: string): Fault {
 /** Whole nodes are slow. */
 const MAX_RUNNING = 16;
 
-/** Faults of a trial that names none. */
+/** Faults of a trial that names none, apart from the partial faults that its plan inserts. */
 const USUAL: readonly Fault[] = [
   ...[...FAULTS, ...RARE_FAULTS].filter(({ name }) => OF_THE_NETWORK.has(name)),
   ...FAULTS.filter(({ name }) => OF_PROCESSES.has(name)),
@@ -115,14 +116,16 @@ const DESTRUCTIVE: readonly Fault[] = [
   ...FAULTS.filter(({ name }) => name === "corrupt"),
 ];
 
+const ALL: readonly Fault[] = [...USUAL, ...DESTRUCTIVE, ...PARTIAL_FAULTS];
+
 /** The names of all faults that a trial can inject. */
-export const TRIAL_FAULTS: readonly string[] = [...USUAL, ...DESTRUCTIVE].map(({ name }) => name);
+export const TRIAL_FAULTS: readonly string[] = ALL.map(({ name }) => name);
 
 /** @throws HearsayError `ERR_OPTION` for a name that no fault has */
 export function trialFaults(names: readonly string[] | undefined): readonly Fault[] {
   if (names === undefined) return USUAL;
   return names.map((name) => {
-    const fault = [...USUAL, ...DESTRUCTIVE].find((one) => one.name === name);
+    const fault = ALL.find((one) => one.name === name);
     if (fault !== undefined) return fault;
     throw optionError("faults", `names from this list: ${TRIAL_FAULTS.join(", ")}`, name);
   });

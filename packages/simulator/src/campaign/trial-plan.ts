@@ -13,6 +13,7 @@
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
+import { hasPartialFaults, insertPartialFaults } from "./partial-faults.ts";
 import { appendFaults, checkNodeRange, pickOne, swarmOf } from "./planning.ts";
 import type { Pace } from "./planning.ts";
 import { PlannedNodes } from "./planned-nodes.ts";
@@ -53,7 +54,8 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
   checkNodeRange([least, most], 1, MAX_NODES);
   const faults = trialFaults(options.faults);
   const rng = new Sfc32(seed);
-  const planned = new PlannedNodes(least + rng.below(most - least + 1), rng);
+  const nodes = least + rng.below(most - least + 1);
+  const planned = new PlannedNodes(nodes, rng);
   const lines = [`cluster ${planned.range} seed=${seed}`];
   const drawn = swarmOf(faults, rng);
   const swarm = drawn.length === 0 ? faults : drawn;
@@ -65,6 +67,8 @@ export function planTrial(seed: number, options: TrialPlanOptions = {}): string 
     });
   }
   lines.push("calm");
+  if (options.faults === undefined && hasPartialFaults(seed))
+    insertPartialFaults(lines, seed, nodes);
   return `${lines.join("\n")}\n`;
 }
 

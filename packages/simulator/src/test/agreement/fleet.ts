@@ -181,7 +181,8 @@ export class Fleet {
         return true;
       case "pause":
       case "slow":
-        if (process !== undefined) this.#stall(process, verb === "slow");
+      case "stall":
+        if (process !== undefined) this.#stall(process, verb !== "pause");
         return false;
       default:
         return false;

@@ -16,6 +16,7 @@
  */
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Rng } from "../../../../hearsay/src/core/kernel/index.ts";
+import { hasPartialFaults, insertPartialFaults } from "../../campaign/partial-faults.ts";
 import { pickOne, swarmOf } from "../../campaign/planning.ts";
 import { PlannedNodes } from "../../campaign/planned-nodes.ts";
 import { trialFaults } from "../../campaign/trial-faults.ts";
@@ -246,10 +247,22 @@ function afterBootstrap({ planned, setup }: Scene, lines: readonly string[]): st
 }
 
 export function planOf(setup: Setup): string {
+  const { seed, nodes, isOrderly } = setup;
+  const lines = basePlanOf(setup).split("\n");
+  if (!isOrderly && !isStaggered(setup) && hasPartialFaults(seed))
+    insertPartialFaults(lines, seed, nodes);
+  return lines.join("\n");
+}
+
+function isStaggered({ seed, isOrderly }: Setup): boolean {
+  return !isOrderly && seed % 5 < 2;
+}
+
+function basePlanOf(setup: Setup): string {
   const { seed, nodes, policy, isOrderly } = setup;
   const rng = new Sfc32(seed);
   const scene = { planned: new PlannedNodes(nodes, rng), rng, setup };
-  if (!isOrderly && seed % 5 < 2) return afterBootstrap(scene, staggeredPlanOf(scene));
+  if (isStaggered(setup)) return afterBootstrap(scene, staggeredPlanOf(scene));
   const steps = [deploy, scale, role, weight];
   const starts = new Set([deploy, scale, add, FAULTS["restart"]]);
   const swarm = [
