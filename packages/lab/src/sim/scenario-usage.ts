@@ -52,6 +52,10 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "state",
   ),
   usage(
+    "half-broken nodes declare themselves degraded, which `members` shows",
+    "cluster a b c degradation=on",
+  ),
+  usage(
     "adds nodes that have not joined; `as` gives a node the name of another node",
     "add d e",
     "add d at 10.0.0.9:7946",

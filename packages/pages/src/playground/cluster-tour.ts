@@ -1,5 +1,5 @@
 /**
- * The chapters on membership: a crash, a pause, a cut network.
+ * The chapters on membership: a crash, a pause, a partition, a flapping member.
  * @module
  */
 import type { Chapter, Frame } from "./chapter.ts";
@@ -172,7 +172,50 @@ run 1s`,
   },
 };
 
-export const CLUSTER_CHAPTERS: readonly Chapter[] = [crash, pause, cut].map(
+const flap: ClusterChapter = {
+  id: "flap",
+  name: "A flapping member",
+  story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms degradation=on
+run 2s
+flap ${VICTIM} for 10s every 20s
+run 58s
+members n1
+repair
+run 3m`,
+  frames: (run) => {
+    const [degraded, recovered] = run.conditions;
+    const repaired = run.marks.find(({ text }) => text === "repair")?.at ?? 0;
+    return [
+      {
+        at: DOWN_AT + 200,
+        title: `${VICTIM} loses its network for 10 s in every 20 s.`,
+        text: "The process runs, but its link keeps going down and up. This is called flapping.",
+      },
+      {
+        at: DOWN_AT + 9900,
+        title: `The other nodes have declared ${VICTIM} dead.`,
+        text: "They take over its work. The node will return and take the work back, only to fail again.",
+      },
+      {
+        at: (degraded?.at ?? 0) + 10,
+        title: `After repeated outages, ${VICTIM} declares itself degraded.`,
+        text: "One outage can happen to any node, but repeated outages predict more. The declaration spreads by gossip.",
+      },
+      {
+        at: repaired + 10,
+        title: `The link is repaired. ${VICTIM} is alive, but still degraded.`,
+        text: "A degraded node remains a member and keeps its vote, but leaves keys and leadership to healthy nodes. Its outages therefore no longer move work back and forth.",
+      },
+      {
+        at: (recovered?.at ?? 0) + 10,
+        title: `${seconds((recovered?.at ?? 0) - repaired)} later, ${VICTIM} has recovered.`,
+        text: "The node takes its share of the work again only after a long time without symptoms.",
+      },
+    ];
+  },
+};
+
+export const CLUSTER_CHAPTERS: readonly Chapter[] = [crash, pause, cut, flap].map(
   ({ id, name, story, frames }) => ({
     id,
     name,

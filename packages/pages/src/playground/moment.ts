@@ -15,6 +15,7 @@ export const FLIGHT_MS = 300;
 export interface Moment {
   readonly down: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
+  readonly degraded: ReadonlySet<string>;
   readonly packets: readonly StoryPacket[];
   /** Datagrams and bytes since the beginning. */
   readonly sent: number;
@@ -30,9 +31,11 @@ export function momentOf(run: StoryRun, at: number): Moment {
   const { packets, views, marks } = run;
   const mark = marks.findLast((one) => one.at <= at);
   const sent = countUntil(packets, at);
+  const degraded = run.conditions.findLast((one) => one.at <= at)?.degraded;
   return {
     down: new Set(mark?.down),
     paused: new Set(mark?.paused),
+    degraded: new Set(degraded?.filter((name) => !mark?.down.includes(name))),
     packets: packets.slice(countUntil(packets, at - FLIGHT_MS), sent),
     sent,
     bytes: bytesOf(run)[sent] ?? 0,

@@ -51,6 +51,13 @@ export interface StoryMark {
   readonly paused: readonly string[];
 }
 
+/** A node has declared itself degraded, or has recovered. */
+interface StoryCondition {
+  readonly at: number;
+  /** All nodes that are degraded from then on. */
+  readonly degraded: readonly string[];
+}
+
 export interface StoryRun {
   readonly type: "cluster";
   readonly names: readonly string[];
@@ -59,6 +66,7 @@ export interface StoryRun {
   readonly views: readonly StoryView[];
   readonly starts: readonly StoryStart[];
   readonly marks: readonly StoryMark[];
+  readonly conditions: readonly StoryCondition[];
   /** When each `run` command ran. */
   readonly spans: readonly RunSpan[];
   readonly endsAt: number;
@@ -81,6 +89,7 @@ export type Explain = (at: number, observer: string, about: string) => string[];
 export function runStory(text: string): readonly [run: StoryRun, explain: Explain] {
   const packets: StoryPacket[] = [];
   const marks: StoryMark[] = [];
+  const conditions: StoryCondition[] = [];
   const spans: RunSpan[] = [];
   const names = new Map<string, string>();
   let losses = 0;
@@ -95,12 +104,23 @@ export function runStory(text: string): readonly [run: StoryRun, explain: Explai
     if (last !== undefined && total > losses) last.lost = true;
     losses = total;
   };
+  const noteCondition = (node: string, isDegraded: boolean): void => {
+    const before = conditions.at(-1)?.degraded ?? [];
+    if (isDegraded === before.includes(node)) return;
+    const degraded = isDegraded ? [...before, node] : before.filter((name) => name !== node);
+    conditions.push({ at: passed(), degraded });
+  };
   const runner: ScenarioRunner = new ScenarioRunner({
     wire: "objects",
     watch: {
       began: () => {},
-      started: () => {},
-      event: (event) => explanations.event(event),
+      started: (node) => noteCondition(node, false),
+      event: (entry) => {
+        explanations.event(entry);
+        const { node, event } = entry;
+        if (event.type !== "degradedChanged") return;
+        noteCondition(node, runner.cluster?.degraded(node).includes(node) === true);
+      },
       step: (node) => explanations.step(node),
       waited: () => {},
       sent: ({ node, to, packet }: WorldSend) => {
@@ -162,6 +182,7 @@ export function runStory(text: string): readonly [run: StoryRun, explain: Explai
         .map(({ at, node }) => ({ at: at - startedAt, node })),
     ],
     marks,
+    conditions,
     spans,
     endsAt: passed(),
     file,

@@ -41,14 +41,15 @@ export interface StageProps {
 }
 
 export function Stage({ names, moment, at, chosen, views }: StageProps) {
-  const { down, paused } = moment;
+  const { down, paused, degraded } = moment;
   const { places, size } = useMemo(
     () => ringPlaces(names, [WIDTH / 2, HEIGHT / 2], RADIUS),
     [names],
   );
   const off = [...down].map((name) => `${name} is dead`);
   const still = [...paused].map((name) => `${name} is paused`);
-  const label = [`${names.length} nodes`, ...off, ...still].join("; ");
+  const sick = [...degraded].map((name) => `${name} is degraded`);
+  const label = [`${names.length} nodes`, ...off, ...still, ...sick].join("; ");
   return (
     <figure class="crowd">
       <svg class="stage ring" viewBox={`0 0 ${WIDTH} ${HEIGHT}`} role="img" aria-label={label}>
@@ -65,6 +66,14 @@ export function Stage({ names, moment, at, chosen, views }: StageProps) {
               transform={`translate(${x} ${y})`}
             >
               <circle r={size} />
+              {degraded.has(name) && (
+                <g class="degraded">
+                  <circle r={size + 4} />
+                  {size > MIN_NAMED && (
+                    <text y={y < HEIGHT / 2 ? size + 20 : -size - 10}>degraded</text>
+                  )}
+                </g>
+              )}
               {size > MIN_NAMED && (
                 <text dy="5">{name.length > 6 ? `${name.slice(0, 5)}…` : name}</text>
               )}

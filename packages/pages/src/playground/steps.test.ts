@@ -12,6 +12,7 @@ const CLUSTER: StoryRun = {
   starts: [],
   views: [view(-5, "joins"), view(1000, "suspects b"), view(1005, "suspects b"), view(2000, "")],
   marks: [{ at: 500, text: "kill b", down: ["b"], paused: [] }],
+  conditions: [],
   spans: [],
   endsAt: 3000,
   file: "",

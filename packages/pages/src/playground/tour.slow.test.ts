@@ -1,6 +1,8 @@
 import { runCrowdScenario } from "@hearsay/lab/crowds";
 import { runScenario } from "hearsay/sim";
 import { describe, expect, it } from "vitest";
+import { momentOf, viewsOf } from "./moment.ts";
+import { runStory } from "./run-story.ts";
 import { runText } from "./run.ts";
 import { STARTS } from "./starts.ts";
 import { CHAPTERS } from "./tour.ts";
@@ -18,6 +20,24 @@ describe.each(CHAPTERS)("the chapter $name", ({ choices, frames, outcome }) => {
     const runFile = run.type === "crowd" ? runCrowdScenario : runScenario;
     if (story === choices[0]?.story) expect(runFile(run.file)).toBe(run.file);
   });
+});
+
+it("shows the flapping member as dead, degraded and recovered", () => {
+  const { choices, frames } = CHAPTERS.find(({ id }) => id === "flap")!;
+  const [run] = runStory(choices[0]!.story);
+  const times = frames(run).map(({ at }) => at);
+  expect(times.map((at) => [...momentOf(run, at).degraded].join())).toEqual([
+    "",
+    "",
+    "n4",
+    "n4",
+    "",
+  ]);
+  const seeing = (state: string, at = 0) =>
+    [...viewsOf(run, "n4", at).values()].filter((seen) => seen === state);
+  expect(seeing("dead", times[1])).toHaveLength(4);
+  expect(seeing("alive", times[3])).toHaveLength(5);
+  expect(run.file).toMatch(/^n4 +alive .* degraded/mu);
 });
 
 it.each(STARTS)("has a story to begin with that runs: %s", (_, story) => {

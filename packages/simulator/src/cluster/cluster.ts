@@ -60,6 +60,8 @@ export interface ClusterWorldOptions<
   readonly keep?: (node: string) => unknown;
   /** Returns what remains of the stored data if the write was interrupted. @default nothing */
   readonly tear?: (kept: unknown) => unknown;
+  /** Whether half-broken nodes declare themselves degraded. @default false */
+  readonly degradation?: boolean;
   /** Names of the seeds of every node. @default none */
   readonly seeds?: readonly string[];
   /**
@@ -71,6 +73,7 @@ export interface ClusterWorldOptions<
 
 const CLUSTER_OPTIONS = optionNames<Omit<ClusterWorldOptions, keyof WorldOptions>>({
   membership: "an object",
+  degradation: "true or false",
   seeds: "names of nodes",
   secrets: "an object",
   tenants: "a function",
@@ -106,6 +109,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
   readonly #options: MembershipOptions;
   /** The seeds, resolved when the first node is added. */
   #config: MembershipConfig | undefined;
+  readonly #hasDegradation: boolean;
   readonly #seeds: readonly string[];
   readonly #tenants: ClusterWorldOptions["tenants"];
   readonly #onStart: ClusterWorldOptions["onStart"];
@@ -150,6 +154,7 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
     });
     this.#views = new MemberViews(this.world, (name) => this.membership(name));
     this.#options = options.membership ?? {};
+    this.#hasDegradation = options.degradation === true;
     this.#seeds = options.seeds ?? [];
     this.#tenants = options.tenants;
     this.#onStart = options.onStart;
@@ -190,6 +195,8 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
           tags,
           config: (this.#config ??= resolveMembershipConfig(this.#options)),
           hasSeeds: this.#seeds.length > 0,
+          knowsDraining: this.#hasDegradation,
+          mayDegrade: this.#hasDegradation,
           // A clock can be set back before 1970, but incarnations begin at 1.
           firstIncarnation: Math.max(1, epochSeconds) as Incarnation,
           protocol: this.#running.get(name),
@@ -203,6 +210,13 @@ export class Cluster<T extends Tenant = Tenant, List extends readonly T[] = read
       ...(address !== undefined && { address }),
       ...(this.#composition !== undefined && { config: this.#composition(name) }),
     });
+  }
+
+  /** The names of the members that a node sees as degraded. Needs the option `degradation`. */
+  degraded(node: string): string[] {
+    return this.membership(node)
+      .degradedMembers()
+      .map(({ name }) => name);
   }
 
   /** The membership options, which are the same for every node. */

@@ -20,6 +20,7 @@ export type NameOf = (address: Address) => string;
 
 /** Returns the log line for an event of `node`, or `undefined` if the event is not logged. */
 export function sentence({ node, event }: WorldEvent, nameOf: NameOf): string | undefined {
+  if (event.type === "degradedChanged") return undefined;
   const known = event as
     | MembershipEvent
     | UdpBlockedEvent

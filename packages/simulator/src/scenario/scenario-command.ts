@@ -47,6 +47,8 @@ export interface ClusterCommand {
   readonly detector?: DetectorName;
   /** Whether nodes have an aggregate. */
   readonly aggregates?: boolean;
+  /** Whether half-broken nodes declare themselves degraded. */
+  readonly degradation?: boolean;
   /** The membership options, as written in the scenario. */
   readonly options: ReadonlyMap<string, string>;
 }

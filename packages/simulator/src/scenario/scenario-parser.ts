@@ -139,6 +139,8 @@ function cluster(words: Words): ClusterCommand {
   words.expect(detector === "" || DETECTORS.has(detector), `detector=${detectors}`);
   const aggregates = take("aggregates", "off");
   words.expect(aggregates === "on" || aggregates === "off", "aggregates=on or aggregates=off");
+  const degradation = take("degradation", "off");
+  words.expect(degradation === "on" || degradation === "off", "degradation=on or degradation=off");
   const more = {
     ...(key !== "" && { key }),
     ...(label !== "" && { label }),
@@ -147,6 +149,7 @@ function cluster(words: Words): ClusterCommand {
     ...(state === "on" && { state: true }),
     ...(detector !== "" && { detector: detector as DetectorName }),
     ...(aggregates === "on" && { aggregates: true }),
+    ...(degradation === "on" && { degradation: true }),
   };
   return { type: "cluster", names, seed, latencyMs, loss, seeds, ...more, options };
 }

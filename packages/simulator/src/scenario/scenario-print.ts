@@ -150,6 +150,7 @@ function clusterWords(command: ClusterCommand): string[] {
     state ? "state=on" : "",
     detector === "" ? "" : `detector=${detector}`,
     aggregates ? "aggregates=on" : "",
+    command.degradation === true ? "degradation=on" : "",
   ];
 }
 

@@ -153,6 +153,7 @@ export class ScenarioRunner {
       network: { latencyMs, loss },
       membership,
       seeds,
+      degradation: command.degradation === true,
       epochSeconds: 1,
       tenants: (context, own, node) => parts.tenants(node, context, own),
       keep: (node) => parts.maps?.kept(node),
@@ -288,10 +289,12 @@ function members(cluster: Cluster, name: string): string[] {
   // The world reports unknown names first.
   cluster.world.machine(name);
   const views = cluster.members(name);
+  const degraded = new Set(cluster.degraded(name));
   const width = Math.max(...views.map((view) => view.name.length));
   return views.map((view) => {
     const { state, incarnation } = view;
-    const line = `${view.name.padEnd(width)}  ${state.padEnd(7)}  incarnation ${incarnation}`;
+    const note = degraded.has(view.name) ? "  degraded" : "";
+    const line = `${view.name.padEnd(width)}  ${state.padEnd(7)}  incarnation ${incarnation}${note}`;
     return view.tags.size === 0 ? line : `${line}  ${tagsText(view)}`;
   });
 }
