@@ -93,6 +93,7 @@ function silentNames(): string[] {
   const lookup = async (name: string): Promise<object[]> => {
     if (name === "up.test") return [{ address: "10.0.0.1" }];
     running.push(name);
+    // Real time: none passes, because the timers are fake.
     await new Promise((resolve) => setTimeout(resolve, 10_000));
     running.shift();
     throw Object.assign(new Error("no answer"), { code: "EAI_AGAIN" });

@@ -22,6 +22,7 @@ test.each(["seeds", "discovery"])(
   "in %s, an answer that comes after its timeout is used",
   async (option) => {
     const { launch } = fakeHosts(
+      // Real time: none passes, because the timers are fake.
       () => new Promise((resolve) => setTimeout(resolve, 7000, ["10.0.0.1:7946" as Address])),
     );
     await launch(["10.0.0.1"]);

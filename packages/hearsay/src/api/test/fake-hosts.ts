@@ -14,6 +14,7 @@ const clock: Clock = {
   epochSeconds: () => 1,
   afterIo: (callback) => queueMicrotask(callback),
   wake(at, callback) {
+    // Real time: none passes, because the timers are fake.
     const timer = setTimeout(callback, Math.min(Math.ceil(at - performance.now()), 1e9));
     return () => clearTimeout(timer);
   },
