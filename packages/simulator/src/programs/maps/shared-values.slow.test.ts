@@ -72,7 +72,8 @@ describe("a map keeps what was written", () => {
     for (let seed = 1; seed <= 12; seed++) {
       const cluster = new VirtualCluster({ seed });
       await cluster.run(async () => {
-        const [a] = await cluster.form(["a", "b"]);
+        // `slow` would also charge 100 ms for each sample of the event loop, which is 30% of the node's time.
+        const [a] = await cluster.form(["a", "b"], { degradation: false });
         cluster.slow(a, 100);
         const before = cluster.now();
         await a.map("new").ready();
