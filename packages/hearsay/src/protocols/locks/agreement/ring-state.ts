@@ -368,6 +368,8 @@ export interface LeaderRecord {
   readonly memory?: RecordedTicks | undefined;
   /** When a node that claims no rows may last have run a tick, in ms since 1970: see `tick-rows.ts`. */
   readonly sharedAt?: number;
+  /** A candidate asks the leader to resign: see `contested-record.ts`. Version 0.4 ignores it. */
+  readonly isContested?: boolean;
 }
 
 export interface RecordedTicks {

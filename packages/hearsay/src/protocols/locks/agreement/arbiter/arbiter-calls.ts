@@ -33,6 +33,11 @@ export function touchRecord(step: RingStep): void {
   send(step, undefined, step.ring.arbitration.value);
 }
 
+/** Like a touch, but also asks the leader to resign. */
+export function contestRecord(step: RingStep): void {
+  send(step, undefined, toAsciiJson({ ...step.ring.arbitration.leader, isContested: true }));
+}
+
 export function toAsciiJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(/[^ -~]/g, escaped);
 }

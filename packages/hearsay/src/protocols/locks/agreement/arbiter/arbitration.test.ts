@@ -333,3 +333,55 @@ test("malformed ticks in a record are ignored", () => {
   inheritRecord(step, { ...OWN, memory: { ticks } }, step.now);
   expect(step.ring.ticks).toMatchObject([{ key: "tick:x" }]);
 });
+
+test.for([
+  { degraded: "c", seats: [1, 2] },
+  { degraded: "bc", seats: [1, 2, 3] },
+  { degraded: "a", seats: [1, 2, 3] },
+])("with $degraded degraded, the record lists $seats", ({ degraded, seats }) => {
+  const step = leader();
+  for (const name of degraded) step.degraded.add(name);
+  expect(read(step, { ...OWN, memory: { memoryMs: 1 } })?.seats).toEqual(seats);
+});
+
+test("a record that lacks ticks keeps its degraded voters", () => {
+  const step = leader();
+  step.degraded.add("c");
+  expect(read(step, OWN)?.seats).toEqual([1, 2, 3]);
+});
+
+const OF_LONE_B = { ...OF_B, seats: [2], memory: { memoryMs: 1 } };
+
+function contests(arrange: RingCase[1], record: LeaderRecord = OF_LONE_B): boolean {
+  const step = candidate();
+  step.degraded.add("b");
+  arrange(step.at(6000));
+  read(step, record);
+  return JSON.stringify(step.events).includes("isContested");
+}
+
+test("a candidate contests a degraded leader's record only if that has all ticks", () => {
+  expect(contests(() => {})).toBe(true);
+  expect(contests(() => {}, { ...OF_LONE_B, memory: {} })).toBe(false);
+});
+
+test.for<RingCase>([
+  ["the leader is healthy", (step) => step.degraded.clear()],
+  ["it is degraded too", (step) => step.degraded.add("a")],
+  ["its lease may still last", (step) => step.at(5999)],
+  ["the record is not renewed", (step) => [read(step.at(5000), OF_LONE_B), step.at(6000)]],
+  ["the ring is a map's", (step) => Object.assign(step.ring, { name: "hearsay.maps/m" })],
+])("a candidate does not contest if %s", ([, arrange]) => {
+  expect(contests(arrange)).toBe(false);
+});
+
+test("a contested leader resigns only without followers, and returns if no member takes over", () => {
+  const step = leader();
+  const record = { ...OWN, isContested: true };
+  answer(step, read(step, record));
+  expect(step.ring.role.type).toBe("leader");
+  for (const name of "bc") step.silence(name);
+  read(step.at(1000), record);
+  expect(step.ring.role.type).toBe("leaderless");
+  expect([24_999, 25_000].map((ms) => read(step.at(ms), record)?.round)).toEqual([undefined, 0]);
+});

@@ -20,7 +20,13 @@ import { recordSharing } from "../grants/tick-rows.ts";
 import { raiseTokenFloor } from "../grants/token-floor.ts";
 import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
 import type { LeaderRecord, LeaderState, RingStep } from "../ring-state.ts";
-import { callArbiter } from "./arbiter-calls.ts";
+import { callArbiter, contestRecord } from "./arbiter-calls.ts";
+import {
+  hasJustConceded,
+  isRecordSufficient,
+  shouldConcede,
+  shouldContest,
+} from "./contested-record.ts";
 import {
   defersTakeOver,
   mayRestoreRecord,
@@ -52,7 +58,7 @@ export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: Arbit
   if (call.leader !== undefined) arbitration.wroteAt = call.at;
   if (lead !== undefined) {
     const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
-    if (!isOwn) return becomeLeaderless(step, timing.heartbeatMs);
+    if (!isOwn || shouldConcede(step, lead)) return becomeLeaderless(step, timing.heartbeatMs);
     // A failed swap may still reach the arbiter. Only a successful one rules that out.
     if (call.leader === undefined) return renew(step, lead);
     arbitration.inDoubt = undefined;
@@ -111,7 +117,7 @@ function renew(step: RingStep, lead: LeaderState): void {
 }
 
 function votersInSync(step: RingStep, lead: LeaderState): number[] {
-  const { ledger, isCommitted, voterId: own, arbitration } = step.ring;
+  const { ledger, isCommitted, voterId: own, arbitration, told } = step.ring;
   if (ledger === undefined || (isCommitted && ledger.members.length === 0)) return [];
   const listed = new Set(arbitration.leader?.seats);
   const inSync = ledger.members.filter((member) => {
@@ -119,7 +125,11 @@ function votersInSync(step: RingStep, lead: LeaderState): number[] {
     const version = lead.followers.get(member.name)?.version ?? 0;
     return listed.has(member.voterId) || version >= Math.max(1, lead.committedVersion);
   });
-  return [...new Set([own, ...inSync.map(({ voterId }) => voterId)])];
+  // Commits skip degraded voters only while two healthy members have them, and the leader stays.
+  const healthy = inSync.filter(({ name }) => !step.cluster.isDegraded(name));
+  const copies = healthy.filter(({ voterId }) => listed.has(voterId)).length;
+  const awaited = told.isEligible && copies >= 2 && isRecordSufficient(step) ? healthy : inSync;
+  return [...new Set([own, ...awaited.map(({ voterId }) => voterId)])];
 }
 
 /** As a candidate that has read the record: takes it, if its leader has stopped renewing it. */
@@ -128,6 +138,7 @@ function tryTakeOver(step: RingStep): void {
   const { leader, seenAt, handedOver } = ring.arbitration;
   if (ring.role.leader !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
     return;
+  if (hasJustConceded(step)) return;
   const voterIds = leader?.seats ?? [];
   const isListed = voterIds.includes(ring.voterId) && ring.ledger !== undefined;
   // A voter that may lack commits waits until all leases have ended. That lets listed voters go
@@ -136,7 +147,10 @@ function tryTakeOver(step: RingStep): void {
   // The leader's read lease rests on this wait, so it follows the leader's timing if that is slower.
   const waitMs = isListed ? (timing.silenceMs * graceMs) / timing.graceMs : graceMs;
   const isInvited = isListed && (leader?.term === handedOver || leader?.run === ring.run);
-  if (voterIds.length > 0 && !isListed && defersTakeOver(step)) return;
+  if (voterIds.length > 0 && !isListed) {
+    if (shouldContest(step)) return contestRecord(step);
+    if (defersTakeOver(step)) return;
+  }
   const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
   const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
   if (voterIds.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
