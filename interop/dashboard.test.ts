@@ -186,7 +186,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await page.getByRole("button", { name: "Open" }).click();
     await says(/^This is the only member/);
     const routes = {
-      Jobs: "jobs",
+      Jobs: "work",
       Traffic: "stats",
       Serf: "dashboard/serf",
       Data: "dashboard/maps",
@@ -307,7 +307,7 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     await expect.poll(keys).toEqual(from(10, 10));
   }
 
-  it("shows jobs, rings and maps inside a program, and values only if it allows that", async () => {
+  it("shows jobs, locks, rings and maps inside a program, and values only if it allows that", async () => {
     const node = createNode({ ...LOOPBACK, name: "program" });
     const hiding = createHandler(node);
     const showing = createHandler(node, { base: "/values", showValues: true });
@@ -320,6 +320,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     try {
       await node.start();
       node.ring("orders");
+      node.on("trouble", () => {});
+      node.single("mail", () => Promise.reject(new Error(MARKUP)));
+      await node.acquireLock("invoices", { policy: "majority" });
       node.single(
         "billing",
         async ({ signal }) => void (await once(signal as AbortSignal, "abort")),
@@ -328,6 +331,9 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
       const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
       await open(`${url}#jobs`);
       await page.getByRole("row", { name: "billing program" }).waitFor();
+      await page.getByRole("row", { name: /^invoices program, for / }).waitFor();
+      await page.getByText(/^(?:Last error|Failing)/).click();
+      await page.getByText(`ago on program: ${MARKUP}`).waitFor();
       await page.getByRole("row", { name: /^orders .* works/ }).waitFor();
       expect(await page.getByRole("link").allInnerTexts()).not.toContain("Serf");
       await page.getByRole("link", { name: "Data" }).click();

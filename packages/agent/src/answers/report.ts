@@ -94,6 +94,12 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
+  /** Absent if no job keeps failing at the members that the agent has asked. */
+  failingJobs: z
+    .array(
+      z.object({ member: z.string(), name: z.string(), count: z.number(), message: z.string() }),
+    )
+    .optional(),
   /** Seeds that the agent has not been able to join. */
   seeds: z
     .array(z.object({ address: z.string(), reason: z.string(), detail: z.string().optional() }))

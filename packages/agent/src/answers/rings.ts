@@ -60,6 +60,56 @@ export const ringsSchema = z.object({ rings: z.array(ringSchema) });
 
 export const jobsSchema = z.object({ jobs: z.array(jobSchema) });
 
+const heldMs = z
+  .number()
+  .optional()
+  .describe("for how long it has been held; absent unless the holder has answered");
+
+/** The added fields of jobs and rings are optional, because commands also show the lists of older agents. */
+export const workSchema = z.lazy(() =>
+  z.object({
+    jobs: z.array(
+      jobSchema.extend({
+        ring: z.string().optional(),
+        heldMs,
+        waiting: z.array(z.string()).optional().describe("the other members that take part"),
+        failure: z
+          .object({
+            member: z.string(),
+            isFailing: z.boolean().describe("whether the job keeps failing"),
+            count: z.number().describe("consecutive failures, including this one"),
+            message: z.string(),
+            agoMs: z.number(),
+          })
+          .optional()
+          .describe("the job's last error"),
+      }),
+    ),
+    locks: z.array(
+      z.object({
+        name: z.string(),
+        ring: z.string(),
+        holder: z.string().nullable(),
+        heldMs,
+        waiting: z.array(z.object({ member: z.string(), calls: z.number(), forMs: z.number() })),
+      }),
+    ),
+    rings: z.array(
+      ringSchema.extend({
+        halt: haltSchema.describe("why the ring has halted at the member seenBy"),
+        seenBy: z.string().optional().describe("the member whose view of the ring this is"),
+        haltedAt: z.array(z.string()).optional().describe("the members at which it has halted"),
+      }),
+    ),
+    unanswered: z
+      .array(z.object({ member: z.string(), reason: z.string() }))
+      .describe("the members whose work is missing"),
+    truncated: z.array(z.string()).describe("the members whose work is listed only in part"),
+  }),
+);
+
+export type WorkJson = z.output<typeof workSchema>;
+
 export const onceSchema = z.object({ ring: z.string(), key: z.string(), isFirst: z.boolean() });
 
 export const renewalSchema = z.object({ validMs: z.number() });

@@ -5,8 +5,8 @@
 import { roomSchema } from "../answers/presence.ts";
 import type { RoomJson } from "../answers/presence.ts";
 import { answerValueSchema } from "../answers/requests.ts";
-import { jobsSchema, onceSchema, ownersSchema, ringsSchema } from "../answers/rings.ts";
-import type { JobJson, OwnersJson, RingJson } from "../answers/rings.ts";
+import { jobsSchema, onceSchema, ownersSchema, ringsSchema, workSchema } from "../answers/rings.ts";
+import type { JobJson, OwnersJson, RingJson, WorkJson } from "../answers/rings.ts";
 import { serfEventSchema } from "../answers/serf.ts";
 import { anything } from "../answers/validation.ts";
 import type { ValueJson } from "../http/request-values.ts";
@@ -22,6 +22,10 @@ export class HeldCalls {
 
   constructor(agent: AgentClient) {
     this.#agent = agent;
+  }
+
+  work(): Promise<WorkJson> {
+    return this.#agent.call("GET", "/v1/work", workSchema);
   }
 
   jobs(): Promise<{ jobs: JobJson[] }> {

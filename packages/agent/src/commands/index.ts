@@ -37,6 +37,7 @@ const COMMANDS: Readonly<Record<string, Load>> = {
   single: loadHolding,
   lock: loadHolding,
   jobs: loadHolding,
+  locks: loadHolding,
   ring: async () => (await import("./ring.ts")).addRing,
   request: loadRequests,
   handle: loadRequests,

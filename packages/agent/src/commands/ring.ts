@@ -8,6 +8,7 @@ import type { Flags } from "../configuration/option-sources.ts";
 import { addOptions, clientCommand, wholeNumberFlag } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
+import { showWork } from "./show-work.ts";
 
 const ONCE_HELP = `
 Exit status: 0 for the first call with this key, and 3 for the others.
@@ -19,18 +20,9 @@ export const addRing: AddCommand = (program, context) => {
   const parent = program
     .command("ring")
     .description("find the member that owns a key, or claim a key once");
-  clientCommand(parent, "list", "list the open rings", { isDefault: true })
+  clientCommand(parent, "list", "list the cluster's open rings", { isDefault: true })
     .option("--json", "print JSON")
-    .action(async (flags: Flags) => {
-      const result = await (await callsOf(context.client(flags))).rings();
-      const { haltText } = await import("../output/held-lines.ts");
-      const rows = result.rings.map(({ name, policy, coordinator, voters, halt }) => [
-        ...[name, policy, coordinator ?? "-", String(voters.length)].map(printable),
-        haltText(halt),
-      ]);
-      const head = ["RING", "POLICY", "COORDINATOR", "VOTERS", "HALTED"];
-      await context.showTable(flags, result, head, rows);
-    });
+    .action((flags: Flags) => showWork("rings", flags, context));
   clientCommand(parent, "owner <ring> <key>", "print the owner of a key")
     .option(
       "--count <owners>",

@@ -1,13 +1,13 @@
 /**
- * `hearsay single`, `hearsay lock` and `hearsay jobs`.
+ * `hearsay single`, `hearsay lock`, `hearsay jobs` and `hearsay locks`.
  * @module
  */
-import { printable } from "@hearsay/terminal/printable";
 import type { Flags } from "../configuration/option-sources.ts";
 import { addOptions, clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
-import { callsOf, msFlag, ringOptions, ringQuery } from "./held-options.ts";
+import { msFlag, ringOptions, ringQuery } from "./held-options.ts";
 import { HIDE_SECRETS_OPTIONS, programEnvironment } from "./hide-secrets.ts";
+import { showWork } from "./show-work.ts";
 
 const KINDS = [
   ["job", "single", "run a program on only one of the machines that run this command"],
@@ -63,16 +63,10 @@ export const addJobsAndLocks: AddCommand = (program, context) => {
       context.end(await runHolding(agent, holding, terminal));
     });
   }
-  clientCommand(program, "jobs", "list the jobs of an agent, and where they run")
+  clientCommand(program, "jobs", "list the cluster's jobs, their runners and their last errors")
     .option("--json", "print JSON")
-    .action(async (flags: Flags) => {
-      const result = await (await callsOf(context.client(flags))).jobs();
-      const { haltText } = await import("../output/held-lines.ts");
-      const rows = result.jobs.map(({ name, runner, halt }) => [
-        printable(name),
-        printable(runner ?? "-"),
-        haltText(halt),
-      ]);
-      await context.showTable(flags, result, ["JOB", "RUNNER", "HALTED"], rows);
-    });
+    .action((flags: Flags) => showWork("jobs", flags, context));
+  clientCommand(program, "locks", "list the cluster's locks, who holds them and who waits")
+    .option("--json", "print JSON")
+    .action((flags: Flags) => showWork("locks", flags, context));
 };

@@ -19,7 +19,7 @@ import { pageRoutes } from "../page/page-routes.ts";
 
 /** The agent's other routes write, or open the map or topic that they name. An examination only pings, and a view only reads. */
 const READING =
-  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
+  /^(?:(?:GET|HEAD) \/(?:page\/[^/]+|health|ready|metrics|v1\/(?:self|stats|history|events|(?:dashboard\/)?maps|topics|jobs|rings|work|members(?:\/[^/]+(?:\/explain)?)?))?|POST \/v1\/(?:examination|members\/[^/]+\/view))$/u;
 /** Schemas quote the values that they refuse. */
 const UNQUOTED = "a value does not match its schema; the program's trouble event has the details";
 /** Entries of a map that `createHandler` shows. */

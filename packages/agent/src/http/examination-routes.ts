@@ -31,6 +31,7 @@ export function examinationRoutes(node: ExaminedNode): readonly Route[] {
 function reportJson(report: NodeReport): z.input<typeof reportSchema> {
   return {
     ...report,
+    failingJobs: report.failingJobs && [...report.failingJobs],
     members: [...report.members],
     paths: [...report.paths],
     seeds: [...(report.seeds ?? [])],

@@ -113,6 +113,7 @@ it("gives a job to one client at a time, of one agent or another, with growing t
 it("shares a lock with programs of the library, and says who has it when the wait ends", async () => {
   const holder = await open(a, "POST /v1/locks/invoices");
   const { token, lease } = await holder.next("granted");
+  await until(async () => expect(await run(b, "locks")).toMatch(/^invoices +hearsay.locks +a /mu));
   await ask(b, "PUT /v1/rings/hearsay.locks?policy=majority");
   await b.node.ring("hearsay.locks").ready();
   const late = await open(b, "POST /v1/locks/invoices?timeoutMs=50");
@@ -317,7 +318,7 @@ it("wants the token for each route that holds or changes something, and a progra
   const api = createApi(a.node, { access: { token: "a-token-of-this-test" } });
   const readOnly = readOnlyApi(a.node, true);
   const ours =
-    /^\/v1\/(?:jobs|locks|leases|rings|requests|handlers|answers|presence|tracked|serf)/u;
+    /^\/v1\/(?:work|jobs|locks|leases|rings|requests|handlers|answers|presence|tracked|serf)/u;
   const offered: string[] = [];
   for (const { method, path } of api.routes.filter((route) => ours.test(route.path))) {
     const url = `http://127.0.0.1${path.replaceAll(/[{}]/gu, "")}`;
@@ -325,5 +326,5 @@ it("wants the token for each route that holds or changes something, and a progra
     const request = { ...fromFetch(new Request(url, { method })), url: new URL(url).pathname };
     if ((await readOnly(request)).status !== 404) offered.push(`${method} ${path}`);
   }
-  expect(offered).toEqual(["GET /v1/rings", "GET /v1/jobs"]);
+  expect(offered).toEqual(["GET /v1/rings", "GET /v1/jobs", "GET /v1/work"]);
 });

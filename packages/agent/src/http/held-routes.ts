@@ -18,8 +18,10 @@ import type { Route } from "./route.ts";
 import { serfNoticeRoutes } from "./serf-notice-routes.ts";
 import type { SerfNode } from "./serf-routes.ts";
 import { StreamSlots } from "./stream-slots.ts";
+import { workRoute } from "./work-routes.ts";
+import type { WorkNode } from "./work-routes.ts";
 
-export type HeldNode = RingNode & JobNode & RequestNode & PresenceNode & SerfNode;
+export type HeldNode = WorkNode & RingNode & JobNode & RequestNode & PresenceNode & SerfNode;
 
 /** @param slots for streams that only read. Those that hold something have their own, so that readers cannot block a job. */
 export function heldRoutes(node: HeldNode, slots: StreamSlots): readonly Route[] {
@@ -29,6 +31,7 @@ export function heldRoutes(node: HeldNode, slots: StreamSlots): readonly Route[]
     ...serfNoticeRoutes(node, slots),
     ...ringRoutes(node, rings, held),
     ...jobRoutes(node, rings, held),
+    workRoute(node),
     ...requestRoutes(node, held),
     ...presenceRoutes(node, slots, held),
   ];

@@ -97,3 +97,12 @@ it("a halt is one sample, however many members report it, and goes when it ends"
     .poll(scrape)
     .toEqual(['hearsay_halts{kind="ring"} 0', 'hearsay_halts{kind="job"} 0']);
 });
+
+it("failing jobs have a gauge of their own", async () => {
+  const node = new FakeNode();
+  const stats = { ...node.stats(), jobs: { open: 3, running: 2, halted: 0, failing: 1 } };
+  const api = createApi(Object.assign(node, { stats: () => stats }));
+  const served = await (await api.fetch(new Request("http://127.0.0.1/metrics"))).text();
+  expect(served).toContain("\nhearsay_jobs_failing 1\n");
+  expect(served).not.toContain('state="failing"');
+});

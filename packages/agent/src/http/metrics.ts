@@ -108,6 +108,7 @@ function degradationOf({ name, stats: { degraded = [] } }: NodeFigures): readonl
 }
 
 function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): readonly Family[] {
+  const { failing, ...jobStates } = jobs;
   const byState = (values: object): Sample[] =>
     Object.entries(values).map(([state, value]) => ({ labels: { state }, value }));
   return [
@@ -123,7 +124,8 @@ function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): r
       "Requests that this node has received.",
       requests.received,
     ),
-    gauge("hearsay_jobs", "Jobs that are open, running here, or halted.", byState(jobs)),
+    gauge("hearsay_jobs", "Jobs that are open, running here, or halted.", byState(jobStates)),
+    gauge("hearsay_jobs_failing", "Jobs that keep failing on this node.", failing),
     gauge("hearsay_leases", "Rings with a policy, by whether this node may act.", byState(leases)),
     gauge("hearsay_channels", "Open channels.", channels.open),
     counter("hearsay_channel_sent_total", "Values sent on channels.", channels.sent),

@@ -122,7 +122,7 @@ export function haltJson(halt: RingHalt | undefined): z.input<typeof haltSchema>
   return { why, words, cure, missing: [...missing], forMs: Math.round(forMs) };
 }
 
-function ringJson({ name, policy, coordinator, voters, halt }: RingView): RingJson {
+export function ringJson({ name, policy, coordinator, voters, halt }: RingView): RingJson {
   return {
     name,
     policy,

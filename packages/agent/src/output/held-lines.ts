@@ -1,11 +1,10 @@
 /**
- * Serf's events and queries, halts, values and presence, as lines for people.
+ * Serf's events and queries, values and presence, as lines for people.
  * @module
  */
 import { printable } from "@hearsay/terminal/printable";
 import { roomChangeSchema } from "../answers/presence.ts";
 import type { RoomJson } from "../answers/presence.ts";
-import type { RingJson } from "../answers/rings.ts";
 import { serfNoticeSchema } from "../answers/serf.ts";
 import { parsed } from "../answers/validation.ts";
 
@@ -21,11 +20,6 @@ export function serfNoticeLine(data: string): string | undefined {
   const asked = notice.type === "query" ? `(from ${notice.from}, id ${notice.id})` : "";
   const facts = [notice.name, payload, asked].filter((fact) => fact !== "").map(printable);
   return [notice.at, notice.type.padEnd(10), ...facts].join("  ");
-}
-
-export function haltText(halt: RingJson["halt"]): string {
-  if (halt === null) return "";
-  return printable(`for ${Math.round(halt.forMs / 1000)} s: ${halt.words}. ${halt.cure}`);
 }
 
 export function presentLine({ key, metas }: RoomJson["present"][number]): string {

@@ -7,6 +7,7 @@ import { Keyring } from "hearsay/codec";
 import { nodeAead } from "hearsay/node";
 import type {
   Address,
+  ClusterWork,
   Explanation,
   HearsayEvent,
   HearsayStats,
@@ -75,7 +76,7 @@ export const FAKE_STATS: HearsayStats = {
   missedEvents: 0,
   undecodable: 0,
   rings: { open: 0, halted: 0 },
-  jobs: { open: 0, running: 0, halted: 0 },
+  jobs: { open: 0, running: 0, halted: 0, failing: 0 },
   leases: { held: 0, missing: 0 },
   maps: { open: 0, loading: 0 },
   requests: { made: 0, failed: 0, open: 0, received: 0 },
@@ -137,6 +138,10 @@ export class FakeNode implements ApiNode {
 
   jobs(): [] {
     return [];
+  }
+
+  async work(): Promise<ClusterWork> {
+    return { jobs: [], locks: [], rings: [], unanswered: [], truncated: [] };
   }
 
   get openRings(): never {

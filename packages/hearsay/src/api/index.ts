@@ -77,6 +77,13 @@ export type { OnceOptions } from "./coordination/agreement/ticks.ts";
 export type { RingOptions, RingPolicy } from "./options/ring-options.ts";
 export type { RingHalt, RingView } from "./coordination/rings/ring-view.ts";
 export type { HeldLock, LockOptions } from "./coordination/locks/locks.ts";
+export type {
+  ClusterJob,
+  ClusterLock,
+  ClusterRing,
+  ClusterWork,
+} from "./coordination/locks/cluster-work.ts";
+export type { JobFailure } from "./coordination/locks/job-failures.ts";
 export type { JobStats } from "./coordination/locks/singles.ts";
 export type { JobView } from "./coordination/locks/single-job.ts";
 export { SingleJob } from "./coordination/locks/single-job.ts";

@@ -66,6 +66,7 @@ import { Presence } from "./presence/presence.ts";
 import type { RequestHandler, RequestOptions } from "./options/request-options.ts";
 import type { NodeSerf } from "./serf/node-serf.ts";
 import type { HeldLock, LockOptions } from "./coordination/locks/locks.ts";
+import type { ClusterWork } from "./coordination/locks/cluster-work.ts";
 import type { JobView, SingleJob } from "./coordination/locks/single-job.ts";
 import type {
   SingleFunction,
@@ -1039,11 +1040,22 @@ export class HearsayNode<Metadata = unknown> {
   }
 
   /**
-   * Returns the jobs that this node takes part in, and the member that runs each job.
+   * Returns the jobs that this node takes part in, each with its runner and its last error on this node.
    * @advanced
    */
   jobs(): JobView[] {
     return this.#life.subsystems.need("singles").views();
+  }
+
+  /**
+   * Asks all live members for their jobs, locks and rings: who holds what and for how long, who
+   * waits, and each job's last error. The result names the members that did not answer within 2 s.
+   * The call takes at most about 10 s.
+   * @throws HearsayError `ERR_STATE`
+   * @advanced
+   */
+  work(options: AbortOptions = {}): Promise<ClusterWork> {
+    return this.#life.calls.abortable(() => this.#life.subsystems.need("work").gather(), options);
   }
 
   /**

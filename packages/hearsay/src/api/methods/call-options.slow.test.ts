@@ -23,6 +23,7 @@ const CALLS: readonly ((node: HearsayNode, options: never) => unknown)[] = [
   (node, options) => node.send("b", BYTES, options),
   (node, options) => node.examine(options),
   (node, options) => node.halts(options),
+  (node, options) => node.work(options),
   (node, options) => node.request("x", "key", 1, options),
   (node, options) => node.requestTo("b", "x", 1, options),
   (node, options) => node.stream("x", "key", 1, options).next(),

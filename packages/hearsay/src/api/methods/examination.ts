@@ -56,11 +56,14 @@ export async function examine(
   const report = await examinePaths({ life, node, clock, options });
   await nextTurn(clock);
   const isLarge = membership.memberCount > MAX_TRIED;
+  const work = life.subsystems.need("work");
+  const failingJobs = await work.failingJobsOf(report.name);
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
       // A request to a Serf agent fails at once, so all of them would share one turn.
       if (isLarge) await nextTurn(clock);
-      await ask(name);
+      const [jobs] = await Promise.all([work.failingJobsOf(name), ask(name)]);
+      failingJobs.push(...jobs);
     }),
   );
   const { maps } = life.subsystems;
@@ -70,6 +73,7 @@ export async function examine(
     snapshots: maps?.snapshots?.troubles ?? [],
     brokenLinks: machine.brokenLinks(),
     halts,
+    ...(failingJobs.length > 0 && { failingJobs }),
     ...(degraded.length > 0 && { degraded }),
     seeds: seeds.failed.slice(0, MAX_TRIED),
     clockOffMs: maps?.clockOffMs ?? 0,

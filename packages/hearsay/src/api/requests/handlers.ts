@@ -73,6 +73,7 @@ export class Handlers {
   hasServedKeys = false;
   readonly #ports: HandlerPorts;
   readonly #byName = new Map<string, RequestHandler>();
+  readonly #builtIn = new LazyMap<string, RequestHandler>();
   readonly #running = new IdTable<RunningRequest>();
   /** The running requests as an ending node waits for them, and what ends each wait. */
   readonly #awaited = new LazyMap<number, { readonly work: Work; readonly end: () => void }>();
@@ -97,6 +98,11 @@ export class Handlers {
       this.#byName.delete(name);
       this.#ports.changed(name, false);
     };
+  }
+
+  /** Adds a handler that every node has, for `requestTo` only. It takes no name or capacity from the application. */
+  addBuiltIn(name: string, handler: RequestHandler): void {
+    this.#builtIn.set(name, handler);
   }
 
   get names(): string[] {
@@ -165,7 +171,7 @@ export class Handlers {
   async #run(event: RequestReceived, running: RunningRequest): Promise<void> {
     if (running.isCancelled) return;
     const { handling, handler: name, key } = event;
-    const handler = this.#byName.get(name);
+    const handler = this.#byName.get(name) ?? this.#builtIn.get(name);
     if (handler === undefined) {
       const message = `no handler for ${JSON.stringify(name)}: call node.handle there`;
       return this.#refuse(handling, "ERR_NO_HANDLER", message, false);

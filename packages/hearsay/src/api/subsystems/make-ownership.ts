@@ -14,6 +14,7 @@ import { Rings } from "../coordination/rings/rings.ts";
 import type { NodeRequests } from "../requests/node-requests.ts";
 import { Locks } from "../coordination/locks/locks.ts";
 import { Singles } from "../coordination/locks/singles.ts";
+import { WorkSurvey } from "../coordination/locks/work-survey.ts";
 import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 
@@ -28,6 +29,7 @@ export interface Ownership {
   readonly singles: Singles;
   readonly halts: Halts;
   readonly locks: Locks;
+  readonly work: WorkSurvey;
   readonly readiness: Readiness;
 }
 
@@ -70,6 +72,8 @@ export function makeOwnership(
   });
   const singles = new Singles(rings);
   const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
+  const locks = new Locks(rings);
+  const work = new WorkSurvey(rings, singles, locks);
   // Subsystems close in this order. Locks come first, so that their calls fail because of the shutdown, not of a closed ring.
-  return { locks: new Locks(rings), groups, rings, singles, halts, readiness };
+  return { locks, groups, rings, singles, halts, work, readiness };
 }

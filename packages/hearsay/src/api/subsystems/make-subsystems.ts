@@ -22,6 +22,7 @@ import { NodePresence } from "../presence/node-presence.ts";
 import { NodeRequests } from "../requests/node-requests.ts";
 import type { Locks } from "../coordination/locks/locks.ts";
 import type { Singles } from "../coordination/locks/singles.ts";
+import type { WorkSurvey } from "../coordination/locks/work-survey.ts";
 import { NodeSerf } from "../serf/node-serf.ts";
 import { isLargeCluster } from "../calls/pacing.ts";
 import type { Halts } from "../coordination/rings/halts.ts";
@@ -50,6 +51,7 @@ export interface MadeSubsystems {
   readonly singles: Singles;
   readonly locks: Locks;
   readonly halts: Halts;
+  readonly work: WorkSurvey;
 }
 
 /** Reports a message or a value that its encoding did not read. */

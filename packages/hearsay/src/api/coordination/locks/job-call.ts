@@ -6,19 +6,22 @@ import type { ClaimEnd } from "../../../protocols/locks/agreement/index.ts";
 import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
 import { noop } from "../../noop.ts";
 import type { Rings } from "../rings/rings.ts";
+import type { JobFailures } from "./job-failures.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";
 
 export class JobCall {
   readonly #name: string;
   readonly #stopWithinMs: number;
   readonly #rings: Rings;
+  readonly #failures: JobFailures;
   #end: (hasThrown: boolean) => void = noop;
 
   /** @param name such as `job report` */
-  constructor(name: string, stopWithinMs: number, rings: Rings) {
+  constructor(name: string, stopWithinMs: number, rings: Rings, failures: JobFailures) {
     this.#name = name;
     this.#stopWithinMs = stopWithinMs;
     this.#rings = rings;
+    this.#failures = failures;
   }
 
   /** Resolves with whether the function has thrown. */
@@ -43,12 +46,15 @@ export class JobCall {
   }
 
   async #call(fn: SingleFunction, run: SingleRun): Promise<void> {
+    this.#failures.started();
     try {
       await fn(run);
       this.#end(false);
     } catch (error) {
       this.#end(true);
-      if (!run.signal.aborted) this.#rings.host.threw(`the ${this.#name}`, error);
+      if (run.signal.aborted) return;
+      this.#failures.threw(error);
+      this.#rings.host.threw(`the ${this.#name}`, error);
     }
   }
 

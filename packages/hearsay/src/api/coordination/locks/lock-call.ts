@@ -3,6 +3,8 @@
  * @module
  */
 import { HearsayError, later } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { Group } from "../agreement/group.ts";
 import type { Work } from "../../calls/work.ts";
 import { noop } from "../../noop.ts";
 import type { Rings } from "../rings/rings.ts";
@@ -26,7 +28,10 @@ export class LockCall {
   reason: Error | undefined;
   /** Rejects the current wait: first the wait for the lock, then the wait for the function. */
   reject: (error: unknown) => void = noop;
-  readonly #name: string;
+  /** When the call began to wait, or to hold the lock. */
+  since: Instant;
+  readonly name: string;
+  readonly group: Group;
   readonly #rings: Rings;
   #phase: "waiting" | "holding" | "ended" = "waiting";
   /** Created on demand, because an `AbortSignal` costs as much as the rest of the call. */
@@ -35,16 +40,22 @@ export class LockCall {
   #work: Work | undefined;
   #endWork: () => void = noop;
 
-  constructor(name: string, rings: Rings) {
-    this.#name = name;
+  constructor(name: string, group: Group, rings: Rings) {
+    this.name = name;
+    this.group = group;
     this.#rings = rings;
+    this.since = rings.clock.now();
+  }
+
+  get isHolding(): boolean {
+    return this.#phase === "holding";
   }
 
   /** What a closing node waits for; `undefined` if the function was not called. */
   get work(): Work | undefined {
     if (this.#phase !== "holding") return undefined;
     return (this.#work ??= {
-      name: `lock ${JSON.stringify(this.#name)}`,
+      name: `lock ${JSON.stringify(this.name)}`,
       ended: new Promise((end) => (this.#endWork = end)),
       giveUp: () => this.#abandon(),
     });
@@ -64,6 +75,7 @@ export class LockCall {
     Object.defineProperty(run, SIGNAL_OF, { configurable: true, value: () => this.#signal });
     Object.defineProperty(run, "signal", SIGNAL);
     this.#phase = "holding";
+    this.since = this.#rings.clock.now();
     return new Promise((resolve, reject) => {
       this.reject = reject;
       // `resolve` with a promise would disable `reject`.
@@ -86,7 +98,7 @@ export class LockCall {
   #limitFunction(): void {
     const { clock, host } = this.#rings;
     this.#cancelOverdue = clock.wake(later(clock.now(), STOP_WITHIN_MS), () => {
-      host.trouble(overdueError(`lock ${this.#name}`, STOP_WITHIN_MS));
+      host.trouble(overdueError(`lock ${this.name}`, STOP_WITHIN_MS));
       this.#abandon();
     });
   }
@@ -95,7 +107,7 @@ export class LockCall {
   #abandon(): void {
     const cause = this.reason;
     if (cause instanceof HearsayError && cause.code === "ERR_LEASE_LOST") return this.reject(cause);
-    const message = `lock ${this.#name} was released before its function returned (${cause?.message}). Return when the signal aborts`;
+    const message = `lock ${this.name} was released before its function returned (${cause?.message}). Return when the signal aborts`;
     this.reject(new HearsayError("ERR_LEASE_LOST", message, { cause }));
   }
 }

@@ -31,6 +31,7 @@ import type { Rings } from "../rings/rings.ts";
 import { checkShortText } from "../../options/request-options.ts";
 import { reasonOf } from "./job-call.ts";
 import { LockCall } from "./lock-call.ts";
+import type { MemberLock } from "./member-work.ts";
 import type { SingleRun } from "./single-options.ts";
 
 /**
@@ -98,11 +99,11 @@ export class Locks implements Subsystem {
     const isTry = options.timeoutMs === 0;
     // A try waits only until the ring can tell whether the lock is free.
     const { timeoutMs = Infinity } = isTry ? { timeoutMs: this.#rings.haltMs } : options;
-    const call = new LockCall(name, this.#rings);
+    const call = new LockCall(name, group, this.#rings);
     const onTimeout = (): never => {
       throw timeoutError(group, name, timeoutMs);
     };
-    const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
+    const deadline = { clock, at: later(call.since, timeoutMs), onTimeout };
     let handle: ClaimHandle | undefined;
     this.#calls.add(call);
     try {
@@ -162,6 +163,34 @@ export class Locks implements Subsystem {
   /** Whether this node holds any lock. */
   get isHeld(): boolean {
     return [...this.#calls].some(({ work }) => work !== undefined);
+  }
+
+  /** One row for each lock that this node holds or waits for. */
+  work(): MemberLock[] {
+    const { clock, self } = this.#rings;
+    const now = clock.now();
+    const locks = new Map<string, MemberLock>();
+    for (const { name, group, since, isHolding } of this.#calls) {
+      const key = JSON.stringify([name, group.name]);
+      const lock = locks.get(key) ?? {
+        name,
+        ring: group.name,
+        holder: group.holderOf(`lock:${name}`),
+        heldMs: undefined,
+        waitingCalls: 0,
+        waitingMs: 0,
+      };
+      locks.set(key, lock);
+      const ms = Math.round(now - since);
+      if (isHolding) {
+        lock.holder = self;
+        lock.heldMs = ms;
+      } else {
+        lock.waitingCalls++;
+        lock.waitingMs = Math.max(lock.waitingMs, ms);
+      }
+    }
+    return [...locks.values()];
   }
 
   start(): void {}

@@ -26,6 +26,8 @@ import type { RingHalt } from "../rings/ring-view.ts";
 import type { Rings } from "../rings/rings.ts";
 import { noop } from "../../noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
+import { JobFailures } from "./job-failures.ts";
+import type { JobFailure } from "./job-failures.ts";
 import type { ResolvedSingleOptions, SingleFunction } from "./single-options.ts";
 
 /** The status of a job that this node takes part in. */
@@ -36,6 +38,8 @@ export interface JobView {
   readonly runner: string | undefined;
   /** Why the job has no runner, for how long, and what an operator can do about it. */
   readonly halt: RingHalt | undefined;
+  /** The last error of the job on this node, and whether the job keeps failing. */
+  readonly failure?: JobFailure | undefined;
 }
 
 export interface SingleJobPorts {
@@ -82,10 +86,13 @@ export class SingleJob {
   readonly #options: ResolvedSingleOptions;
   readonly #ports: SingleJobPorts;
   readonly #idle: HaltWatch;
+  readonly #failures: JobFailures;
   readonly #ended: Promise<void>;
   /** Resolves when the group has changed, or the job is stopped. */
   readonly #changed = new Waiters();
   #attempt: Attempt | undefined;
+  /** When this node got the job. Retries do not change it. */
+  #heldSince: number | undefined;
   #isOver = false;
   #call: JobCall | undefined;
 
@@ -100,6 +107,7 @@ export class SingleJob {
     this.#options = options;
     this.#ports = ports;
     this.#idle = new HaltWatch(ports.rings.clock, IDLE_MS, () => this.#reportIdle());
+    this.#failures = new JobFailures(ports.rings.clock);
     this.#ended = ports.rings.host.calls.detached(() => this.#run());
   }
 
@@ -136,11 +144,28 @@ export class SingleJob {
   /** @internal @deprecated Internal. */
   get view(): JobView {
     const { name, runner } = this;
+    const failure = this.#failures.last;
     return {
       name,
       runner,
       halt: runner === undefined ? { forMs: this.#idle.forMs, ...this.#whyIdle } : undefined,
+      ...(failure && { failure }),
     };
+  }
+
+  /** @internal For `node.work`. @deprecated Internal. */
+  get report(): JobView & { readonly ring: string; readonly heldMs: number | undefined } {
+    const { group, rings } = this.#ports;
+    const view = { ...this.view, ring: group.name };
+    if (this.#heldSince === undefined) return { ...view, heldMs: undefined };
+    // The job also stays here while a retry waits for its new token.
+    const heldMs = Math.round(rings.clock.now() - this.#heldSince);
+    return { ...view, runner: rings.self, halt: undefined, heldMs };
+  }
+
+  /** @internal @deprecated Internal. */
+  get isFailing(): boolean {
+    return this.#failures.last?.isFailing === true;
   }
 
   /** @internal Whether it is reported to have no runner. @deprecated Internal. */
@@ -227,12 +252,21 @@ export class SingleJob {
       (this.#attempt as Attempt).isRunning = true;
       this.#idle.set(false);
       const startedAt = clock.now();
-      this.#call = new JobCall(`job ${this.name}`, this.#options.stopWithinMs, rings);
+      this.#heldSince ??= startedAt;
+      this.#call = new JobCall(
+        `job ${this.name}`,
+        this.#options.stopWithinMs,
+        rings,
+        this.#failures,
+      );
       const hasThrown = await this.#call.run(this.#function, { signal, token });
+      if (!hasThrown) this.#failures.endSeries();
       if (clock.now() - startedAt >= RETRY_CAP_MS) retryMs = FIRST_RETRY_MS;
       const at = later(clock.now(), hasThrown ? retryMs : Infinity);
       await waitFor(noop, { signal, deadline: { clock, at, onTimeout: noop } }).catch(noop);
     }
+    this.#heldSince = undefined;
+    this.#failures.endSeries();
     const attempt = this.#attempt;
     this.#attempt = undefined;
     attempt?.handle.release();

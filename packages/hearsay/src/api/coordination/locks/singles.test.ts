@@ -31,7 +31,7 @@ test("a job that has returned keeps its grant, and does not run again", async ()
   expect([sent(), job.view, singles.stats, node.troubles]).toEqual([
     "claim",
     { name: "j", runner: "a" },
-    { open: 1, running: 1, halted: 0 },
+    { open: 1, running: 1, halted: 0, failing: 0 },
     [],
   ]);
 });

@@ -8,6 +8,7 @@ import type { Work } from "../../calls/work.ts";
 import type { OwnHalt } from "../rings/ring-context.ts";
 import { checkRingName } from "../../options/ring-options.ts";
 import type { Rings } from "../rings/rings.ts";
+import type { MemberJob } from "./member-work.ts";
 import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
 import { SINGLE_OPTIONS } from "./single-options.ts";
@@ -21,6 +22,8 @@ export interface JobStats {
   readonly running: number;
   /** The number of jobs that have had no runner for 30 s, as far as this node knows. */
   readonly halted: number;
+  /** The number of jobs that keep failing on this node. `node.jobs()` has their errors. */
+  readonly failing: number;
 }
 
 /**
@@ -78,10 +81,16 @@ export class Singles implements Subsystem {
     return Array.from(this.#jobs.values(), ({ view }) => view);
   }
 
+  work(): MemberJob[] {
+    return Array.from(this.#jobs.values(), ({ report }) => report);
+  }
+
   get stats(): JobStats {
     const jobs = [...this.#jobs.values()];
     const running = jobs.filter(({ isHere }) => isHere).length;
-    return { open: jobs.length, running, halted: jobs.filter(({ isHalted }) => isHalted).length };
+    const halted = jobs.filter(({ isHalted }) => isHalted).length;
+    const failing = jobs.filter(({ isFailing }) => isFailing).length;
+    return { open: jobs.length, running, halted, failing };
   }
 
   halts(): OwnHalt[] {

@@ -86,7 +86,9 @@ export function diagnose(
     ...reports.flatMap(wrongClock),
     ...reports.flatMap(degradedMembers),
   );
-  return [...haltFindings(reports), ...distinct(found)].toSorted((a, b) => rank(a) - rank(b));
+  return [...haltFindings(reports), ...jobFindings(reports), ...distinct(found)].toSorted(
+    (a, b) => rank(a) - rank(b),
+  );
 }
 
 /** Both ends of a path see the same. So a finding is left out if another of its code is about all its members. */
@@ -223,6 +225,19 @@ function degradedMembers({ degraded = [] }: NodeReport): Finding[] {
       cure: `${cure} The member recovers automatically, a few minutes after the cause has gone.`,
     };
   });
+}
+
+/** One finding for each failing job, however many nodes report it. */
+function jobFindings(reports: readonly NodeReport[]): Finding[] {
+  const jobs = reports.flatMap(({ failingJobs = [] }) => failingJobs);
+  return groupBy(jobs, ({ name, member }) => JSON.stringify([name, member])).map(
+    ([{ name, member, count, message }]) => ({
+      code: "job-failing",
+      about: [member],
+      sentence: `The job ${name} has failed ${count} times in a row on ${member}, most recently with ${JSON.stringify(message)}.`,
+      cure: "Fix the cause of the error; the member retries at least once a minute. If only that member is affected, restart it, so that the job moves.",
+    }),
+  );
 }
 
 function wrongClock({ name, clockOffMs = 0 }: NodeReport): Finding[] {

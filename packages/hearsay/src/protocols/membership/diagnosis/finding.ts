@@ -32,6 +32,7 @@ export const FINDING_CODES = [
   "cluster-differs",
   "member-degraded",
   "path-stalled",
+  "job-failing",
 ] as const;
 
 /** The stable code of a finding. docs/doctor.md explains each code. */

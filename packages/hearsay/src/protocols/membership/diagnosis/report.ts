@@ -35,6 +35,8 @@ export interface NodeReport {
   readonly brokenLinks?: readonly { readonly member: string; readonly relay: string }[];
   /** The node's own halts, and the halts of the members that it asked. Absent before 0.3. */
   readonly halts?: readonly ReportedHalt[];
+  /** The jobs that keep failing on the node, or on the members that it asked. Absent if there are none. */
+  readonly failingJobs?: readonly ReportedJob[] | undefined;
   /** Seeds that the node could not join, with the reasons. Absent before 0.3. */
   readonly seeds?: readonly ReportedSeed[];
   /** How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It is 0 while the difference is harmless. */
@@ -72,6 +74,16 @@ export interface ReportedHalt {
   readonly missing: readonly string[];
   /** How long the halt has lasted. */
   readonly forMs: number;
+}
+
+/** A job that keeps failing on a member. */
+export interface ReportedJob {
+  readonly member: string;
+  readonly name: string;
+  /** The number of consecutive failures. */
+  readonly count: number;
+  /** The message of the last error. */
+  readonly message: string;
 }
 
 export interface ReportedSnapshot {
