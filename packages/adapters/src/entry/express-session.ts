@@ -28,7 +28,7 @@ export type { SessionOptions } from "../sessions/sessions.ts";
 /** An express-session store with all optional methods. `all` returns an array, because session ids are not stored. */
 export interface ExpressSessionStore
   extends Omit<session.Store, Optional>, Required<Pick<session.Store, Optional>> {
-  /** Resolves when this instance has a copy of all sessions and can serve requests. */
+  /** Resolves when this instance can serve requests and, without a database, has a copy of all sessions. */
   ready(options?: ReadyOptions): Promise<void>;
   /**
    * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created
@@ -76,8 +76,7 @@ class Store extends session.Store {
   }
 
   override length(callback: Callback<number>): void {
-    const count = this.#sessions.all().then(({ length }) => length);
-    callBack(count, callback);
+    callBack(this.#sessions.length(), callback);
   }
 
   override clear(callback?: Callback): void {

@@ -39,7 +39,7 @@ export interface FastifySessionStore {
   ): void;
   /** Calls back when no instance accepts the session any more. */
   destroy(id: string, callback: (error?: unknown) => void): void;
-  /** Resolves when this instance has a copy of all sessions and can serve requests. */
+  /** Resolves when this instance can serve requests and, without a database, has a copy of all sessions. */
   ready(options?: ReadyOptions): Promise<void>;
   /**
    * Transfers the sessions to the other instances and closes the store. Also closes the node if the adapter created

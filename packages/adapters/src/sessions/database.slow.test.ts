@@ -6,6 +6,7 @@ import { seeds } from "../../../../scripts/gate.mjs";
 import { virtualProgram } from "../test/cluster.ts";
 import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 import type { SessionOptions } from "./sessions.ts";
+import { keyOf } from "./stored-session.ts";
 
 class Site {
   readonly cluster: VirtualCluster;
@@ -97,6 +98,111 @@ test("an explicit policy keeps the sessions in memory", async () => {
   });
 });
 
+const MAP = "hearsay.sessions sessions";
+
+const logIn = (store: Sessions, count: number, data = "") =>
+  Promise.all(Array.from({ length: count }, (_, i) => store.set(`user ${i}`, { i, data })));
+
+test("no instance keeps or loads the sessions, and the limits of maps do not apply", async () => {
+  const site = new Site(1);
+  const { cluster, database } = site;
+  const options = { database, maps: { maxBytes: 100_000, holdAll: true } };
+  const keysAt = (name: string) => cluster.node(name).map(MAP).size;
+  await cluster.run(async () => {
+    const a = await site.start("a", options);
+    await cluster.launch({ name: "agent", ...options }, () => {});
+    await logIn(a, 600, "x".repeat(200));
+    await a.set("late", {});
+    await cluster.node("a").map("other", { durable: true }).set("key", 1);
+    await cluster.sleep("12s");
+    const loads = database.calls["rows.load"];
+    const b = await site.start("b", { database });
+    expect(database.calls["rows.load"]).toBe(loads);
+    expect(["a", "b", "agent"].map(keysAt)).toEqual([0, 0, 0]);
+    await b.destroy("late");
+    expect([await b.length(), (await b.all()).length, keysAt("b")]).toEqual([600, 600, 1]);
+    await b.clear();
+    expect([await a.length(), await a.get("user 599")]).toEqual([0, null]);
+  });
+});
+
+test("an instance keeps at most 4 MiB of the sessions that it has just used", async () => {
+  const site = new Site(1);
+  const { cluster, database } = site;
+  await cluster.run(async () => {
+    await logIn(await site.start("a", { database }), 80, "x".repeat(60_000));
+    await cluster.sleep("1s");
+    expect(cluster.node("a").map(MAP).view().bytes).toBeLessThanOrEqual(4 << 20);
+  });
+});
+
+test("a request costs one read, and one write if it changes its session", async () => {
+  const site = new Site(1);
+  const { cluster, database } = site;
+  const costOf = async (request: () => Promise<unknown>): Promise<number[]> => {
+    const before = { ...database.calls };
+    await request();
+    await cluster.sleep("12s");
+    return (["rows.read", "rows.write"] as const).map(
+      (call) => database.calls[call] - before[call],
+    );
+  };
+  await cluster.run(async () => {
+    const [a, b] = [await site.start("a", { database }), await site.start("b", { database })];
+    await cluster.sleep("1s");
+    expect(await costOf(() => a.set("ann", { cart: 1 }))).toEqual([0, 1]);
+    expect(await costOf(async () => b.touch("ann", (await b.get("ann"))!))).toEqual([1, 0]);
+    expect(await costOf(() => b.get("ann").then(() => b.set("ann", { cart: 2 })))).toEqual([1, 1]);
+    expect(await costOf(() => a.touch("ann", {}))).toEqual([1, 0]);
+  });
+});
+
+test("the row of an expired session is removed from the database", async () => {
+  const site = new Site(1);
+  const { cluster, database } = site;
+  await cluster.run(async () => {
+    const a = await site.start(
+      "a",
+      { database, maps: { forgetAfterMs: 60_000 } },
+      { ttlMs: 20_000 },
+    );
+    await a.set("ann", {});
+    await cluster.sleep("21s");
+    expect(await a.length()).toBe(0);
+    expect(database.row(MAP, keyOf("ann"))).toBeDefined();
+    await cluster.sleep("75s");
+    expect(database.row(MAP, keyOf("ann"))).toBeUndefined();
+  });
+});
+
+test.each([0, 90_000])(
+  "a rollback to memory waits for all sessions, with a database outage of %i ms",
+  async (outageMs) => {
+    const site = new Site(1);
+    const { cluster, database } = site;
+    await cluster.run(async () => {
+      const a = await site.start("a", { discovery: "auto", database });
+      await logIn(a, 100);
+      await a.destroy("user 0");
+      await cluster.sleep("12s");
+      database.isDown = true;
+      cluster.setTimeout(() => (database.isDown = false), outageMs);
+      database.delayMs = 200;
+      const starting = site.start("plain", { discovery: "auto" });
+      const isStarted = starting.then(() => true);
+      do expect(await a.get("user 99").catch(() => "unavailable")).not.toBeNull();
+      while (!(await Promise.race([isStarted, cluster.sleep(100)])));
+      const plain = await starting;
+      expect(await plain.length()).toBe(99);
+      await cluster.node("a").close();
+      expect([await plain.get("user 0"), await plain.get("user 1")]).toEqual([
+        null,
+        { i: 1, data: "" },
+      ]);
+    });
+  },
+);
+
 const ROLLOUTS = seeds(1, 5).flatMap((seed) => [1, 2, 3].map((size) => ({ seed, size })));
 
 test.each(ROLLOUTS)(
@@ -137,6 +243,8 @@ test.each(ROLLOUTS)(
         site.serving.delete(`old-${i}`);
         await serveDuring(cluster.node(`old-${i}`).close());
       }
+      await cluster.sleep("12s");
+      expect(cluster.node("new-0").map(MAP).size).toBe(0);
       await site.killAll();
       await site.start("last", { database });
       for (const id of users.keys()) await check(id);

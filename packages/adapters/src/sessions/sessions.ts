@@ -86,6 +86,7 @@ export class Sessions {
   readonly #timeoutMs: number;
 
   constructor(program: ProgramNode, { name, policy, ttlMs, timeoutMs }: Settings) {
+    // The library recognizes this prefix, and does not load such a map from the database.
     const store = `hearsay.sessions ${name}`;
     this.#program = program;
     const durable = policy === undefined && program.node.hasDatabase;
@@ -102,7 +103,7 @@ export class Sessions {
     this.close = endWithNode(program, store, () => this.#map.close());
   }
 
-  /** Resolves when this instance has a copy of all sessions, and gets answers. */
+  /** Resolves when this instance gets answers and, without a database, has a copy of all sessions. */
   async ready(options?: ReadyOptions): Promise<void> {
     await this.#map.ready(options);
     await abortable(() => this.#latest("", HOUR_MS), { signal: options?.signal });
@@ -166,17 +167,28 @@ export class Sessions {
     await this.#end(keyOf(id));
   }
 
-  /** From the copy of this instance, which can lack the last milliseconds. */
   async all(): Promise<SessionJson[]> {
-    await this.#catchUp();
-    return [...this.#map.values()].flatMap((stored) => this.#forFramework(stored) ?? []);
+    const pages: SessionJson[][] = [];
+    for await (const page of this.#pages())
+      pages.push(page.flatMap(([, stored]) => this.#forFramework(stored) ?? []));
+    return pages.flat();
+  }
+
+  async length(): Promise<number> {
+    let count = 0;
+    for await (const page of this.#pages()) {
+      const nowMs = this.#nowMs;
+      count += page.filter(([, stored]) => sessionOf(stored, nowMs) !== null).length;
+    }
+    return count;
   }
 
   async clear(): Promise<void> {
-    await this.#catchUp();
-    const keys = [...this.#map].flatMap(([key, { session }]) => (session ? key : []));
-    while (keys.length > 0) {
-      await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => this.#end(key)));
+    for await (const page of this.#pages()) {
+      const keys = page.flatMap(([key, { session }]) => (session ? key : []));
+      while (keys.length > 0) {
+        await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => this.#end(key)));
+      }
     }
   }
 
@@ -228,6 +240,7 @@ export class Sessions {
     const until = isExpired ? this.#nowMs + LOGOUT_MS : next.until;
     await this.#update(key, until, (stored) => {
       if (stored?.session === undefined || !matches(stored)) return undefined;
+      if (!isChanged && endsAlike(stored, next, this.#nowMs)) return undefined;
       if (
         onlyExtends &&
         (until <= stored.until || isCookieChanged(loaded, stored.session.cookie))
@@ -245,9 +258,16 @@ export class Sessions {
     return this.#update(key, until, (stored) => stored && { until });
   }
 
-  async #catchUp(): Promise<void> {
+  /** Without a database, the only page is this instance's copy, which can lack the last milliseconds. */
+  async *#pages(): AsyncIterable<readonly (readonly [key: string, stored: StoredSession])[]> {
     await this.#latest("");
     await this.#map.ready();
+    let after: string | undefined;
+    do {
+      const { entries, next } = await this.#map.scan(after);
+      yield entries;
+      after = next;
+    } while (after !== undefined);
   }
 
   async #latest(key: string, timeoutMs = this.#timeoutMs): Promise<StoredSession | undefined> {

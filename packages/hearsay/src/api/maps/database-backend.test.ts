@@ -17,7 +17,11 @@ function setUp(config = {}) {
     deletedBytes: 30,
     ...methodSpies("row", "hasValue", "growth"),
   };
-  const machine = { bytes: 200, databaseMs: () => 50, ...methodSpies("isReady", "table") };
+  const machine = {
+    bytes: 200,
+    databaseMs: () => 50,
+    ...methodSpies("isReady", "isPartial", "table"),
+  };
   machine.table.mockReturnValue(table);
   machine.isReady.mockReturnValue(true);
   table.row.mockReturnValue({ stamp: 1, value: ONE });

@@ -10,7 +10,12 @@ import {
   within,
 } from "../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
-import type { DurableResult, DurableTable, Version } from "../../protocols/maps/durable/index.ts";
+import type {
+  DurableResult,
+  DurableTable,
+  ScannedPage,
+  Version,
+} from "../../protocols/maps/durable/index.ts";
 import type { NodeMapHost } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
 import { deadlineAfter } from "./closing-maps.ts";
@@ -96,6 +101,13 @@ export class DatabaseBackend implements MapBackend {
 
   updates(): KeyUpdates {
     return this.#updates;
+  }
+
+  async scan(after: string | undefined): Promise<ScannedPage> {
+    const map = this.#map;
+    this.#commands.machineWith(map);
+    const { page } = await this.#commands.ask(map, (id) => ({ type: "scan", id, map, after }));
+    return page as ScannedPage;
   }
 
   isLinearizable(): boolean {

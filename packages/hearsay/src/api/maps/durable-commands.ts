@@ -52,6 +52,18 @@ export class DurableCommands {
     return this.#node.running?.durable;
   }
 
+  /** @throws HearsayError `ERR_STATE` unless the map is open in a running node */
+  machineWith(map: string): DurableProtocol {
+    const machine = this.#node.need().durable as DurableProtocol;
+    if (machine.table(map) === undefined) {
+      throw new HearsayError(
+        "ERR_STATE",
+        `${JSON.stringify(map)} is closed, or its node has not started`,
+      );
+    }
+    return machine;
+  }
+
   send(command: DurableCommand): void {
     this.#node.running?.driver.command(DURABLE, command);
   }
@@ -64,13 +76,7 @@ export class DurableCommands {
     timeoutMs: number,
   ): Promise<DurableResult> {
     const { host, soon } = this.#ports;
-    const machine = this.#node.need().durable as DurableProtocol;
-    if (machine.table(map) === undefined) {
-      throw new HearsayError(
-        "ERR_STATE",
-        `${JSON.stringify(map)} is closed, or its node has not started`,
-      );
-    }
+    const machine = this.machineWith(map);
     this.#limits.check(machine, map, key, operation);
     if (this.#waiting.size >= MAX_DURABLE_OPERATIONS) {
       const message = `${MAX_DURABLE_OPERATIONS} operations are already waiting for the database: await some of them`;

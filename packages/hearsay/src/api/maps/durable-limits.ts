@@ -22,7 +22,7 @@ export class DurableLimits {
   /** @throws HearsayError `ERR_QUEUE_FULL` */
   check(machine: DurableProtocol, map: string, key: string, operation: Operation): void {
     const { maxEntries } = this.#limits;
-    if (operation.type === "read") return;
+    if (operation.type === "read" || machine.isPartial(map)) return;
     const value = operation.type === "add" ? LARGEST_SUM : operation.value;
     const table = machine.table(map);
     if (value === undefined || table === undefined) return;

@@ -9,7 +9,7 @@
  * @module
  */
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
-import type { DurableTable } from "../../protocols/maps/durable/index.ts";
+import type { DurableTable, ScannedPage } from "../../protocols/maps/durable/index.ts";
 import type { MapEvent, MapStore } from "../../protocols/maps/replication/index.ts";
 import type { ResolvedRingOptions } from "../options/ring-options.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
@@ -60,6 +60,8 @@ export interface MapBackend {
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
+  /** Absent if no database has the map. */
+  scan?(after: string | undefined): Promise<ScannedPage>;
   /** @throws HearsayError as `updates` does */
   isLinearizable(): boolean;
   /** The replicated store of this name has ended its search, or cannot be opened. */

@@ -10,6 +10,7 @@
  */
 import { abortable, checkInteger, HearsayError, optionError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
+import type { ScannedPage } from "../../protocols/maps/durable/index.ts";
 import type { MapRowChange } from "../../protocols/maps/replication/index.ts";
 import { parseJson, isSameEncoding, schemaOf } from "../definitions/schema-encoding.ts";
 import type { SchemaEncoding } from "../definitions/schema-encoding.ts";
@@ -383,6 +384,19 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
    */
   *conflicts(): IterableIterator<[key: string, values: V[]]> {
     for (const key of this.store?.conflicts() ?? []) yield [key, this.all(key)];
+  }
+
+  /** @internal For session stores: one page of entries from the database, or all local entries if the map is not durable. @deprecated Internal. */
+  scan(after: string | undefined): Promise<ScannedPage<V>> {
+    return this.ports.calls.run(async () => {
+      this.checkOpen();
+      const page = await this.ports.scan?.(after);
+      if (page === undefined) return { entries: [...this], next: undefined };
+      const entries = page.entries.flatMap(([key, bytes]) =>
+        this.#readable(key, [this.#decode(bytes)]).map((value) => [key, value] as const),
+      );
+      return { entries, next: page.next };
+    });
   }
 
   /** @internal For the dashboard: the stored JSON of a key if the schema is asynchronous, and otherwise `undefined`. @deprecated Internal. */

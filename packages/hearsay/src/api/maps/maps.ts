@@ -504,6 +504,7 @@ export class Maps implements Subsystem {
       write: (asked, options) => open().backend.write(asked, options),
       updates: () => open().backend.updates(),
       isLinearizable: () => open().backend.isLinearizable(),
+      scan: (after) => open().backend.scan?.(after),
       table: () => open().backend.table,
       isMigrating: () => open().backend.isMigrating,
       store: () => open().backend.store,

@@ -11,6 +11,7 @@ import type {
   DurableCommand,
   DurableEvent,
   DurableTable,
+  ScannedPage,
 } from "../../protocols/maps/durable/index.ts";
 import type { MapEvent } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
@@ -24,6 +25,9 @@ import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { OldRings } from "./old-rings.ts";
 import type { KeyUpdates } from "./own-updates.ts";
 import type { CheckedWriteOptions } from "./write-options.ts";
+
+/** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
+const SESSIONS_PREFIX = "hearsay.sessions ";
 
 export interface MigrationPorts extends Pick<GossipBackendPorts, "host" | "closing"> {
   readonly commands: DurableCommands;
@@ -98,7 +102,7 @@ export class MigrationBackend implements MapBackend {
   start(): void {
     const [ports, map] = [this.#ports, this.#map];
     const { snapshots } = ports.host;
-    this.#send({ type: "open", map });
+    this.#send({ type: "open", map, isPartial: map.startsWith(SESSIONS_PREFIX) });
     const found = Promise.all([snapshots?.maps(), ports.oldRings?.find(map, this.#policy)]);
     const stored = found.then(([saved, foundedMs]) => {
       // A snapshot store that cannot be listed may have the map.
@@ -134,6 +138,10 @@ export class MigrationBackend implements MapBackend {
 
   updates(): KeyUpdates {
     return this.#forwarding ?? this.database.updates();
+  }
+
+  scan(after: string | undefined): Promise<ScannedPage> {
+    return this.database.scan(after);
   }
 
   isLinearizable(): boolean {

@@ -15,7 +15,7 @@ import type {
   MapRowChange,
   MapStore,
 } from "../../protocols/maps/replication/index.ts";
-import type { DurableTable } from "../../protocols/maps/durable/index.ts";
+import type { DurableTable, ScannedPage } from "../../protocols/maps/durable/index.ts";
 import type { After } from "../definitions/validation-queue.ts";
 import { Emitter } from "../events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../events/emitter.ts";
@@ -97,6 +97,8 @@ export interface SharedPorts {
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
+  /** @internal `undefined` if no database has the map. */
+  scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
   table(): DurableTable | undefined;
   /** `undefined` unless it is a durable map. */

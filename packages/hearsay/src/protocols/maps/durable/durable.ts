@@ -24,6 +24,7 @@ import { continueLoad, onPage } from "./loading.ts";
 import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from "./migration.ts";
 import { onPeerFailed } from "./migration.ts";
 import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
+import { dropUnusedRows, onScanned, scanRows } from "./partial.ts";
 import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import type { PollAnswer } from "./polling.ts";
@@ -74,10 +75,12 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.statements > 0;
   }
 
-  /** The estimated memory of all rows that have a value. */
+  /** The estimated memory of all rows that have a value, apart from those of partial maps. */
   get bytes(): number {
     let bytes = 0;
-    for (const { table } of this.state.maps.values()) bytes += table.bytes - table.deletedBytes;
+    for (const { table, isPartial } of this.state.maps.values()) {
+      if (!isPartial) bytes += table.bytes - table.deletedBytes;
+    }
     return bytes;
   }
 
@@ -88,6 +91,10 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   /** The database's clock, by which values expire. */
   databaseMs(now: Instant): number {
     return databaseMs({ state: this.state, now });
+  }
+
+  isPartial(map: string): boolean {
+    return this.state.maps.get(map)?.isPartial === true;
   }
 
   isReady(map: string): boolean {
@@ -193,7 +200,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
 function onCommand(step: Step, command: DurableCommand): void {
   const { state, now } = step;
   if (command.type === "flush") return flush(step);
-  if (command.type === "open") return open(step, command.map);
+  if (command.type === "open") return open(step, command.map, command.isPartial === true);
   if (command.type === "answered") return onAnswer(step, command.call, command.answer);
   if (command.type === "failed") {
     return onFailure(step, command.call, command.message, command.mayHaveRun);
@@ -214,6 +221,8 @@ function onCommand(step: Step, command: DurableCommand): void {
     case "abandonUpdate":
       endReservation(step, map, command.key);
       return flush(step);
+    case "scan":
+      return scanRows(step, command.id, map.name, command.after);
     case "confirm":
       return confirm(step, command.id, map);
     case "close":
@@ -260,10 +269,10 @@ function onCommand(step: Step, command: DurableCommand): void {
   workAt(step, now);
 }
 
-function open(step: Step, name: string): void {
+function open(step: Step, name: string, isPartial: boolean): void {
   const { state, now } = step;
   if (state.maps.has(name)) return;
-  const map = newMap(name, ++state.count);
+  const map = newMap(name, ++state.count, isPartial);
   state.maps.set(name, map);
   declare(step, name, true);
   if (state.maps.size > 1) return continueLoad(step, map);
@@ -310,6 +319,7 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   if (purpose.type === "poll") onChanges(step, call, purpose.cursor, answer as PollAnswer);
   else if (purpose.type === "fetch") onFetched(step, call, purpose.heads, rows);
   else if (purpose.type === "verify") onVerified(step, call, purpose.heads, rows);
+  else if (purpose.type === "scan") onScanned(step, purpose.id, rows);
   else if ("queues" in purpose) {
     if (purpose.type === "read") onRead(step, call, purpose.queues, rows);
     else onWritten(step, call, purpose.queues, answer as RowAnswer<WriteOutcome>);
@@ -346,6 +356,9 @@ function onFailure(step: Step, id: number, message: string, mayHaveRun: boolean)
   else if (purpose.type === "fetch") onFetched(step, call, purpose.heads, undefined);
   else if ("queues" in purpose) {
     onStatementFailed(step, purpose.queues, mayHaveRun && purpose.type === "write");
+  } else if (purpose.type === "scan") {
+    const failure = { code: "ERR_DATABASE", message, mayHaveRun: false } as const;
+    notify(step, { type: "durableSettled", id: purpose.id, failure });
   } else if (purpose.type !== "verify") {
     const map = step.state.maps.get(purpose.map);
     if (map?.opening !== purpose.opening) return;
@@ -424,6 +437,7 @@ function forgetDeletions(step: Step): void {
 function work(step: Step, map: DurableMap): void {
   const { now } = step;
   const nowMs = databaseMs(step);
+  dropUnusedRows(step, map);
   reportRemoved(step, map, map.table.expire(nowMs, MAX_STATEMENT_ROWS));
   workAt(step, now + Math.max(1, Math.ceil(map.table.nextExpiryMs - nowMs)));
   for (const [key, until] of map.reserved) {

@@ -48,7 +48,14 @@ export type RowStoreCall =
   | { readonly method: "cleanUp"; readonly keepMs: number };
 
 export type DurableCommand =
-  | { readonly type: "open"; readonly map: string }
+  | { readonly type: "open"; readonly map: string; readonly isPartial?: boolean }
+  /** `durableSettled` follows with the page of rows after this key. */
+  | {
+      readonly type: "scan";
+      readonly id: number;
+      readonly map: string;
+      readonly after: string | undefined;
+    }
   /** `durableSettled` follows when the map's writes have ended, or after `timeoutMs`. */
   | {
       readonly type: "drain";
@@ -101,9 +108,17 @@ export type DurableCommand =
   | { readonly type: "plainReady"; readonly map: string; readonly isNodeEnding: boolean }
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
 
+/** Some keys of a map with their values, in the database's order. */
+export interface ScannedPage<V = Uint8Array> {
+  readonly entries: readonly (readonly [key: string, value: V])[];
+  /** The key after which the next page starts; `undefined` on the last page. */
+  readonly next: string | undefined;
+}
+
 /** What an operation resolves with. A `swap` that has lost has the current `version`. */
 export interface DurableResult {
   readonly version?: Version;
+  readonly page?: ScannedPage;
   readonly sum?: number;
   readonly isDrained?: boolean;
   readonly copies?: number;

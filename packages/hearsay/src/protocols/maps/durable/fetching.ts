@@ -7,6 +7,7 @@ import { NEVER } from "../../../core/kernel/index.ts";
 import type { ChangedKey, DatabaseRow, RowAnswer } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer, notePolled } from "./gossip.ts";
+import { tracksKey } from "./partial.ts";
 import { idOf } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
 import { MAX_STATEMENT_ROWS } from "./wire.ts";
@@ -16,7 +17,7 @@ const MAX_FETCH_BYTES = 1 << 20;
 
 export function noteChangedKey({ state }: Step, head: ChangedKey): void {
   const map = state.maps.get(head.map);
-  if (map === undefined) return;
+  if (map === undefined || !tracksKey(map, head.key)) return;
   // During a reload, the cached row may be from a lost history.
   if (map.load === undefined && map.table.stamp(head.key) >= head.stamp) return;
   const heads = state.missing.get(head.map) ?? new Map<string, ChangedKey>();

@@ -8,6 +8,7 @@ import type { DatabaseRow, PeerId } from "../../../core/kernel/index.ts";
 import type { MapRowChange } from "../replication/index.ts";
 import { sendBatches } from "./batches.ts";
 import { databaseMs } from "./calls.ts";
+import { tracksKey } from "./partial.ts";
 import { hasOtherSchema } from "./schemas.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
@@ -124,14 +125,17 @@ export function endConfirmation(step: Step, id: number): void {
 /** Returns the change, if watchers must be told. `isUnpolled`: the row has not come from a poll or a load. */
 function merge(
   step: Step,
-  { table, unpolled }: DurableMap,
+  map: DurableMap,
   row: SentRow,
   isFresh: boolean,
   isUnpolled: boolean,
 ): MapRowChange | undefined {
   const { key, stamp, value, expiresAt } = row;
+  if (!tracksKey(map, key)) return undefined;
+  const { table, unpolled, recent } = map;
   const nowMs = databaseMs(step);
-  if (isUnpolled && stamp > table.stamp(key)) unpolled.set(key, step.now);
+  // A row that is new to a partial table may have been polled long ago.
+  if (isUnpolled && recent === undefined && stamp > table.stamp(key)) unpolled.set(key, step.now);
   if (!table.merge(row, step.state.generation, isFresh, nowMs)) return undefined;
   if (value === undefined || (expiresAt ?? Infinity) <= nowMs) return { key, values: [] };
   if (expiresAt !== undefined) workAt(step, step.now + Math.ceil(expiresAt - nowMs));

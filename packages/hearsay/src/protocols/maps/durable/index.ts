@@ -23,6 +23,7 @@ export type {
   DurableFailure,
   DurableResult,
   Operation,
+  ScannedPage,
   Version,
 } from "./events.ts";
 export type { DurableTable } from "./table.ts";

@@ -10,8 +10,9 @@ import type { DatabaseRow, RowAnswer } from "../../../core/kernel/index.ts";
 import { callDatabase } from "./calls.ts";
 import { mergeAnswer, reportRemoved } from "./gossip.ts";
 import { nextPageRows } from "./paging.ts";
+import { resetTable } from "./partial.ts";
+import { newLoad } from "./state.ts";
 import type { DurableMap, OpenCall, Step } from "./state.ts";
-import { MAX_STATEMENT_ROWS } from "./wire.ts";
 
 /**
  * A page should block the event loop for only a few milliseconds. The first rows of a process take ten times as long as later
@@ -56,7 +57,8 @@ export function reloadAll(step: Step): void {
   step.state.generation++;
   step.state.missing.clear();
   for (const map of step.state.maps.values()) {
-    map.load = { after: undefined, isBusy: false, pageRows: MAX_STATEMENT_ROWS };
+    if (map.recent === undefined) map.load = newLoad();
+    else resetTable(step, map, "recent");
     map.unpolled.clear();
   }
 }

@@ -18,6 +18,7 @@ import type { CommittedRow, MapStore } from "../replication/index.ts";
 import { databaseMs } from "./calls.ts";
 import { isMarkIdle, readMark, writeMark } from "./marks.ts";
 import { followVotes, onVotesMark } from "./old-votes.ts";
+import { resetTable } from "./partial.ts";
 import { notify, workAt } from "./state.ts";
 import type { DurableMap, Mark, Migration, Step } from "./state.ts";
 import type { CachedRow } from "./table.ts";
@@ -156,9 +157,10 @@ function plainReplicas({ parts, state }: Step, map: DurableMap): Map<PeerId, str
 
 function begin(step: Step, map: DurableMap): void {
   map.needsImport = false;
+  if (map.isPartial) resetTable(step, map, "all");
   map.migration = {
     phase: map.isReady ? "seeding" : "searching",
-    seeds: map.isReady ? [...map.table.keys()] : [],
+    seeds: map.isReady && !map.isPartial ? [...map.table.keys()] : undefined,
     importedStamp: 0,
     hasVoted: map.votes !== undefined,
     isInconclusive: false,
@@ -173,11 +175,12 @@ function begin(step: Step, map: DurableMap): void {
 
 /**
  * A plain replica that starts in a durable cluster, as in a rollback, searches for a complete copy. The plain store therefore gets
- * the table before it answers. This needs no database, which may be the reason for the rollback.
+ * the table before it answers. Unless the map is partial, this needs no database, which may be the reason for the rollback.
  */
 function seed(step: Step, map: DurableMap, migration: Migration): void {
   const store = step.parts.plain?.store(map.name) as MapStore | undefined;
-  if (store === undefined) return;
+  if (map.load === undefined) migration.seeds ??= [...map.table.keys()];
+  if (store === undefined || migration.seeds === undefined) return;
   const rows = migration.seeds.splice(-MAX_STATEMENT_ROWS).flatMap((key) => {
     const isMissing = store.map.rowsAt(key).length === 0;
     return isMissing ? exportOf(key, map.table.row(key), 1) : [];
@@ -208,6 +211,7 @@ function advance(step: Step, map: DurableMap, migration: Migration): void {
   const isLast = step.parts.directory.membersWith("store", name).length === 0;
   if (map.disks !== "none") writeMark(step, map, "~searched", isLast && !migration.isInconclusive);
   map.migration = undefined;
+  if (map.isPartial) resetTable(step, map, "recent");
   notify(step, { type: "plainWanted", map: name, isOpen: false });
 }
 

@@ -23,6 +23,7 @@ import { fetchMissing, noteChangedKey } from "./fetching.ts";
 import { mergeAnswer, notePolled } from "./gossip.ts";
 import { continueLoad, reloadAll } from "./loading.ts";
 import { MAX_STATEMENT_BYTES, nextPageRows } from "./paging.ts";
+import { tracksKey } from "./partial.ts";
 import { hasOtherSchema } from "./schemas.ts";
 import { idOf, notify } from "./state.ts";
 import type { OpenCall, Step } from "./state.ts";
@@ -129,8 +130,8 @@ export function onPolled(step: Step, peer: PeerId, message: Polled): void {
     !isNext ||
     message.isRestored ||
     heads.some(({ map, key, stamp }) => {
-      const table = state.maps.get(map)?.table;
-      return table !== undefined && table.stamp(key) < stamp;
+      const open = state.maps.get(map);
+      return open !== undefined && tracksKey(open, key) && open.table.stamp(key) < stamp;
     });
   if (polling.isBehind) return poll(step);
   if (polling.isBusy) return;

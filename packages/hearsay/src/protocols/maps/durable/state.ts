@@ -59,7 +59,11 @@ export interface DurableMap {
   readonly name: string;
   /** Distinguishes it from an earlier opening of the name. */
   readonly opening: number;
-  readonly table: DurableTable;
+  /** See partial.ts. */
+  readonly isPartial: boolean;
+  table: DurableTable;
+  /** When this node last used each key of the table, the oldest first. `undefined` if the table gets all rows. */
+  recent: Map<string, Instant> | undefined;
   readonly queues: TransientMap<string, KeyQueue>;
   /** Keys that are reserved for the retry of a local update, and until when. */
   readonly reserved: Map<string, Instant>;
@@ -115,8 +119,8 @@ export interface Migration {
   hasVoted: boolean;
   /** Whether disks may have more than was imported: a plain replica or a lender was seen, or the search has ended during the shutdown. */
   isInconclusive: boolean;
-  /** While seeding: the keys of the table that the plain store does not have yet. */
-  readonly seeds: string[];
+  /** While seeding: the keys of the table that the plain store does not have yet; `undefined` while a partial map loads. */
+  seeds: string[] | undefined;
   /** The stamp of the end of the latest import by any node; 0 if there was none. */
   importedStamp: number;
   /** Keys that may differ between the plain store and the table. */
@@ -144,6 +148,7 @@ export type CallPurpose =
       readonly map: string;
       readonly opening: number;
     }
+  | { readonly type: "scan"; readonly id: number }
   | { readonly type: "poll"; readonly cursor: string | undefined }
   | { readonly type: "fetch"; readonly heads: readonly ChangedKey[] }
   | { readonly type: "verify"; readonly heads: readonly RowHead[] }
@@ -305,15 +310,21 @@ export function newState(): DurableState {
   };
 }
 
-export function newMap(name: string, opening: number): DurableMap {
+export function newLoad(): DurableMap["load"] {
+  return { after: undefined, isBusy: false, pageRows: MAX_STATEMENT_ROWS };
+}
+
+export function newMap(name: string, opening: number, isPartial = false): DurableMap {
   return {
     name,
     opening,
+    isPartial,
     table: new DurableTable(),
+    recent: isPartial ? new Map() : undefined,
     queues: new TransientMap(),
     reserved: new Map(),
     unpolled: new Map(),
-    load: { after: undefined, isBusy: false, pageRows: MAX_STATEMENT_ROWS },
+    load: isPartial ? undefined : newLoad(),
     isReady: false,
     blocked: new Set(),
     drains: new Map(),

@@ -139,10 +139,17 @@ export class DurableTable {
     for (const [key, atMs] of this.deletions) {
       if (atMs >= beforeMs) break;
       if (count++ === limit) return true;
-      this.release(key, this.rows.find(key));
-      this.rows.delete(key);
+      this.drop(key);
     }
     return false;
+  }
+
+  /** Removes the row of a key, and leaves no deletion. */
+  drop(key: string): void {
+    const slot = this.rows.find(key);
+    if (slot === 0) return;
+    this.release(key, slot);
+    this.rows.delete(key);
   }
 
   /** Removes the rows of earlier generations, which a reload has not found. Returns the keys that had a value. */

@@ -22,6 +22,7 @@ import { callDatabase, databaseMs } from "./calls.ts";
 import type { DurableFailure, DurableResult, Version } from "./events.ts";
 import { mergeAnswer } from "./gossip.ts";
 import { MAX_STATEMENT_BYTES } from "./paging.ts";
+import { noteUsedKey } from "./partial.ts";
 import { idOf, notify, workAt } from "./state.ts";
 import type {
   Attempt,
@@ -299,6 +300,7 @@ function publish(
   rows.forEach((row, i) => {
     if (row === undefined) return;
     found.push(row);
+    noteUsedKey(step, row);
     if (row.writer === queues[i]?.attempt?.write.writer) own.push(row);
   });
   if (own.length > 0) spreadRows(step, own, nowMs);
