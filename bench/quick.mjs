@@ -21,7 +21,6 @@ const idleFloor = ["--peer", `floor=${join(import.meta.dirname, "membership/idle
 
 const COMPARISONS = {
   sessions: ["adapters/sessions.mjs"],
-  keyv: ["adapters/adapter-trials.mjs", "keyv", "--faults", "no", "--rounds", "1"],
   locks: ["locks/locks.mjs", "rates", "3", "--ms", "1000"],
   topics: [
     "messaging/topics-brokers.mjs",

@@ -9,7 +9,6 @@
  *   perhaps `close`.
  * - `exchange(from, to, number)`, in the leader. It does something at one instance, looks at another one, and returns `"ok"` or a word
  *   for what it saw. An instance is a function that calls one of the instance's: `from("set", "key", 1)`.
- * - `hasFloor`, if `open` also accepts `floor`, a store of `write-floor.mjs`: on bare sockets, and on requests.
  * - `verify(instances, numbers)`, if wanted, at the end. It gets the exchanges that were `"ok"`, and returns how many are lost.
  *
  * Latency is that of an exchange in steady state. CPU is the time of the instances and of redis-server, for each exchange. Exchanges go
@@ -23,17 +22,12 @@ import { pathToFileURL } from "node:url";
 import { makeProject } from "../../checks/frameworks/sets.mjs";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { milliseconds, option } from "../harness/children.mjs";
-import { reportGoal } from "../harness/goals.mjs";
 import { digits, printMachine, quantile, spread, table } from "../harness/measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 
 const FOLDER = join(import.meta.dirname, "trials");
 const WARM_UP = 1000;
 const FIGURES = ["p50", "p99", "cpu"];
-const FLOORS = new Map([
-  ["floor", "sockets"],
-  ["floor on requests", "requests"],
-]);
 const PAUSE_MS = 3000;
 /** Long enough for the others to declare an instance dead. */
 const ABSENCE_MS = 12_000;
@@ -108,7 +102,7 @@ function summary({ outcomes, times }) {
 async function measure(file, side, isWithFaults) {
   const trial = await import(pathToFileURL(file).href);
   const redis = side === "Redis" ? await startRedis() : undefined;
-  const fleet = new Fleet(file, { redisPort: redis?.port, floor: FLOORS.get(side) });
+  const fleet = new Fleet(file, { redisPort: redis?.port });
   try {
     for (let count = 0; count < 3; count++) await fleet.add();
     const traffic = new Traffic(trial, fleet);
@@ -139,15 +133,10 @@ const project = await makeProject("common", FOLDER);
 try {
   for (const name of args.length > 0 ? args : all) {
     const file = join(project, `${name}.mjs`);
-    const { hasFloor } = await import(pathToFileURL(file).href);
-    const sides = {
-      hearsay: [],
-      Redis: [],
-      ...(hasFloor && { floor: [], "floor on requests": [] }),
-    };
+    const sides = { hearsay: [], Redis: [] };
     for (let round = 0; round < rounds; round++) {
       for (const [side, figures] of Object.entries(sides)) {
-        figures.push(await measure(file, side, hasFaults && round === 0 && !FLOORS.has(side)));
+        figures.push(await measure(file, side, hasFaults && round === 0));
       }
     }
     const rows = Object.entries(sides).map(([side, figures]) => {
@@ -159,15 +148,8 @@ try {
         sides[side].map((one) => one[key]),
         0.5,
       );
-    for (const side of Object.keys(sides).slice(1)) {
-      const ratios = FIGURES.map((key) => digits(median("hearsay", key) / median(side, key)));
-      rows.push([`ratio to ${side}`].concat(ratios));
-    }
-    for (const [key, what] of Object.entries({ p50: "p50", cpu: "CPU" })) {
-      const floor = hasFloor ? median("floor", key) : undefined;
-      const goal = { peer: "Redis", theirs: median("Redis", key), times: 1, floor };
-      reportGoal(`${name}, ${what}, ms`, median("hearsay", key), goal);
-    }
+    const ratios = FIGURES.map((key) => digits(median("hearsay", key) / median("Redis", key)));
+    rows.push(["ratio to Redis", ...ratios]);
     const faults = hasFaults ? [...Object.keys(FAULTS), "lost"] : [];
     const head = [name, "p50, ms", "p99, ms", "CPU, ms", "steady state", ...faults];
     table(

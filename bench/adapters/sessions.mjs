@@ -1,103 +1,114 @@
 /**
- * What a session costs in steady state: with hearsay, with connect-redis, and with the floor, a minimal program that sends only the
- * messages of replicated sessions. `adapter-trials.mjs` runs the same exchanges under faults.
+ * The requests per second of three warm Express instances, with sessions in hearsay and in connect-redis. Nine of ten requests
+ * read their session, and one changes it. It takes about 90 s, and needs `redis-server` and idle cores.
  *
- *     npm run build && node bench/adapters/sessions.mjs [--instances 3] [--rate 50] [--seconds 2] [--warm-up 1000] [--sides hearsay,Redis,floor]
+ *     npm run build && node bench/adapters/sessions.mjs [--warm-up 20] [--seconds 2] [--rounds 5]
  *
- * An exchange is a login at one instance and a request at another; each second one also logs out. A request only reads a session.
+ * The two sides take turns, and each figure is the median of the rounds. CPU is the time of the instances and of redis-server.
  * @module
  */
-import { copyFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { makeProject } from "../../checks/frameworks/sets.mjs";
 import { startRedis } from "../harness/beside-redis.mjs";
 import { milliseconds, option } from "../harness/children.mjs";
 import { reportGoal } from "../harness/goals.mjs";
+import { loadConnection } from "../harness/http-load.mjs";
 import { digits, printMachine, quantile, table } from "../harness/measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
-import { exchange } from "./trials/express-session.mjs";
+
+const INSTANCES = 3;
+const USERS = 300;
+const CONNECTIONS = [3, 48];
 
 const args = process.argv.slice(2);
-const instances = Number(option(args, "instances", 3));
-const rate = Number(option(args, "rate", 50));
+const warmUp = Number(option(args, "warm-up", 20));
 const seconds = Number(option(args, "seconds", 2));
-const warmUp = Number(option(args, "warm-up", 1000));
-const sides = option(args, "sides", "hearsay,Redis,floor").split(",");
+const rounds = Number(option(args, "rounds", 5));
 
-const WORK = {
-  exchange: async (from, to, number) => (await exchange(from, to, number)) === "ok",
-  request: (from) => from("request", "user 0"),
-};
+class Site {
+  #ports = [];
+  #cookies = [];
+  #results = [];
 
-async function measure(project, side) {
-  const redis = side === "Redis" ? await startRedis() : undefined;
-  const file = join(project, side === "floor" ? "session-floor.mjs" : "express-session.mjs");
-  // With a port, an instance starts no node.
-  const fleet = new Fleet(file, { redisPort: side === "floor" ? 1 : redis?.port });
-  const cpu = async () => (await fleet.cpu()) + (redis?.cpu() ?? 0);
-  let count = 0;
-  const timed = async (work) => {
-    const number = count++;
-    const started = milliseconds();
-    if (!(await fleet.withPair(number, (from, to) => work(from, to, number))))
-      throw new Error(`${side} has given a wrong answer`);
-    return milliseconds() - started;
-  };
-  try {
-    for (let i = 0; i < instances; i++) await fleet.add();
-    if (side === "floor") {
-      const [leader, ...followers] = fleet.instances();
-      const port = await leader("lead");
-      for (const follower of followers) await follower("follow", port);
+  constructor(name, file, redis) {
+    this.name = name;
+    this.redis = redis;
+    this.fleet = new Fleet(file, { redisPort: redis?.port });
+  }
+
+  async start() {
+    for (let i = 0; i < INSTANCES; i++) await this.fleet.add();
+    this.#ports = await Promise.all(this.fleet.instances().map((call) => call("listen")));
+    for (let i = 0; i < USERS; i++) {
+      const response = await fetch(`http://127.0.0.1:${this.#ports[0]}/login`);
+      await response.text();
+      this.#cookies.push(response.headers.get("set-cookie").split(";")[0]);
     }
-    for (let i = 0; i < warmUp; i++) await timed(WORK.exchange);
-    const figures = {};
-    for (const [name, work] of Object.entries(WORK)) {
-      const before = await cpu();
-      const running = [];
-      const timer = setInterval(() => running.push(timed(work)), 1000 / rate);
-      await sleep(seconds * 1000);
-      clearInterval(timer);
-      const times = await Promise.all(running);
-      figures[name] = [quantile(times, 0.5), ((await cpu()) - before) / 1000 / times.length];
-    }
-    return figures;
-  } finally {
-    fleet.end();
-    await redis?.end();
+    await this.#load(CONNECTIONS.at(-1), warmUp);
+  }
+
+  async measure(connections) {
+    const [cpu, startedAt] = [await this.#cpu(), milliseconds()];
+    const times = await this.#load(connections, seconds);
+    this.#results.push({
+      connections,
+      rate: (1000 * times.length) / (milliseconds() - startedAt),
+      cpu: ((await this.#cpu()) - cpu) / times.length,
+      p50: quantile(times, 0.5),
+      p99: quantile(times, 0.99),
+    });
+  }
+
+  median(connections, figure) {
+    const results = this.#results.filter((result) => result.connections === connections);
+    return quantile(
+      results.map((result) => result[figure]),
+      0.5,
+    );
+  }
+
+  async #cpu() {
+    return (await this.fleet.cpu()) + (this.redis?.cpu() ?? 0);
+  }
+
+  async #load(connections, duration) {
+    const nextRequest = () => {
+      const path = Math.random() < 0.1 ? "/write" : "/read";
+      const cookie = this.#cookies[Math.floor(Math.random() * USERS)];
+      return `GET ${path} HTTP/1.1\r\nHost: localhost\r\nCookie: ${cookie}\r\n\r\n`;
+    };
+    const each = Array.from({ length: connections }, (_, i) =>
+      loadConnection(this.#ports[i % INSTANCES], duration, nextRequest),
+    );
+    return (await Promise.all(each)).flat();
   }
 }
 
 printMachine();
 const project = await makeProject("common", join(import.meta.dirname, "trials"));
+const program = join(project, "express-session.mjs");
+const server = await startRedis();
+const sites = [new Site("hearsay", program), new Site("Redis", program, server)];
 try {
-  copyFileSync(join(import.meta.dirname, "session-floor.mjs"), join(project, "session-floor.mjs"));
-  const results = [];
-  for (const side of sides) results.push(await measure(project, side));
-  for (const [k, figure] of ["p50", "CPU"].entries()) {
-    const [ours, theirs, floor] = ["hearsay", "Redis", "floor"].map(
-      (side) => results[sides.indexOf(side)]?.exchange[k],
-    );
-    if (ours !== undefined)
-      reportGoal(`express-session, ${figure}, ms`, ours, {
-        peer: "Redis",
-        theirs,
-        times: 1,
-        floor,
-      });
+  for (const site of sites) await site.start();
+  const rows = [];
+  for (const connections of CONNECTIONS) {
+    for (let round = 0; round < rounds; round++) {
+      for (const site of sites) await site.measure(connections);
+    }
+    const [ours, theirs] = sites.map((site) => site.median(connections, "rate"));
+    const goal = { peer: "Redis", theirs, times: 0.8, atLeast: true };
+    reportGoal(`Express requests/s, ${connections} connections`, ours, goal);
+    for (const site of sites) {
+      const figures = ["rate", "p50", "p99", "cpu"].map((name) => site.median(connections, name));
+      const ratio = (figures[0] / theirs).toFixed(2);
+      rows.push([`${connections}`, site.name, ...figures.map((value) => digits(value)), ratio]);
+    }
   }
-  const rows = Object.keys(WORK).flatMap((name) => {
-    return sides.map((side, i) => {
-      const ratios = results[0][name].map((own, k) => (own / results[i][name][k]).toFixed(2));
-      return [name, side, ...results[i][name].map((value) => digits(value)), ...ratios];
-    });
-  });
-  const ratios = ["p50", "CPU"].map((figure) => `${figure} of ${sides[0]}, times`);
-  table(
-    [`express-session, ${instances} instances`, "store", "p50, ms", "CPU, ms", ...ratios],
-    rows,
-  );
+  table(["connections", "store", "requests/s", "p50, ms", "p99, ms", "CPU, µs", "ratio"], rows);
 } finally {
+  for (const { fleet } of sites) fleet.end();
+  await server.end();
   rmSync(project, { recursive: true, force: true });
 }

@@ -8,7 +8,6 @@ import { createRequire } from "node:module";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { isChild } from "../harness/children.mjs";
-import { minimalStore, storeOnRequests } from "./write-floor.mjs";
 
 class Instance {
   /** Exchanges under way. */
@@ -43,7 +42,7 @@ export class Fleet {
   #serving = [];
   #all = [];
 
-  /** @param backend `{ redisPort }`, `{ floor: "sockets" }`, `{ floor: "requests" }`, or nothing for hearsay */
+  /** @param backend `{ redisPort }`, or nothing for hearsay */
   constructor(file, backend = {}) {
     this.file = file;
     this.backend = backend;
@@ -108,26 +107,20 @@ export class Fleet {
 function serveTrial() {
   const functions = {
     $cpu: () => process.cpuUsage(),
-    async $open(file, name, seeds, { redisPort, floor: carrier }) {
+    async $open(file, name, seeds, { redisPort }) {
       const { createNode } = createRequire(file)("hearsay");
-      const floor = carrier === "sockets" ? await minimalStore(seeds) : undefined;
-      const node =
-        redisPort || floor ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
+      const node = redisPort ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
       await node?.start();
       await node?.ready();
       const { open } = await import(pathToFileURL(file).href);
-      const opened = await open(
-        carrier === "requests"
-          ? { floor: storeOnRequests(node), name }
-          : { node, redisPort, floor, name },
-      );
+      const opened = await open({ node, redisPort, name });
       Object.assign(functions, opened, {
         async $close() {
           await opened.close?.();
           await node?.close();
         },
       });
-      return (node ?? floor)?.address;
+      return node?.address;
     },
   };
   process.on("disconnect", () => process.exit());

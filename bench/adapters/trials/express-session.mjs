@@ -2,6 +2,7 @@
  * Sessions, compared with connect-redis. An exchange is a login at one instance and a request at another; each second one also logs out.
  * @module
  */
+import { once } from "node:events";
 import { promisify } from "node:util";
 
 async function storeOf(node, redisPort, create) {
@@ -18,6 +19,27 @@ async function storeOf(node, redisPort, create) {
   return new RedisStore({ client });
 }
 
+/** Starts the application that `sessions.mjs` measures, and resolves with its port. */
+async function listen(store) {
+  const [{ default: express }, { default: sessions }] = await Promise.all([
+    import("express"),
+    import("express-session"),
+  ]);
+  const app = express();
+  app.use(sessions({ secret: "benchmark", store, resave: false, saveUninitialized: false }));
+  app.get("/:action", ({ params, session }, response) => {
+    if (params.action === "login") session.user = "ann";
+    if (params.action === "write") session.writes = (session.writes ?? 0) + 1;
+    response
+      .status(session.user ? 200 : 401)
+      .set("Content-Length", "4")
+      .end("done");
+  });
+  const server = app.listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return server.address().port;
+}
+
 export async function open(place) {
   const { createExpressSessionStore } = await import("@hearsay/adapters/express-session");
   return openSessions(place, createExpressSessionStore, "touch");
@@ -29,6 +51,7 @@ export async function openSessions({ node, redisPort }, create, renew) {
   const call = (method, ...args) => promisify(store[method]).call(store, ...args);
   const sessionOf = (user) => ({ user, cookie: { expires: new Date(Date.now() + 3_600_000) } });
   return {
+    listen: () => listen(store),
     login: (id) => call("set", id, sessionOf(id)).then(() => true),
     logout: (id) => call("destroy", id).then(() => true),
     async request(id) {

@@ -3,13 +3,11 @@
  * @module
  */
 
-export const hasFloor = true;
-
-export async function open({ node, redisPort, floor }) {
+export async function open({ node, redisPort }) {
   const { default: Keyv } = await import("keyv");
   const store = node
     ? (await import("@hearsay/adapters/keyv")).createKeyvStore(node)
-    : (floor ?? new (await import("@keyv/redis")).default(`redis://127.0.0.1:${redisPort}`));
+    : new (await import("@keyv/redis")).default(`redis://127.0.0.1:${redisPort}`);
   const keyv = new Keyv({ store, throwOnErrors: true });
   await keyv.get("ready");
   return {
