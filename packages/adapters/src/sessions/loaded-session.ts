@@ -6,7 +6,7 @@
  * @see docs/decisions/0082-adapters-observe-their-frameworks.md
  * @module
  */
-import { fieldsOf, LOADED } from "./stored-session.ts";
+import { areSameFields, fieldsOf, LOADED } from "./stored-session.ts";
 import type { Cookie, SessionJson } from "./stored-session.ts";
 
 export class LoadedSession {
@@ -39,7 +39,8 @@ export class LoadedSession {
 
   /** Records a save, and returns whether the request has changed nothing so far, apart from the cookie. */
   isReadOnly(saved: SessionJson): boolean {
-    if (this.#fields !== fieldsOf(saved)) this.#fields = undefined;
+    if (this.#fields !== undefined && !areSameFields(this.#fields, fieldsOf(saved)))
+      this.#fields = undefined;
     return this.#fields !== undefined;
   }
 

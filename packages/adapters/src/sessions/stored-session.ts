@@ -3,10 +3,8 @@
  * @module
  */
 import { hash } from "node:crypto";
-import { jsonEncoding } from "hearsay";
-
-/** Refuses a session with a value that JSON would lose. */
-const SESSION_JSON = jsonEncoding<object>();
+import { isDeepStrictEqual } from "node:util";
+import { jsonText } from "hearsay/node";
 
 export type Cookie = Readonly<Record<string, unknown>>;
 
@@ -36,7 +34,7 @@ const METADATA = "__fastifySessionMetadata";
 export const LOADED = "__hearsayLoaded";
 
 /** Fields of a cookie that change with each request. */
-const MOVING = { expires: null, originalExpires: null, originalMaxAge: null };
+const MOVING = new Set(["expires", "originalExpires", "originalMaxAge"]);
 
 /** An id is a credential, so the map, its messages and errors have only a hash. */
 export function keyOf(id: string): string {
@@ -61,11 +59,12 @@ export function storedOf(
   offsetMs: number,
   aheadMs: number,
 ): Required<StoredSession> {
-  const session = withCookieMoved(SESSION_JSON.decode(SESSION_JSON.encode(given)), -aheadMs);
+  const session = withCookieMoved(JSON.parse(jsonText(given)) as SessionJson, -aheadMs);
   // The first generation is the id, which must not be stored. Missing metadata means the same.
-  if (generationOf(id, session) === id) Reflect.deleteProperty(session, METADATA);
+  if (METADATA in session && generationOf(id, session) === id)
+    Reflect.deleteProperty(session, METADATA);
   // A deep copy of a session turns this property into an empty object.
-  Reflect.deleteProperty(session, LOADED);
+  if (LOADED in session) Reflect.deleteProperty(session, LOADED);
   const until = expiryOf(session.cookie) - offsetMs;
   return { session, until: Number.isNaN(until) ? nowMs + ttlMs : until };
 }
@@ -97,12 +96,16 @@ export function isAlike(
   next: StoredSession,
   nowMs: number,
 ): boolean {
-  return endsAlike(stored, next, nowMs) && contentsOf(stored) === contentsOf(next);
+  return (
+    endsAlike(stored, next, nowMs) &&
+    hasSameAttributes(stored?.session?.cookie ?? {}, next.session?.cookie ?? {}) &&
+    areSameFields(fieldsOf(stored?.session), fieldsOf(next.session))
+  );
 }
 
 /** Whether `next` differs from `earlier` by more than the later expiry that every request gives a cookie. */
 export function isCookieChanged(earlier: Cookie, next: Cookie = {}): boolean {
-  if (attributesOf(earlier) !== attributesOf(next)) return true;
+  if (!hasSameAttributes(earlier, next)) return true;
   const [before, after] = [earlier, next].map((cookie) => Number(cookie["originalMaxAge"] ?? 0));
   if (!before || !after) return before !== after || !Object.is(expiryOf(earlier), expiryOf(next));
   // express-session recomputes `originalMaxAge` from the clock, so the value drifts.
@@ -110,17 +113,21 @@ export function isCookieChanged(earlier: Cookie, next: Cookie = {}): boolean {
   return Math.abs(after - before) > slackMs || expiryOf(next) < expiryOf(earlier) - slackMs;
 }
 
-/** The application's data in a session, for comparisons. */
-export function fieldsOf(session: SessionJson): string {
-  return JSON.stringify(sortedFields({ ...session, cookie: null }));
+/** The application's data in a session, for `areSameFields`. */
+export function fieldsOf(session: SessionJson = {}): string {
+  const { cookie: _, ...fields } = session;
+  return JSON.stringify(fields);
 }
 
-function contentsOf(stored: StoredSession | undefined): string {
-  return fieldsOf(stored?.session ?? {}) + attributesOf(stored?.session?.cookie);
+/** Ignores the order of the top-level fields, which the frameworks change when they load a session. */
+export function areSameFields(one: string, other: string): boolean {
+  return one === other || (one.length === other.length && sorted(one) === sorted(other));
 }
 
-function attributesOf(cookie: Cookie | undefined): string {
-  return JSON.stringify(sortedFields({ ...cookie, ...MOVING }));
+function hasSameAttributes(one: Cookie, other: Cookie): boolean {
+  const isSame = (name: string): boolean =>
+    one[name] === other[name] || MOVING.has(name) || isDeepStrictEqual(one[name], other[name]);
+  return Object.keys(one).every(isSame) && Object.keys(other).every(isSame);
 }
 
 /** `NaN` for a cookie without an expiry. */
@@ -129,7 +136,7 @@ function expiryOf(cookie: Cookie | undefined): number {
   return typeof expires === "string" ? Date.parse(expires) : Number.NaN;
 }
 
-/** The frameworks reorder the fields of a session when they load it. */
-function sortedFields(fields: object): [string, unknown][] {
-  return Object.entries(fields).sort(([a], [b]) => (a < b ? -1 : 1));
+function sorted(fields: string): string {
+  const entries = Object.entries(JSON.parse(fields) as object);
+  return JSON.stringify(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -43,6 +43,10 @@ export {
 } from "../api/calls/time-slice.ts";
 export {
   /** @deprecated Internal. */
+  jsonText,
+} from "../api/encoding/topic-encoding.ts";
+export {
+  /** @deprecated Internal. */
   inLoadContext,
 } from "../platform/load-context.ts";
 export {

@@ -13,6 +13,7 @@ import {
   later,
   LazyMap,
   RESPONSE_MS,
+  Slab,
   within,
 } from "../../core/kernel/index.ts";
 import { UPDATE_REQUESTS, updatedBytes } from "../../protocols/maps/updates/index.ts";
@@ -56,6 +57,13 @@ const MAX_UNITS = 80;
 /** Ends a request that names a policy which the map has replaced since. */
 const OTHER_POLICY = new Error("the policy of the map has changed");
 
+const VALUES = /* @__PURE__ */ new Slab();
+
+/** An encoding that may keep its bytes gets a copy of them, so they need no buffer of their own. */
+function bytesToDecode(base64: string): Uint8Array {
+  return updatedBytes(base64, VALUES);
+}
+
 export class OwnUpdates implements KeyUpdates {
   readonly #store: string;
   readonly #node: UpdatingNode;
@@ -91,7 +99,7 @@ export class OwnUpdates implements KeyUpdates {
     const { timeoutMs, signal } = options;
     const read = { store: this.#store, key, before: [], turn: "none" } as const;
     const result = await this.#ask(read, { timeoutMs, signal, retry: true }, true);
-    return (result as SwapResult).values.map(updatedBytes);
+    return (result as SwapResult).values.map(bytesToDecode);
   }
 
   /** Settles when the owner has taken what `change` makes of its value. */
@@ -144,7 +152,7 @@ export class OwnUpdates implements KeyUpdates {
       for (;;) {
         const outcome: ChangeOutcome = await callChange(
           change,
-          before.map(updatedBytes),
+          before.map(bytesToDecode),
           (pending) => inTime(pending, "the function has not returned"),
         );
         if ("error" in outcome) {

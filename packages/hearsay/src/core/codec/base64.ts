@@ -2,16 +2,18 @@
  * Standard base64 with padding, as Serf writes keys (RFC 4648 §4). Strict: one text for each value.
  * @module
  */
+import { Slab } from "../kernel/index.ts";
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 /** Tables, because updates of maps carry whole values in base64. */
 const CODES = /* @__PURE__ */ encodeUtf8(`${ALPHABET}=`);
 const DIGITS = /* @__PURE__ */ Uint8Array.from({ length: 128 }, (_, code) => CODES.indexOf(code));
+const TEXTS = /* @__PURE__ */ new Slab();
 
 export function encodeBase64(bytes: Uint8Array): string {
   const { length } = bytes;
-  const codes = new Uint8Array(4 * Math.ceil(length / 3));
+  const codes = TEXTS.room(4 * Math.ceil(length / 3));
   for (let at = 0, to = 0; at < length;) {
     // Bytes beyond the end are undefined, which the bit operators take for 0.
     const bits = (bytes[at++]! << 16) | (bytes[at++]! << 8) | bytes[at++]!;
@@ -25,12 +27,16 @@ export function encodeBase64(bytes: Uint8Array): string {
 
 /** The bytes, or `undefined` if `text` is not canonical base64. */
 export function decodeBase64(text: string): Uint8Array | undefined {
+  return decodeBase64In(undefined, text);
+}
+
+/** The same in a slab, for bytes that are not kept. @internal */
+export function decodeBase64In(slab: Slab | undefined, text: string): Uint8Array | undefined {
   // Bits that no byte needs must be zero, or two texts would be one key.
   if (text.length % 4 !== 0 || !/^[A-Za-z\d+/]*(?:[AQgw]==|[AEIMQUYcgkosw048]=)?$/.test(text))
     return undefined;
-  const bytes = new Uint8Array(
-    (text.length / 4) * 3 - (text.endsWith("==") ? 2 : +text.endsWith("=")),
-  );
+  const size = (text.length / 4) * 3 - (text.endsWith("==") ? 2 : +text.endsWith("="));
+  const bytes = slab?.room(size) ?? new Uint8Array(size);
   for (let at = 0, to = 0; at < text.length;) {
     const high = (DIGITS[text.charCodeAt(at++)]! << 6) | DIGITS[text.charCodeAt(at++)]!;
     const low = (DIGITS[text.charCodeAt(at++)]! << 6) | (DIGITS[text.charCodeAt(at++)]! & 63);

@@ -2,7 +2,8 @@
  * Compare-and-swap and atomic addition: the requests to the leader of a map, and the leader's decision. Values travel in base64.
  * @module
  */
-import { decodeBase64, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
+import { decodeBase64In, encodeBase64, encodeUtf8 } from "../../../core/codec/index.ts";
+import type { Slab } from "../../../core/kernel/index.ts";
 import { sumOf } from "../replication/index.ts";
 
 interface OfKey {
@@ -73,8 +74,8 @@ export function decideUpdate(asked: AskedUpdate, known: readonly Uint8Array[]): 
  * @internal
  * @throws Error
  */
-export function updatedBytes(text: string): Uint8Array {
-  const bytes = decodeBase64(text);
+export function updatedBytes(text: string, slab?: Slab): Uint8Array {
+  const bytes = decodeBase64In(slab, text);
   if (bytes === undefined) throw new Error("the value of an update is not base64");
   return bytes;
 }
