@@ -92,6 +92,8 @@ const askings = (): Readonly<Record<string, readonly Asking[]>> => ({
   "POST /v1/maps/{map}/keys/{key}/take": [
     { path: `${TOKEN}/take?policy=majority`, before: setToken },
   ],
+  "GET /v1/maps/{map}/export": [{}, { path: "/v1/maps/small/export" }],
+  "POST /v1/maps/{map}/import": [{ body: { key: "k0", value: DENSE } }],
   "POST /v1/counters/{counter}": [{ body: {} }],
   "PUT /v1/state/keys/{key}": [{ body: DENSE }],
   "POST /v1/topics/{topic}": [{ body: "x".repeat(1_000_000) }],

@@ -66,6 +66,14 @@ export const writtenSchema = z.object({
 
 export const addedSchema = z.object({ map: z.string(), key: z.string(), value: z.number() });
 
+export const importedSchema = z.object({
+  map: z.string(),
+  imported: z.number(),
+  expired: z.number().describe("the lines that were skipped because they had expired"),
+});
+
+export type ImportedJson = z.output<typeof importedSchema>;
+
 const change = { at: z.iso.datetime(), map: z.string(), key: z.string() };
 
 export const mapChangeSchema = z.discriminatedUnion("type", [

@@ -50,6 +50,12 @@ export class AgentConnection {
     return answer.type === "text/event-stream" ? answer : this.#refused(await jsonOf(answer));
   }
 
+  /** An answer of this media type and any length, until `stop`. @throws CommandError */
+  async download(path: string, type: string, stop: AbortSignal): Promise<AgentAnswer> {
+    const answer = await this.request("GET", path, undefined, stop);
+    return answer.type === type ? answer : this.#refused(await jsonOf(answer));
+  }
+
   protected async follow(path: string, stop: AbortSignal, lastId?: string): Promise<AgentAnswer> {
     const headers = lastId === undefined ? {} : { "last-event-id": lastId };
     const answer = await this.request("GET", path, undefined, stop, headers);

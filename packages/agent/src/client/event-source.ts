@@ -42,7 +42,7 @@ export async function* readEvents(
 ): AsyncGenerator<SourceEvent> {
   if (status !== 200) return;
   let id: string | undefined;
-  for await (const line of readLines(watched(body, onSilence), MAX_LINE_CHARS)) {
+  for await (const line of readLines(watchedPieces(body, onSilence), MAX_LINE_CHARS)) {
     const [, field, value = ""] = /^(\w+): (.*)$/su.exec(line ?? "") ?? [];
     if (field === "id") id = value;
     if (field === "data") yield { id, data: value };
@@ -50,7 +50,10 @@ export async function* readEvents(
 }
 
 /** The time that the reader takes for a piece does not count as silence. */
-async function* watched(body: Readable, onSilence: () => void): AsyncGenerator<Uint8Array> {
+export async function* watchedPieces(
+  body: Readable,
+  onSilence: () => void,
+): AsyncGenerator<Uint8Array> {
   let cancel = afterPendingReads(SILENCE_MS, onSilence);
   try {
     for await (const piece of body) {

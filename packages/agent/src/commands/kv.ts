@@ -7,7 +7,7 @@ import { ValuedOption } from "@hearsay/terminal/program";
 import { printable, printableValue } from "@hearsay/terminal/printable";
 import type { MapQuery, WriteQuery } from "../client/agent-client.ts";
 import type { Flags } from "../configuration/option-sources.ts";
-import { clientCommand } from "./command.ts";
+import { clientCommand, untilSignal } from "./command.ts";
 import type { AddCommand } from "./command.ts";
 import { COPIES, copiesOf, copiesText, TTL, ttlOf } from "./copies.ts";
 import { keyChoiceOf, reportRest, withKeyChoice } from "./key-choice.ts";
@@ -31,7 +31,7 @@ const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as 
 
 export const addKv: AddCommand = (program, context) => {
   const kv = program.command("kv").description("read and write shared maps");
-  for (const add of [addGet, addWrites, addLists, addOpen]) add(kv, context);
+  for (const add of [addGet, addWrites, addLists, addOpen, addBackups]) add(kv, context);
 };
 
 const addGet: AddCommand = (kv, context) => {
@@ -182,6 +182,32 @@ const addOpen: AddCommand = (kv, context) => {
       const agent = await context.client(flags);
       const result = await agent.openMap(map, mapQueryOf(flags));
       context.show(flags, result, `map ${printable(map)} is open`);
+    });
+};
+
+const addBackups: AddCommand = (kv, context) => {
+  clientCommand(kv, "export", "write a backup of a last-writer-wins map, in JSON Lines")
+    .argument("<map>", "name of the map")
+    .argument("[file]", "replaced only by a complete backup (default: standard output)")
+    .action(async (map: string, file: string | undefined, flags: Flags) => {
+      const agent = await context.client(flags);
+      const { exportMap } = await import("../client/map-export.ts");
+      await untilSignal((stop) => exportMap(agent, map, file ?? "-", context.terminal, stop));
+    });
+
+  clientCommand(kv, "import", "validate a backup, and then set its keys in a map")
+    .argument("<map>", "name of the map")
+    .argument("[file]", "the backup (default: standard input)")
+    .option(...COPIES)
+    .option("--json", "print JSON")
+    .action(async (map: string, file: string | undefined, flags: Flags) => {
+      const agent = await context.client(flags);
+      const { importMap } = await import("../client/map-import.ts");
+      const { keyCount } = await import("../client/progress.ts");
+      const result = await importMap(agent, map, file ?? "-", copiesOf(flags), context.terminal);
+      const done = `imported ${keyCount(result.imported)} into ${printable(map)}`;
+      const skipped = result.expired > 0 ? `, and skipped ${result.expired} that had expired` : "";
+      context.show(flags, result, done + skipped);
     });
 };
 

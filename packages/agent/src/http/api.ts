@@ -39,7 +39,7 @@ import { viewRoutes } from "./member-views.ts";
 import type { ViewNode } from "./member-views.ts";
 import { memberRoutes } from "./member-routes.ts";
 import type { MemberNode } from "./member-routes.ts";
-import type { MapNode } from "./opened-maps.ts";
+import type { BackupNode } from "./map-backup-routes.ts";
 import { hasBody, ignoredInQuery, withIgnoredHeader } from "./parameters.ts";
 import type { Tagged } from "./tag-changes.ts";
 import { readingRoute } from "./route.ts";
@@ -55,7 +55,7 @@ export type ApiNode = MemberNode &
   ExaminedNode &
   TopicNode &
   AggregateNode &
-  MapNode &
+  BackupNode &
   SetNode &
   StateNode &
   SerfNode &

@@ -104,6 +104,7 @@ const LIBRARY_STATUS: Readonly<Partial<Record<ErrorCode, Status>>> = {
   ERR_NO_OWNER: 503,
   ERR_UNANSWERED: 502,
   ERR_STATE: 503,
+  ERR_SEPARATED: 503,
   ERR_DATABASE: 503,
 };
 

@@ -18,16 +18,17 @@ import type { MapJson } from "../answers/maps.ts";
 import { EventStream } from "./event-stream.ts";
 import { pageQuery } from "./key-pages.ts";
 import { entriesOf } from "./map-json.ts";
+import { mapBackupRoutes } from "./map-backup-routes.ts";
+import type { BackupNode } from "./map-backup-routes.ts";
 import { MapChanges } from "./map-changes.ts";
 import { mapKeyRoutes } from "./map-key-routes.ts";
 import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";
 import { isMapOpen, mapOf, readyMap } from "./opened-maps.ts";
-import type { MapNode } from "./opened-maps.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
-export function mapRoutes(node: MapNode, slots: StreamSlots): readonly Route[] {
+export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[] {
   return [
     readingRoute({
       method: "GET",
@@ -95,5 +96,6 @@ export function mapRoutes(node: MapNode, slots: StreamSlots): readonly Route[] {
       },
     }),
     ...mapKeyRoutes(node),
+    ...mapBackupRoutes(node),
   ];
 }

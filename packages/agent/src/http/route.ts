@@ -15,7 +15,7 @@ import { ApiError } from "./errors.ts";
 import type { ApiErrorCode } from "./errors.ts";
 import { jsonAnswer } from "./exchange.ts";
 import type { Answer, ApiRequest } from "./exchange.ts";
-import type { Listed } from "./json-pieces.ts";
+import type { Listed, LongText } from "./json-pieces.ts";
 import { bodyText, parseBody } from "./json-value.ts";
 import { ignoredInBody, withIgnoredHeader, queryOf } from "./parameters.ts";
 import type { Role } from "./roles.ts";
@@ -194,7 +194,7 @@ export function textRoute<P extends string>(
     readonly type: string;
     /** Beside `content-type`. */
     readonly headers?: Answer["headers"];
-    handle(call: Call<P, undefined>): string;
+    handle(call: Call<P, undefined>): string | Promise<LongText>;
   },
 ): Route {
   const { handle, type, headers, ...head } = route;
@@ -203,8 +203,11 @@ export function textRoute<P extends string>(
     params: paramsOf(head.path),
     answer: { kind: "text", type },
     serve: (request, params) => {
-      const body = handle(callOf(head, request, params, undefined));
-      return { status: 200, headers: { ...headers, "content-type": type }, body };
+      const finish = (body: LongText): Answer => {
+        return { status: 200, headers: { ...headers, "content-type": type }, body };
+      };
+      const result = handle(callOf(head, request, params, undefined));
+      return typeof result === "string" ? finish(result) : result.then(finish);
     },
   };
 }

@@ -161,6 +161,10 @@ export class FakeNode implements ApiNode {
     return [];
   }
 
+  expiryTime(wallMs: number): number {
+    return wallMs;
+  }
+
   hasMap(): Promise<boolean> {
     return Promise.resolve(false);
   }

@@ -407,6 +407,33 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
+  /** @internal For backups: the encoded value of a last-writer-wins key, and its expiry time. @deprecated Internal. */
+  getStored(key: string): { bytes: Uint8Array; expiresAt: number | undefined } | undefined {
+    this.checkOpen();
+    const [bytes] = this.contents?.values(key) ?? [];
+    if (bytes === undefined) return undefined;
+    const table = this.ports.table();
+    const expiresAt = table ? table.row(key)?.expiresAt : this.store?.map.rowsAt(key)[0]?.expires;
+    return { bytes, expiresAt };
+  }
+
+  /** @internal For backups: throws if the arguments of `setStored` are invalid. @deprecated Internal. */
+  checkStored(key: string, bytes: Uint8Array, options: SetOptions): void {
+    this.ports.checkKey(key);
+    this.ports.checkValue(bytes);
+    SET_OPTIONS.resolve(options);
+  }
+
+  /** @internal For backups: `set` with an encoded value. @deprecated Internal. */
+  setStored(key: string, bytes: Uint8Array, asked: SetOptions): Promise<WriteResult | void> {
+    return this.ports.calls.run(() => {
+      this.ports.checkKey(key);
+      const options = SET_OPTIONS.resolve(asked);
+      const value = this.#checked(copyOf(bytes));
+      return this.write({ type: "set", key, value, ttlMs: options.ttlMs }, options);
+    }, asked);
+  }
+
   /** @internal Resolves when the calls that wait for an asynchronous schema have been made. @deprecated Internal. */
   get validating(): Promise<void> | undefined {
     return this.#calls.pending;

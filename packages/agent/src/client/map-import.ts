@@ -1,0 +1,127 @@
+/**
+ * `hearsay kv import`: one pass validates the whole backup, and a second pass sends it in batches.
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { CommandError, isReported, UsageError } from "@hearsay/terminal";
+import type { Output, Terminal } from "@hearsay/terminal";
+import { printable } from "@hearsay/terminal/printable";
+import { importedSchema } from "../answers/maps.ts";
+import type { ImportedJson } from "../answers/maps.ts";
+import { BACKUP_END, readBackup } from "../files/backup-format.ts";
+import type { BackupEntry, BackupLine } from "../files/backup-format.ts";
+import { TwoPasses } from "../files/two-passes.ts";
+import { queryText, segment } from "./agent-client.ts";
+import type { AgentClient } from "./agent-client.ts";
+import { keyCount, keyProgress } from "./progress.ts";
+
+const [BATCH_LINES, BATCH_CHARS] = [500, 262_144];
+/** Attempts of a request that the agent's rate limit refuses, one per second. */
+const ATTEMPTS = 30;
+
+/** What the agent limits. If it accepts the line with the maximum of each, it accepts all lines. */
+const MEASURES: readonly ((entry: BackupEntry) => number)[] = [
+  ({ key }) => Buffer.byteLength(key),
+  ({ bytes }) => bytes.length,
+  ({ expiresAt }) => expiresAt ?? 0,
+];
+
+type Send = (text: string, query: object) => Promise<ImportedJson>;
+
+/** @param file `-` for standard input */
+export async function importMap(
+  agent: AgentClient,
+  map: string,
+  file: string,
+  copies: number | "all",
+  terminal: Terminal,
+): Promise<ImportedJson> {
+  if (file === "-" && terminal.stdin.isTTY === true) {
+    throw new UsageError("expected the name of a backup file, or a backup on standard input");
+  }
+  const send = sender(agent, map);
+  const input = new TwoPasses();
+  const result = { map, imported: 0, expired: 0 };
+  let total: number | undefined;
+  try {
+    const lines = readBackup(input.first(file === "-" ? terminal.stdin : file));
+    total = await validate(lines, send, terminal.stderr);
+    const report = keyProgress(terminal.stderr, "importing", total);
+    for await (const batch of batches(readBackup(input.second()))) {
+      const { imported, expired } = await send(batch, { copies });
+      result.imported += imported;
+      result.expired += expired;
+      report(result.imported + result.expired);
+    }
+    return result;
+  } catch (error) {
+    const why = printable((error as Error).message);
+    if (total !== undefined) {
+      const done = `at least ${result.imported} of ${keyCount(total)}`;
+      throw new CommandError(`the import stopped after ${done}, and can be repeated: ${why}`);
+    }
+    if (isReported(error)) throw error;
+    const name = file === "-" ? "standard input" : printable(file);
+    throw new UsageError(`nothing was imported from ${name}: ${why}`);
+  } finally {
+    await input.close();
+  }
+}
+
+/** Returns the number of entries. */
+async function validate(
+  lines: AsyncIterable<BackupLine>,
+  send: Send,
+  progress: Output,
+): Promise<number> {
+  const report = keyProgress(progress, "validating");
+  const largest: { readonly size: number; readonly line: BackupLine }[] = [];
+  let count = 0;
+  for await (const line of lines) {
+    if (typeof line.content === "string") continue;
+    report(++count);
+    for (const [index, measure] of MEASURES.entries()) {
+      const size = measure(line.content);
+      if (size > (largest[index]?.size ?? -Infinity)) largest[index] = { size, line };
+    }
+  }
+  // Without entries first, so that no line is blamed for a wrong map or token.
+  await send(BACKUP_END, { dryRun: true });
+  for (const { number, text } of new Set(largest.map(({ line }) => line))) {
+    await send(text, { dryRun: true }).catch((error: Error) => {
+      const isInvalid = error.cause === "ERR_OPTION" || error.cause === "ERR_MESSAGE_TOO_LARGE";
+      throw isInvalid ? new Error(`line ${number}: ${error.message}`) : error;
+    });
+  }
+  return count;
+}
+
+async function* batches(lines: AsyncIterable<BackupLine>): AsyncGenerator<string> {
+  let batch: string[] = [];
+  let chars = 0;
+  for await (const { text, content } of lines) {
+    if (typeof content === "string") continue;
+    if (batch.length === BATCH_LINES || (chars > 0 && chars + text.length > BATCH_CHARS)) {
+      yield batch.join("\n");
+      [batch, chars] = [[], 0];
+    }
+    batch.push(text);
+    chars += text.length;
+  }
+  if (batch.length > 0) yield batch.join("\n");
+}
+
+function sender(agent: AgentClient, map: string): Send {
+  const path = `/v1/maps/${segment(map)}/import`;
+  return async (text, query) => {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await agent.call("POST", path + queryText(query), importedSchema, Buffer.from(text));
+      } catch (error) {
+        if ((error as Error).cause !== "ERR_TOO_MANY_REQUESTS" || attempt === ATTEMPTS) throw error;
+        // Real time: the agent counts requests per second.
+        await sleep(1000);
+      }
+    }
+  };
+}

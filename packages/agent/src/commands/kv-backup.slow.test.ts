@@ -1,0 +1,193 @@
+/** Backups of maps, with real files and an agent on a real socket. */
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
+import { createNode } from "hearsay";
+import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { LOOPBACK } from "../../../../scripts/gate.mjs";
+import { runCommand } from "../cli.ts";
+import { BACKUP_TYPE, backupHeader, readBackup } from "../files/backup-format.ts";
+import { createApi } from "../http/api.ts";
+import { jsonAnswer } from "../http/exchange.ts";
+import type { Answer, ApiRequest } from "../http/exchange.ts";
+import { serveHttp } from "../http/server.ts";
+import type { HttpServer } from "../http/server.ts";
+
+const node = createNode({ name: "a", ...LOOPBACK });
+const folder = mkdtempSync(join(tmpdir(), "hearsay-backup-"));
+const file = join(folder, "map.jsonl");
+const GOOD = '{"key":"a","value":1}\n';
+const DAY_MS = 86_400_000;
+let server: HttpServer;
+let intercept: ((request: ApiRequest) => Answer | undefined) | undefined;
+
+beforeAll(async () => {
+  await node.start();
+  const api = createApi(node);
+  const handle = (request: ApiRequest) => intercept?.(request) ?? api.handle(request);
+  server = await serveHttp({ ...api, handle }, { host: "127.0.0.1", port: 0 });
+});
+
+beforeEach(() => void (intercept = undefined));
+
+afterAll(async () => {
+  await server.close(50);
+  await node.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function kv(words: string[], ...input: (string | Uint8Array)[]) {
+  const terminal = new MemoryTerminal({ HEARSAY_HTTP: server.address }, input);
+  const status = await runCommand(["kv", ...words], terminal);
+  return { status, stdout: terminal.stdout.text, stderr: terminal.stderr.text };
+}
+
+const failure = (status: number, text: string) => ({
+  status,
+  stderr: expect.stringContaining(text),
+});
+
+it("restores any keys and bytes after clear(), and keeps other keys", async () => {
+  const encoding = {
+    encode: (hex: string) => Buffer.from(hex, "hex"),
+    decode: (bytes: Uint8Array) => Buffer.from(bytes).toString("hex"),
+  };
+  const map = node.map("bytes", { encoding });
+  const entries = [
+    ["", ""],
+    ["..", "null"],
+    ["a/b\n\0\u2028😀", '{"é":[1]}'],
+    ["__proto__", '{ "spaces":\n1.0 }'],
+    ["\uFEFFmark", "\uFEFF1"],
+    ["digits", "12345678901234567890"],
+    ["invalid", Buffer.from([0x22, 0xff, 0x22])],
+    ["k".repeat(1024), Buffer.alloc(65_536, 0xfe)],
+  ] as const;
+  for (const [key, value] of entries) await map.set(key, Buffer.from(value).toString("hex"));
+  const before = new Map(map);
+  expect(await kv(["export", "bytes", file])).toEqual({
+    status: 0,
+    stdout: "",
+    stderr: "exported 8 keys from bytes\n",
+  });
+  expect(readFileSync(file, "utf8")).toContain('"value":{"é":[1]}');
+  await map.clear();
+  await map.set("new", "00");
+  expect((await kv(["import", "bytes", file, "--copies", "all"])).stdout).toBe(
+    "imported 8 keys into bytes\n",
+  );
+  expect(new Map(map)).toEqual(before.set("new", "00"));
+});
+
+it("keeps expiry times, and skips expired lines", async () => {
+  const expiresAt = new Date(Date.now() + 30 * DAY_MS);
+  const lines = [
+    { key: "a", value: 2, expiresAt: "2020-01-01 00:00:00+0100" },
+    { key: "b", value: 3, expiresAt },
+  ];
+  const { stdout } = await kv(
+    ["import", "ttl"],
+    GOOD,
+    ...lines.map((line) => `${JSON.stringify(line)}\n`),
+  );
+  expect(stdout).toBe("imported 2 keys into ttl, and skipped 1 that had expired\n");
+  const [, a, b] = (await kv(["export", "ttl"])).stdout.split("\n");
+  expect(a).toBe(GOOD.trim());
+  expect(Date.parse(JSON.parse(b!).expiresAt) / DAY_MS).toBeCloseTo(Number(expiresAt) / DAY_MS, 1);
+});
+
+it.each([false, true])(
+  "stored bytes and their expiry reach other replicas (durable: %s)",
+  async (durable) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b"], { database: new VirtualDatabase(cluster) });
+      const [a, b] = nodes.map((one) => one.map("m", { durable }));
+      await Promise.all([a!.ready(), b!.ready()]);
+      const expiresAt = expect.closeTo(cluster.wallMs() + DAY_MS, -2);
+      await a!.setStored("k", Uint8Array.of(0xff), { ttlMs: DAY_MS, copies: "all", strict: true });
+      expect(b!.getStored("k")).toEqual({ bytes: Uint8Array.of(0xff), expiresAt });
+    });
+    await cluster.close();
+  },
+);
+
+it("reads CRLF, a byte-order mark and empty lines, in pieces of any size", async () => {
+  const bytes = Buffer.from(`\uFEFF${GOOD.trim()}\r\n\r\n \n{"key":"a","value":"é"}`);
+  await kv(["import", "windows", "-"], ...Array.from(bytes, (byte) => Uint8Array.of(byte)));
+  expect(Array.from(node.map("windows"))).toEqual([["a", "é"]]);
+});
+
+it.each([
+  ["expected one complete JSON object", '{"key":"b","val'],
+  ["expected UTF-8", Buffer.from('{"key":"é","value":1}', "latin1")],
+  ["expected a line of at most", "x".repeat(3 << 20)],
+  ["expected either value or base64", '{"key":"b"}'],
+  ["expected version 1", '{"format":"hearsay-map","version":2}'],
+  ['unknown field "ttl"', '{"key":"b","value":1,"ttl":5}'],
+  ["key: expected a well-formed", String.raw`{"key":"\ud800","value":1}`],
+  ["key: expected a string of at most", `{"key":"${"é".repeat(513)}","value":1}`],
+  ["limits.maxValueBytes", `{"key":"b","value":"${"x".repeat(65_536)}"}`],
+  ["value: a number", '{"key":"b","value":12345678901234567890}'],
+  ["value: a number", '{"key":"b","value":[1e999]}'],
+  ["base64", '{"key":"b","base64":"a?"}'],
+  ["expiresAt", '{"key":"b","value":1,"expiresAt":"2030-01-01T00:00:00"}'],
+  ["ttlMs", '{"key":"b","value":1,"expiresAt":"9999-01-01T00:00:00Z"}'],
+])("refuses a bad line before it writes the first batch: %s", async (message, line) => {
+  expect(await kv(["import", "bad"], GOOD.repeat(501), "\n", line)).toMatchObject(
+    failure(2, `line 503: ${message}`),
+  );
+  expect(node.map("bad").size).toBe(0);
+});
+
+it("no truncated export passes for a backup", async () => {
+  await node.map("short").set("a", 1);
+  const whole = Buffer.from((await kv(["export", "short"])).stdout.trim());
+  const read = async (length: number) => {
+    let last;
+    for await (const { content } of readBackup([whole.subarray(0, length)])) last = content;
+    return last;
+  };
+  expect(await read(whole.length)).toBe("end");
+  for (let length = 0; length < whole.length; length++)
+    await expect(read(length)).rejects.toThrow(/^line \d/u);
+});
+
+it("a broken export fails, and keeps the earlier backup", async () => {
+  writeFileSync(file, "earlier");
+  intercept = () => ({
+    status: 200,
+    headers: { "content-type": BACKUP_TYPE },
+    body: backupHeader("m") + GOOD,
+  });
+  expect(await kv(["export", "m", file])).toMatchObject(failure(1, "failed after 1 key"));
+  expect(await kv(["export", "m"])).toMatchObject(failure(1, "the output is incomplete"));
+  expect([readdirSync(folder), readFileSync(file, "utf8")]).toEqual([["map.jsonl"], "earlier"]);
+});
+
+it("an import reports its progress, and how far it got", async () => {
+  let batches = 0;
+  const full = jsonAnswer({ error: { code: "ERR_QUEUE_FULL", message: "the map is full" } }, 503);
+  const done = jsonAnswer({ map: "m", imported: 500, expired: 0 });
+  intercept = ({ url }) => (url.includes("dryRun") || batches++ < 20 ? done : full);
+  const result = await kv(["import", "m"], GOOD.repeat(10_001));
+  expect(result).toMatchObject(failure(1, "stopped after at least 10000 of 10001 keys"));
+  expect(result.stderr).toContain("validating: 10000 keys\nimporting: 10000 of 10001 keys\n");
+});
+
+it("refuses internal maps, other kinds, and missing maps and files", async () => {
+  node.map("carts", { conflict: "observed-remove" });
+  node.set("online");
+  for (const command of ["export", "import"]) {
+    for (const name of ["hearsay.sessions login", "carts", "online"]) {
+      expect(await kv([command, name], GOOD)).toMatchObject(
+        failure(1, "cannot be exported or imported"),
+      );
+    }
+  }
+  expect(await kv(["export", "typo"])).toMatchObject(failure(1, 'no map "typo"'));
+  expect(await kv(["export", "typo", folder])).toMatchObject(failure(2, "not a regular file"));
+  expect(await kv(["import", "typo", `${file}.missing`])).toMatchObject(failure(2, "no such file"));
+});
