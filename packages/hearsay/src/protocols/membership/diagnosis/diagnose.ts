@@ -84,7 +84,7 @@ export function diagnose(
       .flatMap((report) => failedJoins(report, refused)),
     ...reports.flatMap(failingSnapshots),
     ...reports.flatMap(wrongClock),
-    ...reports.flatMap(degradedMembers),
+    ...reports.flatMap((report) => degradedMembers(report, found)),
   );
   return [...haltFindings(reports), ...jobFindings(reports), ...distinct(found)].toSorted(
     (a, b) => rank(a) - rank(b),
@@ -206,14 +206,19 @@ function failedJoins(
   ];
 }
 
-function degradedMembers({ degraded = [] }: NodeReport): Finding[] {
-  return degraded.map(({ name, reason, isAvoided }) => {
+/** A member whose pauses already have a finding gets no second finding for the same cause. */
+function degradedMembers({ degraded = [] }: NodeReport, found: readonly Finding[]): Finding[] {
+  const blocked = new Set(
+    found.flatMap(({ code, about, isNote }) => (code === "loop-blocked" && !isNote ? about : [])),
+  );
+  const others = degraded.filter(({ name, reason }) => reason === "network" || !blocked.has(name));
+  return others.map(({ name, reason, isAvoided }) => {
     const [cause, cure] =
       reason === "network"
         ? ["it keeps losing contact with the other members", "Check its network for packet loss."]
         : [
             "its event loop is often blocked",
-            "Move long computations to a worker thread, or give it more CPU.",
+            "Move long computations to a worker thread, or give it more CPU if its machine is too slow.",
           ];
     const effect = isAvoided
       ? "other members take over its keys"
