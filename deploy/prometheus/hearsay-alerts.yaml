@@ -1,5 +1,6 @@
-# Alerts on the metrics of hearsay agents. Add this file to `rule_files` in prometheus.yml.
-# Agents count as one cluster if their targets have the same labels job, namespace and cluster, where present.
+# Alerts on the metrics of hearsay agents, and of applications that embed the library.
+# Add this file to `rule_files` in prometheus.yml.
+# Nodes count as one cluster if their targets have the same labels job, namespace and cluster, where present.
 # hearsay-alerts.test.yaml tests which alerts fire: promtool test rules hearsay-alerts.test.yaml
 groups:
   - name: hearsay
@@ -75,3 +76,43 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} dropped messages from a full queue"
           description: "Messages are sent faster than the members can receive them. Publish less, or combine small messages into larger ones."
+      - alert: HearsayJobFailing
+        expr: max by (job, namespace, cluster) (hearsay_jobs_failing) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A job keeps failing"
+          description: "Run hearsay jobs for the job's name, its member and its last error."
+      - alert: HearsayDatabaseFailing
+        expr: count by (job, namespace, cluster) (hearsay_database_failing > 0)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Database statements fail on {{ $value }} member(s)"
+          description: "Durable writes, locks and ticks need the database. The trouble events with the code ERR_DATABASE have the cause."
+      - alert: HearsayNearlyFull
+        expr: max by (job, namespace, cluster, kind, name) (hearsay_capacity_used / hearsay_capacity_limit) >= 0.8
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.kind }} {{ $labels.name }} is at {{ $value | humanizePercentage }} of its limit"
+          description: "At the limit, calls fail with ERR_QUEUE_FULL. Run hearsay doctor for the remedy."
+      - alert: HearsayReplicaBehind
+        expr: hearsay_replica_behind > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The map {{ $labels.name }} stays behind on {{ $labels.instance }}: {{ $labels.reason }}"
+          description: "Reads on this member may miss writes. If the replica is full, raise its limits. If it is stale, check the database. If it is loading, run hearsay doctor."
+      - alert: HearsayMemberDegraded
+        expr: hearsay_degraded > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is degraded: {{ $labels.reason }}"
+          description: "The member is alive, but its network is unreliable or its event loop is blocked. Run hearsay doctor, then repair or replace the member."

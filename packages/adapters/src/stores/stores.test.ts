@@ -39,6 +39,16 @@ test("a lone instance works, and a value ends at its time, to the ms", async () 
   });
 });
 
+test("a cache that evicts is not nearly full", async () => {
+  await inVirtualTime(async (cluster) => {
+    const node = await cluster.launch({ name: "a", maps: { maxBytes: 40_000 } });
+    const keyv = new Keyv({ store: createKeyvStore(node, { maxBytes: 10_000 }) });
+    for (let i = 0; i < 60; i++) await keyv.set(`k${i}`, "x".repeat(1000));
+    expect(await keyv.get("k0")).toBeUndefined();
+    expect([(await node.examine()).nearlyFull, node.stats().troubles]).toEqual([undefined, {}]);
+  });
+});
+
 test("keyv: namespaces share a node, and are cleared and listed apart", async () => {
   await withThreeNodes(async ([a, b]) => {
     const [users, nested, other] = (

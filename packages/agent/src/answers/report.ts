@@ -110,6 +110,18 @@ export const reportSchema = z.object({
   degraded: z
     .array(z.object({ name: z.string(), reason: z.string(), isAvoided: z.boolean() }))
     .optional(),
+  /** The capacities that are at least 80% full. Absent if there are none. */
+  nearlyFull: z
+    .array(
+      z.object({
+        member: z.string(),
+        kind: z.string(),
+        name: z.string().optional(),
+        used: z.number(),
+        limit: z.number(),
+      }),
+    )
+    .optional(),
   /** How long the trials took. */
   examinedMs: z.number().optional(),
 });

@@ -3,6 +3,7 @@
  * @module
  */
 import { hasColour } from "@hearsay/terminal";
+import type { HearsayStats } from "hearsay";
 import type { Flags } from "../configuration/option-sources.ts";
 import { clientCommand } from "./command.ts";
 import type { AddCommand } from "./command.ts";
@@ -17,6 +18,20 @@ export const addInfo: AddCommand = (program, context) => {
       const { membersTable } = await import("../output/members-table.ts");
       const { statsTable } = await import("@hearsay/terminal/tables");
       const table = membersTable([self], hasColour(env, stdout), Date.now());
-      context.show(flags, { self, stats }, `${table}\n\n${statsTable(stats)}`);
+      context.show(
+        flags,
+        { self, stats },
+        `${table}\n\n${statsTable({ ...stats, capacities: usageByName(stats) })}`,
+      );
     });
 };
+
+/** One row for each capacity, instead of one for each of its fields. */
+function usageByName({ capacities = [] }: Partial<HearsayStats>): Record<string, string> {
+  return Object.fromEntries(
+    capacities.map(({ kind, name, used, limit }) => [
+      name === undefined ? kind : `${kind}.${JSON.stringify(name)}`,
+      `${used} of ${limit}`,
+    ]),
+  );
+}

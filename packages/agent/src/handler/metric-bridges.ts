@@ -17,6 +17,10 @@ type Labels = Record<string, string>;
 const AGGREGATED_BY_MAX: ReadonlySet<string> = new Set([
   "hearsay_members",
   "hearsay_avoided_members",
+  "hearsay_capacity_used",
+  "hearsay_capacity_limit",
+  "hearsay_database_failing",
+  "hearsay_replica_behind",
   "hearsay_halts",
   "hearsay_halt_seconds",
   "hearsay_local_health",

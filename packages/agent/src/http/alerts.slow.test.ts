@@ -10,7 +10,12 @@ import { metricsText } from "./metrics.ts";
 const folder = fileURLToPath(new URL("../../../../deploy/prometheus/", import.meta.url));
 
 test("a new agent has each counter and label that the rules name", () => {
-  const stats = { ...FAKE_STATS, envelopeDrops: {} };
+  const stats = {
+    ...FAKE_STATS,
+    envelopeDrops: {},
+    capacities: [{ kind: "maps", used: 1, limit: 1024 }],
+    replicasBehind: [{ name: "users", reason: "loading" as const }],
+  };
   const started = { stats, localHealth: 0, name: "a", events: new Map(), requests: new Map() };
   const samples = metricsText({ ...started, eventStreams: 0, halts: [FAKE_HALT] }).split("\n");
   const rules = readFileSync(`${folder}hearsay-alerts.yaml`, "utf8");

@@ -32,6 +32,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
   return {
     ...report,
     failingJobs: report.failingJobs && [...report.failingJobs],
+    nearlyFull: report.nearlyFull && [...report.nearlyFull],
     members: [...report.members],
     paths: [...report.paths],
     seeds: [...(report.seeds ?? [])],

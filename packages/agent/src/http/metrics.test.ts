@@ -12,6 +12,7 @@ function text(name = "a"): string {
   return metricsText({
     stats: {
       ...FAKE_STATS,
+      troubles: { ERR_SEND: 2 },
       degraded: [
         { name, reason: "network", isAvoided: true },
         { name: "z", reason: "eventLoop", isAvoided: false },
@@ -33,6 +34,8 @@ it("metrics have conventional names, units and types", () => {
     'hearsay_degraded{reason="network"} 1',
     'hearsay_degraded{reason="eventLoop"} 0',
     "hearsay_avoided_members 1",
+    'hearsay_troubles_total{code="ERR_SEND"} 2',
+    'hearsay_troubles_total{code="ERR_DATABASE"} 0',
     'hearsay_members{state="alive"} 5',
     'hearsay_members{state="dead"} 2',
     'hearsay_drops_total{reason="malformed"} 1',

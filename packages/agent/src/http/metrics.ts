@@ -41,6 +41,18 @@ const NO_DROPS = zeros(
   "linkBacklogFull",
   "nameConflict",
 );
+const NO_TROUBLES = zeros(
+  "ERR_ARBITER",
+  "ERR_CLOCK",
+  "ERR_DATABASE",
+  "ERR_HALTED",
+  "ERR_HANDLER",
+  "ERR_INTERNAL",
+  "ERR_MEMORY_LOST",
+  "ERR_QUEUE_FULL",
+  "ERR_SEPARATED",
+  "ERR_SNAPSHOT",
+);
 const NO_ANSWERS = zeros("200", "401", "403", "429", "500");
 const NO_ENVELOPE_DROPS = zeros(
   "undecryptable",
@@ -70,7 +82,15 @@ interface Sample {
 type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events" | "halts">;
 
 /** All that `nodeFamilies` uses. */
-export const LABEL_NAMES: readonly string[] = ["kind", "name", "reason", "state", "tenant", "type"];
+export const LABEL_NAMES: readonly string[] = [
+  "code",
+  "kind",
+  "name",
+  "reason",
+  "state",
+  "tenant",
+  "type",
+];
 
 export function metricsText(figures: AgentFigures): string {
   const families = [...nodeFamilies(figures), ...processOf(figures)];
@@ -85,6 +105,44 @@ export function nodeFamilies(figures: NodeFigures): readonly Family[] {
     ...degradationOf(figures),
     ...workOf(figures),
     ...haltsOf(figures),
+    ...capacitiesOf(figures),
+    ...failuresOf(figures),
+  ];
+}
+
+function capacitiesOf({ stats: { capacities = [] } }: NodeFigures): readonly Family[] {
+  const samples = (field: "used" | "limit"): Sample[] =>
+    capacities.map(({ kind, name, [field]: value }) => ({
+      labels: name === undefined ? { kind } : { kind, name },
+      value,
+    }));
+  return [
+    gauge(
+      "hearsay_capacity_used",
+      "Usage of each capacity, by `kind` and `name`.",
+      samples("used"),
+    ),
+    gauge("hearsay_capacity_limit", "The usage at which calls are refused.", samples("limit")),
+  ];
+}
+
+function failuresOf({ stats }: NodeFigures): readonly Family[] {
+  const { troubles, isDatabaseFailing = false, replicasBehind = [] } = stats;
+  return [
+    counters("hearsay_troubles_total", "`trouble` events, by error code.", "code", {
+      ...NO_TROUBLES,
+      ...troubles,
+    }),
+    gauge(
+      "hearsay_database_failing",
+      "1 if database statements have failed in the last 30 s.",
+      Number(isDatabaseFailing),
+    ),
+    gauge(
+      "hearsay_replica_behind",
+      "1 for each map that may lack writes on this node, by `name` and `reason`.",
+      replicasBehind.map(({ name, reason }) => ({ labels: { name, reason }, value: 1 })),
+    ),
   ];
 }
 

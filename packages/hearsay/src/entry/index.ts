@@ -37,6 +37,7 @@ export type {
   FindingCode,
   NodeReport,
   Observations,
+  Capacity,
   ReportedHalt,
 } from "../protocols/membership/diagnosis/index.ts";
 export { HearsayError } from "../core/kernel/index.ts";

@@ -27,6 +27,7 @@ import type { EventBuffer } from "../events/emitter.ts";
 import type { Subsystem } from "../runtime/subsystem.ts";
 import type { Calls } from "../calls/calls.ts";
 import { asPromise } from "../calls/listener.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 /** Options of `node.aggregate`. */
 export interface AggregateOptions {
@@ -82,6 +83,11 @@ export class Aggregates implements Subsystem {
     this.#ports = ports;
   }
 
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "aggregates", used: this.#defined.size, limit: MAX_AGGREGATES }];
+  }
+
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   define(name: string, value: AggregateValue, given: AggregateOptions): Aggregate {
     checkName(name);
@@ -91,9 +97,11 @@ export class Aggregates implements Subsystem {
       throw optionError("aggregate", "a name that this node has not defined yet", name);
     }
     if (this.#defined.size >= MAX_AGGREGATES) {
-      throw new HearsayError(
-        "ERR_QUEUE_FULL",
-        `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`,
+      throw this.#ports.calls.refused(
+        new HearsayError(
+          "ERR_QUEUE_FULL",
+          `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`,
+        ),
       );
     }
     const aggregate = new Aggregate(name, {

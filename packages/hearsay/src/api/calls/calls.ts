@@ -4,7 +4,7 @@
  * @see docs/guides/async-context.md
  * @module
  */
-import { abortable } from "../../core/kernel/index.ts";
+import { abortable, HearsayError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { detached } from "../host/clock.ts";
 import type { Clock } from "../host/clock.ts";
@@ -22,6 +22,8 @@ const DONE = /* @__PURE__ */ Promise.resolve();
 export class Calls {
   /** Called when `pending` goes from 0 to 1, or from 1 to 0. */
   onPendingChange: () => void = noop;
+  /** Called when a call fails with `ERR_QUEUE_FULL`. */
+  onRefusal: (error: HearsayError) => void = noop;
   readonly waits: OpenWaits = new OpenWaits();
   readonly #clock: CallsClock;
   readonly #slice: TimeSlice;
@@ -53,6 +55,12 @@ export class Calls {
     }
     if (outcome === undefined) return this.#slice.spend() ?? DONE;
     return this.#settle(outcome, options);
+  }
+
+  /** Reports that a synchronous call has reached a limit, and returns the error to throw. `run` reports by itself. */
+  refused(error: HearsayError): HearsayError {
+    this.onRefusal(error);
+    return error;
   }
 
   /** Like `run`, for a call that does not watch its signal itself. */
@@ -104,6 +112,7 @@ export class Calls {
     try {
       return await outcome;
     } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_QUEUE_FULL") this.onRefusal(error);
       throw error === options?.signal?.reason ? error : withCallerFrames(error);
     } finally {
       const pause = this.#slice.spend();

@@ -22,6 +22,7 @@ import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { Subsystem } from "../runtime/subsystem.ts";
 import type { ChannelListener } from "./listener-calls.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 export interface NodeChannelsPorts {
   readonly host: SubsystemHost;
@@ -70,6 +71,11 @@ export class NodeChannels implements Subsystem {
     this.#ports = ports;
   }
 
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "channels", used: this.#open.size, limit: MAX_OPEN_CHANNELS }];
+  }
+
   /** Of the open channels. */
   get names(): string[] {
     return [...this.#open.keys()];
@@ -84,7 +90,7 @@ export class NodeChannels implements Subsystem {
     if (this.#open.has(name)) throw optionError("name", "a channel that is not open yet", name);
     if (this.#open.size >= MAX_OPEN_CHANNELS) {
       const message = `${MAX_OPEN_CHANNELS} channels are already open: close those that you no longer need`;
-      throw new HearsayError("ERR_QUEUE_FULL", message);
+      throw host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
     }
     const channel = new ReliableChannel<T>(name, listener, {
       calls: host.calls,

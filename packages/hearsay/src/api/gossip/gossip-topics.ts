@@ -50,7 +50,7 @@ export class GossipTopics {
       checkSameOptions(name, known.options, options);
       return known;
     }
-    checkTopicCount(this.#open.size);
+    checkTopicCount(this.#open.size, this.#owner.calls);
     const topic = new Topic<T>(name, resolveTopicOptions(options, "none"), this.#owner);
     this.#open.set(name, topic as Topic);
     if (this.#endReason === undefined) topic.begin();

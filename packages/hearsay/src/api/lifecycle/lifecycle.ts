@@ -17,7 +17,7 @@ import { AddressGuard } from "../discovery/address-guard.ts";
 import { chooseOwnAddress } from "../discovery/own-address.ts";
 import type { Driver } from "../host/driver.ts";
 import type { UnreferencedHandles } from "../host/managed-node.ts";
-import { Emitter } from "../events/emitter.ts";
+import { NodeEmitter } from "../events/node-emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
@@ -48,7 +48,7 @@ type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 export class Lifecycle implements ShutdownNode {
   readonly calls: Calls;
   readonly wire: NodeWire;
-  readonly emitter: Emitter<HearsayEvent>;
+  readonly emitter: NodeEmitter;
   readonly subsystems: Subsystems;
   readonly shutdown: Shutdown;
   addressGuard: AddressGuard | undefined;
@@ -77,7 +77,7 @@ export class Lifecycle implements ShutdownNode {
     this.wire = composeWire(options.wire, ports);
     // Checks the rules between options.
     configsOf(blueprintOf(options, this.wire));
-    this.emitter = new Emitter<HearsayEvent>(
+    this.emitter = new NodeEmitter(
       (error, { type }) => {
         if (type === "trouble") this.#troubles.listenerThrew(error);
         else this.threw(`a listener of ${type}`, error);

@@ -23,3 +23,4 @@ export type { SnapshotStats } from "./snapshots.ts";
 export { RowCalls } from "./row-calls.ts";
 export type { MapFlush } from "./maps.ts";
 export { StrandedCalls } from "./stranded-calls.ts";
+export type { ReplicaBehind } from "./map-health.ts";

@@ -45,7 +45,7 @@ function setUp() {
     others: new Set(),
     followed: () => followed,
     joinTime: { isAway: false, cameAt: 5 },
-    host: { trouble: spies.trouble, running: { driver } },
+    host: { calls: methodSpies("refused"), trouble: spies.trouble, running: { driver } },
   };
   const hosted = methodSpies("changed", "savedChanges");
   const host = { after: clock.after, nextTurn: clock.afterIo, wallMs: clock.now };

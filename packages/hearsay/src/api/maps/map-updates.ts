@@ -193,6 +193,9 @@ export class MapUpdates {
           call?.reject(new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun));
         else if (error) call?.reject(Object.assign(new Error(error.message), error));
         else call?.resolve(answer);
+        // The caller gets `ERR_HANDLER`, and may be on another node.
+        if (error?.code === "ERR_QUEUE_FULL")
+          this.#node.rings.host.calls.refused(new HearsayError(error.code, error.message));
         return true;
       }
       case "updatesDue":

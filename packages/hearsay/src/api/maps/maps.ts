@@ -39,6 +39,8 @@ import {
 } from "./map-reports.ts";
 import type { ResolvedMaps } from "../options/map-options.ts";
 import type { UpdatingNode } from "./own-updates.ts";
+import { mapCapacities, replicasBehind } from "./map-health.ts";
+import type { ReplicaBehind } from "./map-health.ts";
 import { MapWrites } from "./map-writes.ts";
 import { ReplicatedMap } from "./map.ts";
 import { fitsAnyConflict, MAP_OPTIONS } from "./open-options.ts";
@@ -48,6 +50,7 @@ import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { RunningNode } from "../runtime/running-node.ts";
 import type { Calls } from "../calls/calls.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 export interface MapsPorts extends ClosingPorts, Omit<DurablePorts, "host"> {
   /** @internal */
@@ -152,6 +155,22 @@ export class Maps implements Subsystem {
         else this.#adaptHeld(name, wanted);
       },
     });
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    const { options, durableNode } = this.#ports;
+    const limits = { ...options.config, maxEntries: this.#limits.maxEntries };
+    return [
+      { kind: "maps", used: this.#open.size, limit: MAX_MAPS },
+      ...mapCapacities(this.#open.values(), limits, durableNode?.running?.durable),
+    ];
+  }
+
+  /** @internal */
+  behind(): ReplicaBehind[] {
+    const { host, durableNode } = this.#ports;
+    return replicasBehind(this.#open.values(), durableNode?.running?.durable, host.now());
   }
 
   get clockOffMs(): number {
@@ -418,9 +437,11 @@ export class Maps implements Subsystem {
       throw new HearsayError("ERR_KIND", message, details);
     }
     if (!this.#held.makeRoom()) {
-      throw new HearsayError(
-        "ERR_QUEUE_FULL",
-        `${MAX_MAPS} maps, sets and counters are already open: close those that you no longer need`,
+      throw this.#ports.calls.refused(
+        new HearsayError(
+          "ERR_QUEUE_FULL",
+          `${MAX_MAPS} maps, sets and counters are already open: close those that you no longer need`,
+        ),
       );
     }
     const store = storeNameOf(kind, name);

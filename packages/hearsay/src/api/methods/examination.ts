@@ -58,12 +58,19 @@ export async function examine(
   const isLarge = membership.memberCount > MAX_TRIED;
   const work = life.subsystems.need("work");
   const failingJobs = await work.failingJobsOf(report.name);
+  const { capacities } = life.subsystems;
+  const nearlyFull = await capacities.nearlyFullAt(report.name);
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
       // A request to a Serf agent fails at once, so all of them would share one turn.
       if (isLarge) await nextTurn(clock);
-      const [jobs] = await Promise.all([work.failingJobsOf(name), ask(name)]);
+      const [jobs, full] = await Promise.all([
+        work.failingJobsOf(name),
+        capacities.nearlyFullAt(name),
+        ask(name),
+      ]);
       failingJobs.push(...jobs);
+      nearlyFull.push(...full);
     }),
   );
   const { maps } = life.subsystems;
@@ -76,6 +83,7 @@ export async function examine(
     ...(failingJobs.length > 0 && { failingJobs }),
     ...(degraded.length > 0 && { degraded }),
     seeds: seeds.failed.slice(0, MAX_TRIED),
+    ...(nearlyFull.length > 0 && { nearlyFull }),
     clockOffMs: maps?.clockOffMs ?? 0,
   };
 }

@@ -10,9 +10,11 @@ import type { DriverStats } from "../host/driver.ts";
 import type { ResolvedSerfOptions } from "../options/serf-options.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
 import { NO_SNAPSHOTS } from "../maps/index.ts";
-import type { SnapshotStats } from "../maps/index.ts";
+import type { ReplicaBehind, SnapshotStats } from "../maps/index.ts";
 import type { RequestStats } from "../requests/node-requests.ts";
 import type { JobStats } from "../coordination/locks/singles.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
+import { LISTED_NAMES } from "../subsystems/capacities.ts";
 
 /** Counters of a node since its start. */
 export interface HearsayStats extends NodeStats, DriverStats {
@@ -51,6 +53,14 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly requests: RequestStats;
   /** Reliable channels. */
   readonly channels: ChannelStats;
+  /** The usage of the node's limits, fullest first, with up to 16 maps or rings of each kind. See docs/limits.md. */
+  readonly capacities?: readonly Capacity[];
+  /** Up to 16 maps whose replicas on this node may lack writes. */
+  readonly replicasBehind?: readonly ReplicaBehind[];
+  /** The number of `trouble` events, by error code. */
+  readonly troubles?: Readonly<Record<string, number>>;
+  /** Whether statements for durable maps or for the database's clean-up have failed in the last 30 s. */
+  readonly isDatabaseFailing?: boolean;
 }
 
 export const NO_TRAFFIC: NodeStats & DriverStats = {
@@ -100,5 +110,9 @@ export function statsOf(
     maps: subsystems.maps?.stats ?? { open: 0, loading: 0 },
     requests: subsystems.requests?.stats ?? { made: 0, failed: 0, open: 0, received: 0 },
     channels: subsystems.need("channels").stats,
+    capacities: subsystems.capacities.list(),
+    replicasBehind: (running && subsystems.maps?.behind().slice(0, LISTED_NAMES)) ?? [],
+    troubles: { ...emitter.troubles },
+    isDatabaseFailing: subsystems.isDatabaseFailing,
   };
 }

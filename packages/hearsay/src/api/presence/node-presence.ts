@@ -18,6 +18,7 @@ import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 import type { Calls } from "../calls/calls.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 /** The present state of an entry of the sender. A number alone says that the entry is gone. */
 type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];
@@ -75,6 +76,13 @@ export class NodePresence implements Subsystem {
     this.calls = host.calls;
     this.#channels = channels;
     this.#readiness = readiness;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [
+      { kind: "presenceBytes", used: this.table.bytesOf(this.#self), limit: MAX_TRACKED_BYTES },
+    ];
   }
 
   /** @throws HearsayError `ERR_STATE` after the node has stopped */
@@ -176,7 +184,8 @@ export class NodePresence implements Subsystem {
   #put(entry: PresenceEntry): void {
     if (this.table.bytesWith(entry) <= MAX_TRACKED_BYTES) return this.table.put(entry);
     const message = `the entries of presence that ${entry.member} tracks would take more than ${MAX_TRACKED_BYTES} bytes: untrack some, or make their metas smaller`;
-    throw new HearsayError("ERR_QUEUE_FULL", message);
+    const error = new HearsayError("ERR_QUEUE_FULL", message);
+    throw entry.member === this.#self ? this.calls.refused(error) : error;
   }
 
   /** Changes of one turn share a message and a call of each watcher. */

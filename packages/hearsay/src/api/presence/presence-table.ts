@@ -53,8 +53,12 @@ export class PresenceTable {
   /** The memory that the entries of its member would take with this one. */
   bytesWith(entry: PresenceEntry): number {
     const replaced = this.entry(entry.member, entry.ref);
-    const bytes = this.#members.get(entry.member)?.bytes ?? 0;
+    const bytes = this.bytesOf(entry.member);
     return bytes + memoryOf(entry) - (replaced === undefined ? 0 : memoryOf(replaced));
+  }
+
+  bytesOf(member: string): number {
+    return this.#members.get(member)?.bytes ?? 0;
   }
 
   keys(room: string): string[] {

@@ -17,7 +17,7 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Instant, NodeEvent, OptionTable } from "../../core/kernel/index.ts";
 import { utf8Size } from "../../core/codec/index.ts";
-import { resolveStateConfig } from "../../protocols/state/scuttlebutt/index.ts";
+import { entryBytes, resolveStateConfig } from "../../protocols/state/scuttlebutt/index.ts";
 import type {
   StateChanged,
   StateCommand,
@@ -34,6 +34,7 @@ import { jsonEncoding } from "../encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../encoding/topic-encoding.ts";
 import type { StateOptions } from "../options/state-options.ts";
 import type { Calls } from "../calls/calls.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 /** A change of a member's state: a key was set or removed. */
 export type StateChange<T> =
@@ -116,6 +117,19 @@ export class NodeState implements Subsystem {
     this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
   }
 
+  /** @internal */
+  capacities(self: string): Capacity[] {
+    const rows = this.#ports.machine().of(self, this.#ports.now());
+    return [
+      { kind: "stateKeys", used: rows.length, limit: this.#config.maxKeys },
+      {
+        kind: "stateBytes",
+        used: rows.reduce((sum, row) => sum + entryBytes(row), 0),
+        limit: this.#config.maxOwnerBytes,
+      },
+    ];
+  }
+
   /**
    * Sets a key in this node's state. Other members see the value within a second or two.
    * @throws HearsayError `ERR_OPTION` if the key is not a string or is too long, or the value
@@ -136,9 +150,11 @@ export class NodeState implements Subsystem {
     if (refusal !== undefined) {
       const { maxKeys, maxOwnerBytes } = this.#config;
       const limit = refusal === "tooManyKeys" ? `${maxKeys} keys` : `${maxOwnerBytes} bytes`;
-      throw new HearsayError(
-        "ERR_QUEUE_FULL",
-        `this node's state is at its limit of ${limit}: delete keys first`,
+      throw this.#ports.calls.refused(
+        new HearsayError(
+          "ERR_QUEUE_FULL",
+          `this node's state is at its limit of ${limit}: delete keys first`,
+        ),
       );
     }
     this.#ports.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });

@@ -3,6 +3,7 @@
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
+import type { Calls } from "../calls/calls.ts";
 
 /**
  * Published messages that wait for links. More are refused with `ERR_QUEUE_FULL`. Only a program
@@ -15,12 +16,12 @@ const MAX_WAITING_BYTES: number = 64 << 20;
  * Open topics of a node. More are refused with `ERR_QUEUE_FULL`. The limit allows one topic for
  * each user of a large server.
  */
-const MAX_TOPICS = 131_072;
-/** @throws HearsayError `ERR_QUEUE_FULL` if no further topic can be opened */
-export function checkTopicCount(open: number): void {
+export const MAX_TOPICS = 131_072;
+/** @throws HearsayError `ERR_QUEUE_FULL` if no further topic can be opened @internal */
+export function checkTopicCount(open: number, calls: Calls): void {
   if (open >= MAX_TOPICS) {
     const message = `${MAX_TOPICS} topics are already open: close those that are no longer used`;
-    throw new HearsayError("ERR_QUEUE_FULL", message);
+    throw calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
   }
 }
 

@@ -30,10 +30,11 @@ import { Publications, soon } from "./publications.ts";
 import type { TopicNode } from "./publications.ts";
 import { Topic } from "./topic.ts";
 import type { TopicOwner, TopicView } from "./topic.ts";
-import { checkTopicCount } from "./topic-limits.ts";
+import { checkTopicCount, MAX_TOPICS } from "./topic-limits.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "./topic-options.ts";
 import type { TopicOptions } from "./topic-options.ts";
 import type { Calls } from "../calls/calls.ts";
+import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
 /**
  * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
@@ -98,6 +99,11 @@ export class Topics implements Subsystem, TopicOwner {
     this.#readiness = discovery === undefined ? undefined : readiness;
   }
 
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "topics", used: this.#open.size, limit: MAX_TOPICS }];
+  }
+
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
   open<T>(name: string, options: TopicOptions<T>): Topic<T> {
     checkTopicName(name);
@@ -110,7 +116,7 @@ export class Topics implements Subsystem, TopicOwner {
       return known;
     }
     const resolved = resolveTopicOptions(options, this.#defaultOrder);
-    checkTopicCount(this.#open.size);
+    checkTopicCount(this.#open.size, this.calls);
     const topic = new Topic<T>(name, resolved, this);
     this.#open.set(name, topic);
     this.#unopenedCounts.delete(name);

@@ -33,7 +33,7 @@ describe("a map with a limit", () => {
         await cluster.sleep("1m");
         const full = nodes.filter((node) => node.map("m").size === 40);
         expect(full.length).toBeGreaterThan(0);
-        expect(troubles).toHaveLength(full.length);
+        expect(troubles.filter((text) => text.includes("twice as many"))).toHaveLength(full.length);
         await expect(nodes[0].map("m").set("one more", 1)).rejects.toMatchObject({
           code: "ERR_QUEUE_FULL",
         });

@@ -10,6 +10,8 @@ import type { RingCommand, RingState } from "../../../protocols/locks/agreement/
 import {
   isPlaceholder,
   MAX_CLAIMS,
+  MAX_TICKS,
+  TICK_MEMORY_FACTOR,
   minMembers,
   needsOtherVoters,
   oldMembersHalt,
@@ -26,6 +28,7 @@ import type { SubsystemHost } from "../../runtime/subsystem-host.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
+import type { Capacity } from "../../../protocols/membership/diagnosis/index.ts";
 
 export interface ClaimOptions {
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */
@@ -113,6 +116,22 @@ export class Group {
     this.#isDormant = isDormant;
     this.#groups = groups;
     this.#file = file;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    const { name, state } = this;
+    if (state === undefined) return [];
+    const wallMs = state.wallOrigin + this.#groups.clock.now();
+    let used = 0;
+    // An idle ring keeps its expired ticks, but removes them as soon as it needs their room.
+    for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.ledger?.grants.values() ?? []) {
+      if (!isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
+    }
+    return [
+      { kind: "ticks", name, used, limit: MAX_TICKS },
+      { kind: "claims", name, used: this.#claims.size, limit: MAX_CLAIMS },
+    ];
   }
 
   /** What the machine knows of the ring, while that is open there. */

@@ -30,6 +30,7 @@ import { Group } from "./group.ts";
 import { ObsoleteVotes } from "./obsolete-votes.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
+import type { Capacity } from "../../../protocols/membership/diagnosis/index.ts";
 
 /** Kept until the machine has left the ring. */
 interface Entry {
@@ -97,6 +98,11 @@ export class Groups implements Subsystem {
       this.#entries.has(ring) || this.announcedRule(ring) !== undefined;
     this.#obsolete = storage && new ObsoleteVotes(this.#files, clock, isInUse);
     this.#leaseMs = leaseMs;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [...this.#entries.values()].flatMap(({ group }) => group.capacities());
   }
 
   /** The living members that run hearsay 0.1 or 0.2. */

@@ -13,6 +13,7 @@ import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
 import { SINGLE_OPTIONS } from "./single-options.ts";
 import type { SingleFunction, SingleOptions } from "./single-options.ts";
+import type { Capacity } from "../../../protocols/membership/diagnosis/index.ts";
 
 /** Counts of the jobs of a node. */
 export interface JobStats {
@@ -42,6 +43,11 @@ export class Singles implements Subsystem {
     this.#rings = rings;
   }
 
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "jobs", used: this.#jobs.size, limit: MAX_SINGLES }];
+  }
+
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
   add(name: string, fn: SingleFunction, options: SingleOptions): SingleJob {
     if (typeof fn !== "function") throw optionError("fn", "a function", fn);
@@ -49,7 +55,7 @@ export class Singles implements Subsystem {
       throw optionError("name", "a job name that is not in use on this node", name);
     if (this.#jobs.size >= MAX_SINGLES) {
       const message = `${MAX_SINGLES} jobs already exist on this node: stop those that you no longer need`;
-      throw new HearsayError("ERR_QUEUE_FULL", message);
+      throw this.#rings.host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
     }
     const resolved = SINGLE_OPTIONS.resolve(options);
     const rings = this.#rings;

@@ -34,6 +34,7 @@ import {
 } from "../../options/ring-options.ts";
 import type { ResolvedRingOptions, RingOptions, RingPolicy } from "../../options/ring-options.ts";
 import type { RingView } from "./ring-view.ts";
+import type { Capacity } from "../../../protocols/membership/diagnosis/index.ts";
 
 export interface RingsParts {
   readonly self: string;
@@ -108,6 +109,11 @@ export class Rings implements Subsystem {
     this.joinTime = new JoinTime(this, membership);
     this.haltMs = 2 * timingOf(membership.probeIntervalMs).leaseMs;
     this.#halted = halted;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "rings", used: this.#open.size, limit: MAX_RINGS }];
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
@@ -254,7 +260,7 @@ export class Rings implements Subsystem {
   #make(name: string, options: ResolvedRingOptions): OpenRing {
     if (this.#open.size >= MAX_RINGS) {
       const message = `${MAX_RINGS} rings are already open: close those that you no longer need`;
-      throw new HearsayError("ERR_QUEUE_FULL", message);
+      throw this.host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
     }
     const ring = new Ring(name, options, this, this.groups.open(name, options));
     const open = { ring, isImplicit: false, users: 0 };

@@ -66,6 +66,11 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Math.min(timers, retryAt, tickAt, cleanUpAt, this.state.workAt) as Instant;
   }
 
+  /** When the maps last caught up with the database. @internal */
+  get syncedAt(): number {
+    return this.state.polling.syncedAt;
+  }
+
   get holdsMessages(): boolean {
     return this.state.batches.size > 0;
   }

@@ -83,6 +83,11 @@ export class MapRoom {
     return this.#own.values + this.#own.deletions;
   }
 
+  /** The bytes that count against the limits for local writes. @internal */
+  get valueBytes(): number {
+    return this.#own.values;
+  }
+
   /** The limit for which it has refused a row of another node, and would refuse it again. */
   get shortage(): Shortage | undefined {
     return this.lacked === 0 ? undefined : this.shortageFor(this.lacked);

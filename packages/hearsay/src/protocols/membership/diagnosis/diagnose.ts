@@ -12,6 +12,7 @@
  */
 import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
+import { capacityFindings } from "./capacities.ts";
 import { deaths } from "./deaths.ts";
 import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
@@ -86,7 +87,8 @@ export function diagnose(
     ...reports.flatMap(wrongClock),
     ...reports.flatMap((report) => degradedMembers(report, found)),
   );
-  return [...haltFindings(reports), ...jobFindings(reports), ...distinct(found)].toSorted(
+  const full = capacityFindings(reports.flatMap(({ nearlyFull = [] }) => nearlyFull));
+  return [...haltFindings(reports), ...jobFindings(reports), ...distinct(found), ...full].toSorted(
     (a, b) => rank(a) - rank(b),
   );
 }

@@ -30,6 +30,7 @@ export const FINDING_CODES = [
   "join-failed",
   "clock-off",
   "cluster-differs",
+  "nearly-full",
   "member-degraded",
   "path-stalled",
   "job-failing",

@@ -2,6 +2,8 @@
  * Finds the problems of a cluster, and what to do about them.
  * @module
  */
+export { describeCapacity, fullestFirst, isNearlyFull } from "./capacities.ts";
+export type { Capacity, ReportedCapacity } from "./capacities.ts";
 export { diagnose } from "./diagnose.ts";
 export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";

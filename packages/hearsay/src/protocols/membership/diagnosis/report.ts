@@ -4,6 +4,7 @@
  * @module
  */
 import type { Address } from "../../../core/kernel/index.ts";
+import type { ReportedCapacity } from "./capacities.ts";
 
 /** The input of `diagnose`. */
 export interface Observations {
@@ -45,6 +46,8 @@ export interface NodeReport {
   readonly degraded?:
     | readonly { readonly name: string; readonly reason: string; readonly isAvoided: boolean }[]
     | undefined;
+  /** The capacities that are at least 80% full. Absent if there are none. */
+  readonly nearlyFull?: readonly ReportedCapacity[] | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
 }

@@ -19,3 +19,4 @@ export type {
   StateMessage,
   StateSyn,
 } from "./wire.ts";
+export { entryBytes } from "./owner-state.ts";
