@@ -51,6 +51,12 @@ export class LinkQueues {
     return Math.max(TCP_SEGMENT_BYTES, Math.floor(BURST_MS * (bytesPerMs ?? Infinity)));
   }
 
+  /** The congestion window of a stream: enough to keep the link busy, and half of its queue. */
+  windowBytes(from: number, to: number, latencyMs: number): number {
+    const bytesPerMs = from === to ? undefined : this.#bytesPerMs.get(from, to);
+    return LINK_QUEUE_BYTES / 2 + (latencyMs + BURST_MS) * (bytesPerMs ?? Infinity);
+  }
+
   /**
    * Ms until `bytes` that are sent now are through, with the wait; `undefined` if the queue has no
    * room for them.

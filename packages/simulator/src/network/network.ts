@@ -236,6 +236,12 @@ export class Network {
     return this.#queues.burstBytes(from, to);
   }
 
+  /** The congestion window of a stream. @internal */
+  windowBytes(from: number, to: number): number {
+    if (this.#queues.isEmpty) return Infinity;
+    return this.#queues.windowBytes(from, to, this.#latencyOf(from, to).at(0.5));
+  }
+
   /** Counts a stream segment that waits because the link is down. */
   hold(from: number, to: number): void {
     this.#counts.held++;

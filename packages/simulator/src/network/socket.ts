@@ -63,4 +63,9 @@ export class Socket {
     this.id = id;
     this.to = to;
   }
+
+  /** Sent, but not yet read by the other process. */
+  get unreadBytes(): number {
+    return WINDOW_BYTES - this.room;
+  }
 }

@@ -164,7 +164,8 @@ export class VirtualTcp implements SegmentReceiver {
     if (!socket.connected) return;
     const { unsent } = socket;
     const burstBytes = this.#network.burstBytes(socket.host.index, socket.otherIndex);
-    while (unsent.length > 0 && socket.room > 0) {
+    const windowBytes = this.#network.windowBytes(socket.host.index, socket.otherIndex);
+    while (unsent.length > 0 && socket.room > 0 && socket.unreadBytes < windowBytes) {
       const next = unsent[0] as Uint8Array | StreamPart;
       const most = Math.min(CHUNK_BYTES, burstBytes, socket.room);
       if (!(next instanceof Uint8Array) && next.size <= most) {

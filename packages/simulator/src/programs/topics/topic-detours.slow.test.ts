@@ -70,6 +70,20 @@ test.each([1_000_000, 256_000])("each subscriber gets one copy at %i bit/s", (bi
   });
 });
 
+test.each([1_000_000, 256_000])("1 MB at %i bit/s leaves room for probes", (bitsPerSecond) => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  return cluster.run(async () => {
+    cluster.links.setLatency(20);
+    const { nodes, publish } = await subscribed(cluster, 2);
+    let failures = 0;
+    for (const node of nodes) node.on("fail", () => failures++);
+    cluster.links.setBandwidth(bitsPerSecond);
+    const idealMs = 8e9 / bitsPerSecond;
+    expect(await publish(nodes.slice(0, 1), 1e6, 1.2 * idealMs)).toBe(2);
+    expect(failures).toBe(0);
+  });
+});
+
 test("a degraded member relays nothing until it has recovered", () => {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
