@@ -139,6 +139,8 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   #machine: NodeMachine | undefined;
   #handler: InputHandler | undefined;
   #armedAt: Instant = NEVER;
+  /** When the timer would fire in a process that is never paused. */
+  #dueAt = 0;
   #disarm: (() => void) | undefined;
   /** Whether the present timeout came right after another input. The next one then waits for a timer, so that sockets are read. */
   #isSoon = false;
@@ -463,6 +465,9 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     if (deadline === this.#armedAt || this.#machine === undefined) return;
     this.#disarm?.();
     this.#disarm = undefined;
+    // A deadline that is set in the past shows no pause, unless the timer was already overdue.
+    const since = this.#armedAt === NEVER ? now : Math.min(now, this.#dueAt);
+    this.#dueAt = Math.max(deadline, since);
     this.#armedAt = deadline;
     if (deadline === NEVER) return;
     const { clock } = this.#options;
@@ -487,7 +492,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     if (latenessMs <= LATE_MS) return this.#handle({ type: "timeout" });
     this.#lateWakeUps++;
     this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
-    this.troubles.wokeLate(latenessMs, clock.now());
+    if (clock.now() - this.#dueAt > LATE_MS) this.troubles.wokeLate(latenessMs, clock.now());
     if (latenessMs > PAUSE_MS) this.#catchingUp ??= [];
     if (this.#isLate) return;
     this.#isLate = true;

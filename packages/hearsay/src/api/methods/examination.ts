@@ -53,6 +53,7 @@ export async function examine(
 ): Promise<NodeReport> {
   const node = life.need();
   const { membership, machine, seeds } = node;
+  const degradedBefore = membership.degradedMembers();
   const report = await examinePaths({ life, node, clock, options });
   await nextTurn(clock);
   const isLarge = membership.memberCount > MAX_TRIED;
@@ -74,7 +75,11 @@ export async function examine(
     }),
   );
   const { maps } = life.subsystems;
-  const degraded = membership.degradedMembers();
+  // A flapping member may have been declared dead during the trials.
+  const degraded = [
+    ...membership.degradedMembers(),
+    ...degradedBefore.filter(({ name }) => membership.member(name)?.state === "dead"),
+  ];
   return {
     ...report,
     snapshots: maps?.snapshots?.troubles ?? [],

@@ -5,6 +5,7 @@ import { replayNode } from "../../../../hearsay/src/api/index.ts";
 import type { NodeOptions } from "../../../../hearsay/src/api/index.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
 import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { way } from "../../network/place.ts";
 import { afflict, AILMENTS } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -87,6 +88,29 @@ test.each(
   cluster.calm();
   await cluster.sleep("70s");
   expect([...everDegraded]).toEqual([]);
+});
+
+test("a report includes a degraded member that dies during the examination", async () => {
+  const { cluster, others } = await start(3);
+  const observer = cluster.node("n0");
+  afflict(cluster, "blocked", "sick", others);
+  await cluster.until(() => observer.degraded().length > 0, { within: "3m" });
+  cluster.partition(["sick"], others);
+  await cluster.until(() => observer.member("sick")?.state === "suspect");
+  await cluster.sleep("1s");
+  const examined = observer.examine().then(({ degraded }) => [degraded, observer.degraded()]);
+  await cluster.sleep("30s");
+  expect(await examined).toMatchObject([[{ name: "sick" }], []]);
+});
+
+test.each([1, 3])("packet loss is not reported as a pause (seed %i)", (seed) => {
+  const cluster = new VirtualCluster({ seed });
+  return cluster.run(async () => {
+    await cluster.form(["a", "b"]);
+    cluster.links.setLoss(0.8, way(["b"], ["a"]));
+    await cluster.sleep("30s");
+    expect((await cluster.node("b").examine()).pauses).toEqual([]);
+  });
 });
 
 test("repeated crashes of most other members degrade nobody", async () => {

@@ -42,7 +42,7 @@ export interface NodeReport {
   readonly seeds?: readonly ReportedSeed[];
   /** How far the node's clock is ahead of the other replicas of its maps, or behind if negative. It is 0 while the difference is harmless. */
   readonly clockOffMs?: number;
-  /** The result of `node.degraded()`. Absent if no member is degraded. */
+  /** The degraded members, including those that died during the examination. Absent if there are none. */
   readonly degraded?:
     | readonly { readonly name: string; readonly reason: string; readonly isAvoided: boolean }[]
     | undefined;
