@@ -6,7 +6,7 @@
  * @module
  */
 import { formatAddress, HearsayError, parseIp, splitHostPort } from "../core/kernel/index.ts";
-import type { Address } from "../core/kernel/index.ts";
+import type { AbortSignalLike, Address } from "../core/kernel/index.ts";
 import type { Resolver } from "../api/index.ts";
 import { systemCode } from "./socket-error.ts";
 import { lookUpName } from "./system-lookup.ts";
@@ -14,9 +14,12 @@ import { lookUpName } from "./system-lookup.ts";
 /**
  * Resolves with all addresses of a name as strings, or rejects with the operating system's error.
  */
-export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>;
+export type Lookup = (
+  name: string,
+  signal?: AbortSignalLike,
+) => Promise<readonly { readonly address: string }[]>;
 
-const systemLookup: Lookup = (name) => lookUpName(name, { verbatim: true });
+const systemLookup: Lookup = (name, signal) => lookUpName(name, { verbatim: true }, signal);
 
 export class DnsResolver implements Resolver {
   readonly #lookup: Lookup;
@@ -26,7 +29,11 @@ export class DnsResolver implements Resolver {
     this.#lookup = ask;
   }
 
-  async resolve(seed: string, defaultPort: number): Promise<readonly Address[]> {
+  async resolve(
+    seed: string,
+    defaultPort: number,
+    signal?: AbortSignalLike,
+  ): Promise<readonly Address[]> {
     const split = splitHostPort(seed);
     const port = split?.port ?? defaultPort;
     if (split === undefined || port === 0) {
@@ -40,7 +47,7 @@ export class DnsResolver implements Resolver {
     }
     const ip = parseIp(split.host);
     if (ip !== undefined) return [formatAddress(ip, port) as Address];
-    const found = await this.#ask(seed, split.host);
+    const found = await this.#ask(seed, split.host, signal);
     const addresses = new Set<Address>();
     for (const { address } of found) {
       // Link-local answers with a zone are of no use to the others and fail to parse.
@@ -51,9 +58,9 @@ export class DnsResolver implements Resolver {
     return [...addresses];
   }
 
-  async #ask(seed: string, name: string): ReturnType<Lookup> {
+  async #ask(seed: string, name: string, signal?: AbortSignalLike): ReturnType<Lookup> {
     try {
-      return await this.#lookup(name);
+      return await this.#lookup(name, signal);
     } catch (error) {
       throw resolveError(seed, name, error);
     }

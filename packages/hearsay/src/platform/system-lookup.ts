@@ -5,6 +5,7 @@
  */
 import dns from "node:dns/promises";
 import { noop } from "../api/index.ts";
+import type { AbortSignalLike } from "../core/kernel/index.ts";
 import { systemCode } from "./socket-error.ts";
 
 type Answer = Promise<readonly { readonly address: string }[]>;
@@ -12,16 +13,26 @@ type Answer = Promise<readonly { readonly address: string }[]>;
 /** Names without an answering name server that a process remembers. Beyond the limit, it forgets them all. */
 const MAX_UNANSWERED_NAMES = 16_384;
 
-const running = new Map<string, Answer>();
+const running = new Map<string, { answer: Answer; signals: Set<AbortSignalLike | undefined> }>();
 const unanswered = new Set<string>();
 /** Names that got no answer last time take turns, which leaves a thread for all other names. */
 let retries: Promise<void> | undefined;
 
-/** Concurrent calls for one name share the lookup of the first call. */
-export function lookUpName(name: string, options: { hints?: number; verbatim?: boolean }): Answer {
+/**
+ * Concurrent calls for one name share the lookup of the first call. A lookup keeps the process
+ * alive, so it does not start if the signals of all its callers have aborted.
+ */
+export function lookUpName(
+  name: string,
+  options: { hints?: number; verbatim?: boolean },
+  signal?: AbortSignalLike,
+): Answer {
   const shared = running.get(name);
-  if (shared !== undefined) return shared;
+  shared?.signals.add(signal);
+  if (shared !== undefined) return shared.answer;
+  const signals = new Set([signal]);
   const ask = async (): Answer => {
+    if ([...signals].every((one) => one?.aborted)) throw signal?.reason;
     try {
       return await dns.lookup(name, { ...options, all: true });
     } catch (error) {
@@ -34,11 +45,11 @@ export function lookUpName(name: string, options: { hints?: number; verbatim?: b
   const lookup = isRetry && retries ? retries.then(ask) : ask();
   const answer = lookup.finally(() => running.delete(name));
   if (isRetry) retries = answer.then(noop, noop);
-  running.set(name, answer);
+  running.set(name, { answer, signals });
   return answer;
 }
 
 /** Resolves when the running lookup of this name, if any, has settled. */
 export async function afterLookup(name: string): Promise<void> {
-  await running.get(name)?.catch(noop);
+  await running.get(name)?.answer.catch(noop);
 }

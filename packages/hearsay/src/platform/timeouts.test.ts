@@ -120,6 +120,23 @@ test("lookups of a name never overlap, and unanswered names take turns", async (
   await vi.advanceTimersByTimeAsync(10_000);
 });
 
+test("a waiting lookup starts only if a caller still needs it", async () => {
+  const running = silentNames();
+  const closing = new AbortController();
+  const names = ["x.test", "y.test", "z.test"];
+  const ask = (some: string[], signal?: AbortSignal): unknown =>
+    Promise.allSettled(some.map((name) => new DnsResolver().resolve(name, 1, signal)));
+  ask(names);
+  await vi.advanceTimersByTimeAsync(10_000);
+  ask(names, closing.signal);
+  ask(["z.test"]);
+  await vi.advanceTimersByTimeAsync(1);
+  closing.abort();
+  await vi.advanceTimersByTimeAsync(10_000);
+  expect(running).toEqual(["z.test"]);
+  await vi.advanceTimersByTimeAsync(10_000);
+});
+
 test("an SRV target that hangs is listed by name, and hides no other target", async () => {
   silentNames();
   const records = ["down.test", "up.test"].map((name) => ({ name, port: 7 }));

@@ -38,7 +38,7 @@ export class ListedInstances {
     this.#options = options;
     this.#ports = ports;
     // There may be only one lookup, so a name gets most of its time.
-    this.#resolver = timedResolver(ports, 0.8 * ANSWER_MS);
+    this.#resolver = timedResolver(ports, signal, 0.8 * ANSWER_MS);
     this.#troubles = troubles;
     this.#signal = signal;
   }

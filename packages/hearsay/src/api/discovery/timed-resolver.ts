@@ -5,7 +5,7 @@
  */
 import { HearsayError, later, LazyMap, parseIp, RESPONSE_MS } from "../../core/kernel/index.ts";
 import { splitHostPort, within } from "../../core/kernel/index.ts";
-import type { Address } from "../../core/kernel/index.ts";
+import type { AbortSignalLike, Address } from "../../core/kernel/index.ts";
 import type { Ports, Resolver } from "../host/clock.ts";
 
 type Lookup = Promise<readonly Address[]>;
@@ -19,9 +19,10 @@ interface SlowName {
 /** Names whose slow lookups a node remembers. Beyond the limit, the node forgets them all. */
 const MAX_SLOW_NAMES = 16_384;
 
-/** All calls must have the same default port. */
+/** All calls must have the same default port. `signal` aborts when the node stops. */
 export function timedResolver(
   { clock, resolver }: Pick<Ports, "clock" | "resolver">,
+  signal: AbortSignalLike,
   limitMs: number = 2 * RESPONSE_MS,
 ): Resolver {
   const slow = new LazyMap<string, SlowName>();
@@ -33,7 +34,7 @@ export function timedResolver(
     const known = slow.get(seed);
     if (known?.isRunning === true) return known.settled ?? timedOut(seed);
     const at = later(clock.now(), limitMs);
-    const lookup = resolver.resolve(seed, port);
+    const lookup = resolver.resolve(seed, port, signal);
     const name: SlowName = known ?? { isRunning: true };
     name.isRunning = true;
     const onSettled = (): void => {

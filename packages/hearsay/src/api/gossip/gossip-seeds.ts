@@ -39,7 +39,7 @@ export class GossipSeeds {
 
   constructor(node: RunningGossip, onChange: () => void) {
     this.#node = node;
-    this.#resolver = timedResolver(node.ports);
+    this.#resolver = timedResolver(node.ports, node.signal);
     this.#onChange = onChange;
   }
 

@@ -3,7 +3,13 @@
  * @module
  */
 import type { Aead, Crc32, NoisePrimitives, NonceSource } from "../../core/codec/index.ts";
-import type { Address, HearsayError, Instant, Rng } from "../../core/kernel/index.ts";
+import type {
+  AbortSignalLike,
+  Address,
+  HearsayError,
+  Instant,
+  Rng,
+} from "../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../protocols/maps/replication/index.ts";
 import { noop } from "../noop.ts";
 import type { ManagedNode, UnreferencedHandles } from "./managed-node.ts";
@@ -56,9 +62,10 @@ export function detached<T>(clock: Pick<Clock, "detached">, task: () => T): T {
 export interface Resolver {
   /**
    * Every address of a seed; a seed without a port gets `defaultPort`.
+   * @param signal aborts when the result is no longer needed
    * @throws HearsayError `ERR_RESOLVE` or `ERR_ADDRESS`
    */
-  resolve(seed: string, defaultPort: number): Promise<readonly Address[]>;
+  resolve(seed: string, defaultPort: number, signal?: AbortSignalLike): Promise<readonly Address[]>;
 }
 
 /**

@@ -254,6 +254,7 @@ export class Lifecycle implements ShutdownNode {
       const host = {
         readiness,
         troubles: this.#troubles,
+        signal: this.#released.signal,
         exchange: this.#exchange.bind(this),
         checkList: own?.checkList,
       };

@@ -15,7 +15,7 @@ import { EXITS_TENANT } from "../../protocols/membership/exits/index.ts";
 import type { Directory } from "../../core/directory/index.ts";
 import { Sfc32 } from "../../core/kernel/index.ts";
 import type { AgreementCommand } from "../../protocols/locks/agreement/index.ts";
-import type { Address, HearsayError, Rng } from "../../core/kernel/index.ts";
+import type { AbortSignalLike, Address, HearsayError, Rng } from "../../core/kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../protocols/membership/swim/index.ts";
 import type { Messaging } from "../../protocols/messages/messaging/index.ts";
 import type { PubSub } from "../../protocols/topics/pubsub/index.ts";
@@ -82,6 +82,8 @@ export interface RunningNode {
 export interface NodeHost {
   /** Gets each list of the discovery provider. */
   readonly checkList: ((listed: readonly Address[]) => void) | undefined;
+  /** Aborts when the node stops. */
+  readonly signal: AbortSignalLike;
   readonly readiness: Readiness;
   readonly troubles: Troubles;
   /** Exchanges state with these addresses. */
@@ -218,7 +220,7 @@ function seedSourceOf(
     commandMembership({ type: "askSeeds", addresses });
   };
   const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
-  const shared = { clock, resolver: timedResolver({ clock, resolver }), rng, ask };
+  const shared = { clock, resolver: timedResolver({ clock, resolver }, host.signal), rng, ask };
   if (discovery !== undefined) {
     return new BootstrapRunner({
       ...shared,
