@@ -18,7 +18,7 @@ const CAUSES = {
   tcp: /Open TCP/u,
   mtu: /smaller MTU/u,
   stopped: /is stopped|has stopped it/u,
-  slow: /too slow/u,
+  slow: /event loop is often blocked|too slow/u,
   key: /keys list|different key/u,
   label: /same label|labels differ|different key, label/u,
   cluster: /cluster name/u,
@@ -160,6 +160,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
   "a slow node": {
     cause: "slow",
+    also: "member-degraded",
     hit: NAMES,
     isRestless: true,
     act: (cluster) => cluster.slow("f", 100),

@@ -48,6 +48,8 @@ import { detached } from "./clock.ts";
 // Timers of Node and of browsers ring about 1 ms late anyway.
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
 const LATE_MS = 2;
+/** Lateness of a wake-up, in ms, that is usual on a busy machine. */
+const TIMER_NOISE_MS = 50;
 
 // Far more than a usual garbage collection.
 /** Lateness of a wake-up, in ms, from which on this process counts as paused. */
@@ -492,7 +494,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     if (latenessMs <= LATE_MS) return this.#handle({ type: "timeout" });
     this.#lateWakeUps++;
     this.#worstLatenessMs = Math.max(this.#worstLatenessMs, latenessMs);
-    if (clock.now() - this.#dueAt > LATE_MS) this.troubles.wokeLate(latenessMs, clock.now());
+    if (clock.now() - this.#dueAt > TIMER_NOISE_MS) this.troubles.wokeLate(latenessMs, clock.now());
     if (latenessMs > PAUSE_MS) this.#catchingUp ??= [];
     if (this.#isLate) return;
     this.#isLate = true;
