@@ -152,13 +152,13 @@ const terminal = {
  *     sim  measure  worlds  papers  replay   what they do
  *     crowds                                 scenarios of one protocol among many nodes; the playground runs them too
  *     experiments                            one folder a protocol
- *     workers  figures                       threads; numbers, tables and plots
+ *     workers  figures  files                threads; numbers, tables and plots; input files
  * @type {Plan}
  */
 const lab = {
   sources: "packages/lab/src",
   layers: [
-    ["workers", "figures"],
+    ["workers", "figures", "files"],
     ["experiments"],
     ["crowds"],
     ["sim", "measure", "worlds", "papers", "replay"],

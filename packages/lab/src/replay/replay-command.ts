@@ -6,7 +6,6 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import { readRecording, RECORDING_VERSION, RecordingError, writePlain } from "hearsay/recording";
 import type { InputRecord, Recording, ReplayStep } from "hearsay/recording";
 import { replayNode } from "hearsay/runtime";
@@ -16,6 +15,7 @@ import { readLines } from "@hearsay/terminal/lines";
 import { printable } from "@hearsay/terminal/printable";
 import { EXIT, UsageError, written } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { readInputFile } from "../files/input-file.ts";
 import { ProgressLine } from "../workers/progress-line.ts";
 import { breakCondition } from "./break-condition.ts";
 import type { BreakCondition } from "./break-condition.ts";
@@ -76,13 +76,14 @@ function printedAlone({ head: { kind, version } }: Recording): string | undefine
 }
 
 function read(file: string): Recording {
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8");
-  } catch (error) {
-    throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
-  }
-  return ofFile(file, () => readRecording(text));
+  const format = {
+    name: "a recording",
+    checkStart: (block: Buffer) =>
+      void readRecording(block.toString("utf8", 0, block.indexOf("\n") + 1 || block.length)),
+    // One record holds the whole state of a node, including its maps.
+    longLine: /^[\da-f]{8} \{/u,
+  };
+  return ofFile(file, () => readRecording(readInputFile(file, format).toString()));
 }
 
 function ofFile<T>(file: string, act: () => T): T {

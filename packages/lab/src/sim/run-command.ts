@@ -2,14 +2,16 @@
  * `hearsay sim run`: carries out a scenario file and compares the results with those in the file.
  * @module
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { checkStory, runScenarioWith, ScenarioError, ScenarioRunner } from "hearsay/sim";
 import type { StoryReport } from "hearsay/sim";
 import { ScenarioProgress } from "./scenario-progress.ts";
 import { CommandError, EXIT, UsageError } from "@hearsay/terminal";
 import type { Terminal } from "@hearsay/terminal";
+import { encodingOf } from "@hearsay/terminal/encoding";
 import { fileText } from "@hearsay/terminal/file-text";
 import { isCrowdScenario, runCrowdScenario } from "../crowds/index.ts";
+import { readInputFile } from "../files/input-file.ts";
 import { wireOf } from "./wire-option.ts";
 
 export interface RunFlags {
@@ -102,13 +104,15 @@ function carriedOut<T>(act: () => T, file: string): T {
 }
 
 function read(file: string): string {
-  let bytes: Uint8Array;
-  try {
-    bytes = readFileSync(file);
-  } catch (error) {
-    throw new UsageError(`cannot read ${file}: ${(error as Error).message}`);
-  }
-  return fileText(file, bytes);
+  const checkStart = (block: Buffer): void => {
+    const lines = new TextDecoder(encodingOf(block)).decode(block).split("\n").slice(0, -1);
+    const first = lines.findIndex((line) => /^\s*[^#\s]/u.test(line));
+    if (first < 0 || /^\s*(?:cluster|crowd)\b/u.test(lines[first] as string)) return;
+    throw new UsageError(
+      `${file}:${first + 1}: begin with a cluster, such as cluster a b c seed=7`,
+    );
+  };
+  return fileText(file, readInputFile(file, { name: "a scenario", checkStart }));
 }
 
 function write(file: string, text: string): void {
