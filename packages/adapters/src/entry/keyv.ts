@@ -12,9 +12,11 @@
  * @module
  */
 import type { ReadyOptions } from "hearsay";
+import { fakeDateOffsetMs } from "../node/platform.ts";
 import { programNode } from "../node/program-node.ts";
 import type { NodeOrOptions } from "../node/program-node.ts";
 import { inBatches } from "../stores/batches.ts";
+import { withKeyvExpiry } from "../stores/keyv-expiry.ts";
 import { prefixOf } from "../stores/namespaces.ts";
 import { OpenStore } from "../stores/open-store.ts";
 import { DURABLE_STORE_OPTIONS } from "../stores/store-options.ts";
@@ -36,12 +38,19 @@ export class HearsayKeyvStore {
   readonly #open: OpenStore;
   /** Keyv 5 iterates only over stores whose URL names a database that it knows. */
   readonly #opts = { dialect: "hearsay", url: "hearsay, in the place of redis" };
+  readonly #toOwnClock: (text: string, ttlMs: number) => string;
   #isKeyv5 = false;
 
   /** @internal */
   constructor(node: NodeOrOptions, options: DurableStoreOptions) {
     const resolved = DURABLE_STORE_OPTIONS.resolve(options);
-    this.#open = new OpenStore(programNode(node), "keyv", resolved);
+    const program = programNode(node);
+    this.#open = new OpenStore(program, "keyv", resolved);
+    this.#toOwnClock = (text, ttlMs) => {
+      // A test that fakes `Date` expects Keyv to expire values by it.
+      if (fakeDateOffsetMs(program.node) !== 0) return text;
+      return withKeyvExpiry(text, program.platform.wallMs() + ttlMs);
+    };
   }
 
   /** Keyv 5 reads this property when it receives a store, and Keyv 6 does not, which reveals the version. */
@@ -57,7 +66,7 @@ export class HearsayKeyvStore {
 
   /** Returns the stored value, or `undefined`. */
   async get(key: string): Promise<any> {
-    return this.#open.store.get(this.#prefix + key);
+    return this.#open.store.get(this.#prefix + key, this.#toOwnClock);
   }
 
   /** Returns the values in the order of the keys. */
@@ -115,7 +124,7 @@ export class HearsayKeyvStore {
   async *iterator(): AsyncGenerator<any[], void> {
     const prefix = this.#prefix;
     for (const key of await this.#open.store.keys(prefix)) {
-      const value = await this.#open.store.get(key);
+      const value = await this.#open.store.get(key, this.#toOwnClock);
       if (value !== undefined) yield [key.slice(prefix.length), value];
     }
   }

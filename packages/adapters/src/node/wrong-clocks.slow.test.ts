@@ -1,7 +1,9 @@
 /** One wrong clock expires nothing early: in maps of each level, sessions, caches and rate limits. */
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
-import { describe, expect, test } from "vitest";
+import { Keyv } from "keyv";
+import { describe, expect, test, vi } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
+import { createKeyvStore } from "../entry/keyv.ts";
 import { SharedHits } from "../rate-limit/shared-hits.ts";
 import { SESSION_OPTIONS, Sessions } from "../sessions/sessions.ts";
 import { SharedStore } from "../stores/shared-store.ts";
@@ -114,6 +116,33 @@ test.each(["a", "b"])(
       await Promise.all(open().map((map) => map.ready()));
       await cluster.sleep("5s");
       expect(open().map((map) => map.get("kept"))).toEqual([1, 1]);
+    });
+  },
+);
+
+test.each([OFF_MS, -OFF_MS])(
+  "Keyv deletes nothing early if a clock is off by %i ms",
+  async (offMs) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    await cluster.run(async () => {
+      const nodes = await cluster.form(["a", "b", "c"]);
+      const stores = nodes.map((node) => createKeyvStore(node));
+      await Promise.all(stores.map((store) => store.ready()));
+      const caches = stores.map((store) => new Keyv({ store }));
+      cluster.stepClock("b", offMs);
+      await cluster.sleep("6s");
+      const value = { id: 1, expires: 5 };
+      const on = async <T>(i: number, call: (keyv: Keyv) => Promise<T>): Promise<T> => {
+        const { platform } = programNode(nodes[i]);
+        const now = vi.spyOn(Date, "now").mockImplementation(() => platform.wallMs());
+        return call(caches[i]!).finally(() => now.mockRestore());
+      };
+      const read = (i: number) => on(i, (keyv) => keyv.get(["0", "1"]));
+      for (const i of [0, 1]) await on(i, (keyv) => keyv.set(`${i}`, value, TTL_MS));
+      await cluster.sleep(TTL_MS - 2000);
+      for (const i of [0, 1, 2]) expect(await read(i)).toEqual([value, value]);
+      await cluster.sleep(4000);
+      for (const i of [0, 1, 2]) expect(await read(i)).toEqual([undefined, undefined]);
     });
   },
 );

@@ -76,15 +76,22 @@ export class SharedStore {
     return this.#rows.readyWith(options);
   }
 
-  /** Text if text was set, or else a copy of the bytes. */
-  async get(key: string): Promise<string | Buffer | undefined> {
+  /**
+   * A string if a string was set, or else a copy of the bytes.
+   * @param withTtl changes a string that expires, given the rest of its time to live
+   */
+  async get(
+    key: string,
+    withTtl?: (text: string, ttlMs: number) => string,
+  ): Promise<string | Buffer | undefined> {
     await this.#rows.admit();
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
-    const { isText } = rows[0];
-    if (isText && rows.length === 1) return partOf(rows[0]).toString();
-    const bytes = Buffer.concat(rows.map(partOf));
-    return isText ? bytes.toString() : bytes;
+    const { isText, expiresAt } = rows[0];
+    const bytes = isText && rows.length === 1 ? partOf(rows[0]) : Buffer.concat(rows.map(partOf));
+    if (!isText) return bytes;
+    if (withTtl === undefined || expiresAt === Infinity) return bytes.toString();
+    return withTtl(bytes.toString(), expiresAt - this.#rows.nowMs());
   }
 
   async facts(key: string): Promise<StoredFacts | undefined> {
