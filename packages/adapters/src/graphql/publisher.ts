@@ -4,7 +4,7 @@
  * @module
  */
 import { HearsayError, textEncoding } from "hearsay";
-import type { HearsayNode, Topic } from "hearsay";
+import type { AbortOptions, HearsayNode, Topic } from "hearsay";
 import { CONVERGENCE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -68,10 +68,8 @@ export class EventPublisher {
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
     this.#bufferedBytes += BUFFERED_OVERHEAD_BYTES + text.length;
-    const ready = async (): Promise<void> => void (await node.ready());
-    this.#readyWait ??= readyWithin({ ready }, READY_TIMEOUT_MS, platform).then(() =>
-      this.#release(),
-    );
+    const ready = async (options: AbortOptions): Promise<void> => void (await node.ready(options));
+    this.#readyWait ??= readyWithin(ready, READY_TIMEOUT_MS, platform).then(() => this.#release());
     return new Promise((resolve) => buffered.push(() => resolve(this.#send(name, text))));
   }
 

@@ -5,7 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import { HearsayError } from "hearsay";
-import type { Topic } from "hearsay";
+import type { AbortOptions, Topic } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import { callListener } from "../node/calls.ts";
 import { readyWithin } from "../node/ready-wait.ts";
@@ -88,13 +88,13 @@ export class Triggers {
   /** Resolves when the other instances know that this one subscribes. */
   known(trigger: string): Promise<void> {
     const { node, platform } = this.#program;
-    const ready = async (): Promise<void> => {
-      await node.ready();
+    const ready = async (options: AbortOptions): Promise<void> => {
+      await node.ready(options);
       // A topic is never ready on a lone node. Members without channels are not of hearsay.
       const isAlone = node.members().every((one) => one.name === node.name || one.channels === 0);
-      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready();
+      if (!isAlone) await this.#subscribed.get(trigger)?.topic.ready(options);
     };
-    return readyWithin({ ready }, READY_TIMEOUT_MS, platform);
+    return readyWithin(ready, READY_TIMEOUT_MS, platform);
   }
 
   /** Reports that a subscriber has not read its events, and returns the error for it. */

@@ -2,7 +2,7 @@
  * Keeps the window of each client at the two instances that count it. A channel names the instances, and carries the copies.
  * @module
  */
-import type { HearsayError, ReliableChannel } from "hearsay";
+import type { AbortOptions, HearsayError, ReliableChannel } from "hearsay";
 import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
@@ -73,9 +73,10 @@ export class WindowCopies {
     const { node, platform } = this.#program;
     const ready = async (): Promise<void> =>
       void (await node.ready({ signal: this.#closing.signal }));
-    return (this.#ready ??= readyWithin({ ready }, JOIN_TIMEOUT_MS, platform).then(() =>
-      node.readyBy === undefined ? undefined : this.#within(() => this.#handedOver),
-    ));
+    return (this.#ready ??= readyWithin(ready, JOIN_TIMEOUT_MS, platform).then(() => {
+      this.stopWaiting();
+      return node.readyBy === undefined ? undefined : this.#within(() => this.#handedOver);
+    }));
   }
 
   /** Ends the wait for the cluster, so that a shutdown is not delayed. */
@@ -132,7 +133,7 @@ export class WindowCopies {
   resetAll(): Promise<void> {
     this.#clear();
     this.#channel.publish("reset all").catch(this.#unsent);
-    return this.#within(() => this.#channel.flush());
+    return this.#within((options) => this.#channel.flush(undefined, options));
   }
 
   /** Hands the windows to those that count them next. From now on, this instance counts alone. */
@@ -206,7 +207,7 @@ export class WindowCopies {
     }
   }
 
-  #within(ready: () => Promise<void>): Promise<void> {
-    return readyWithin({ ready }, REQUEST_TIMEOUT_MS, this.#program.platform);
+  #within(ready: (options: AbortOptions) => Promise<void>): Promise<void> {
+    return readyWithin(ready, REQUEST_TIMEOUT_MS, this.#program.platform);
   }
 }

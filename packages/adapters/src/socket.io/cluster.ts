@@ -380,20 +380,25 @@ export class Cluster {
     }
   }
 
+  /** socket.io keeps this function until a client acknowledges or disconnects, so it must not refer to the event. */
+  #answerTo(server: string, id: number | undefined, keepsTypes: boolean): (value: unknown) => void {
+    return (value: unknown): void => {
+      if (id === undefined) return;
+      try {
+        this.#send(server, { type: "value", id, value }, keepsTypes);
+      } catch (error) {
+        this.#send(server, { type: "failure", id, words: String(error) });
+      }
+    };
+  }
+
   #apply(
     { nsp, order, id }: Order,
     server: string,
     sender: ClusterNamespace | undefined,
     position: number | undefined,
   ): void {
-    const answer = (value: unknown): void => {
-      if (id === undefined) return;
-      try {
-        this.#send(server, { type: "value", id, value }, isForClients(order));
-      } catch (error) {
-        this.#send(server, { type: "failure", id, words: String(error) });
-      }
-    };
+    const answer = this.#answerTo(server, id, isForClients(order));
     const rooms = "to" in order && id === undefined && server !== HERE ? order.to.rooms : [];
     let count = 0;
     for (const namespace of Array.from(this.#namespaces.get(nsp)?.values() ?? [])) {
