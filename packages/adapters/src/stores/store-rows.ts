@@ -79,6 +79,7 @@ export class StoreRows {
     for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
     map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
     this.#ready = map.ready().then(() => {
+      if (!durable) map.useAsCache(maxBytes);
       this.#isReady = true;
       this.#eviction.grown();
     });

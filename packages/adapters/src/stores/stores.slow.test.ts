@@ -144,3 +144,47 @@ test("a process that writes and closes its node before it has met the others is 
     expect(await server.getKeys()).toEqual(["new"]);
   });
 });
+
+test("tombstones stay within the size of a store, on every replica", async () => {
+  await inVirtualTime(async (cluster) => {
+    const nodes = await cluster.form(["a", "agent"], { maps: { holdAll: true } });
+    const driver = createDriver(nodes[0], { maxBytes: 20_000 });
+    for (let i = 0; i < sized(300, 5000); i++) {
+      await driver.setItem(`page ${i}`, VALUE);
+      await cluster.sleep(500);
+    }
+    for (const node of nodes) {
+      expect(mapOf(node).size).toBe(12);
+      expect(mapOf(node).view().bytes).toBeLessThan(25_000);
+    }
+  });
+});
+
+test("a deleted value does not return from a partition after its tombstone is forgotten", async () => {
+  await withThreeNodes(async (nodes, cluster) => {
+    const drivers = nodes.map((node) => createDriver(node, { maxBytes: 10_000 }));
+    const [a, b] = [drivers[0]!, drivers[1]!];
+    await Promise.all(drivers.map((driver) => driver.ready()));
+    for (const key of ["kept", "seen"]) await a.setItem(key, "old");
+    cluster.partition(["a"], ["b", "c"]);
+    await a.setItem("unseen", "old");
+    await cluster.sleep("30s");
+    for (const key of ["seen", "unseen"]) await b.removeItem(key);
+    for (let i = 0; i < 60; i++) await b.removeItem(`other ${i}`);
+    await cluster.sleep("20s");
+    expect(mapOf(nodes[1]).view().deleted).toBeLessThan(30);
+    await a.setItem("recent", "new");
+    const arrived: string[] = [];
+    mapOf(nodes[1]).watch(({ key }) => arrived.push(key));
+    cluster.heal();
+    await cluster.sleep("90s");
+    expect(arrived).toEqual(["krecent"]);
+    drivers.push(
+      createDriver(await cluster.launch({ name: "d", seeds: [nodes[0].address] }), {
+        maxBytes: 10_000,
+      }),
+    );
+    for (const driver of drivers)
+      expect((await driver.getKeys()).toSorted()).toEqual(["kept", "recent"]);
+  });
+});

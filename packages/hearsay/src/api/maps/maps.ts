@@ -15,6 +15,7 @@ import {
   checkStoreName,
   HostedMaps,
   KIND_NAMES,
+  mutationOf,
   storeNameOf,
 } from "../../protocols/maps/replication/index.ts";
 import type { MapEvent, KindNames, ReplicaEvent } from "../../protocols/maps/replication/index.ts";
@@ -531,6 +532,8 @@ export class Maps implements Subsystem {
       store: () => open().backend.store,
       holders: () => open().backend.replicas,
       isLoading: () => !open().ready.isSettled,
+      useAsCache: (maxBytes) =>
+        host.command(mutationOf(host, open().store, { type: "cache", maxBytes })),
       ready: (options) => open().ready.wait(options),
       close: (options) => open().backend.close(() => this.#remove(open()), options),
       undecodable: (key, error) => undecodable(name, key, error),

@@ -108,6 +108,8 @@ export interface SharedPorts {
   ready(options: AbortOptions): Promise<void>;
   /** @internal @deprecated Internal. */
   isLoading?(): boolean;
+  /** @internal */
+  useAsCache?(maxBytes: number): void;
   /** This node no longer holds it. */
   close(options: CloseOptions): Promise<void>;
   /** The encoding cannot read the value of a key. */
@@ -161,6 +163,11 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       if (options?.complete === undefined) return this.ports.ready(options);
       return this.#readyAs(options);
     }, options);
+  }
+
+  /** @internal Bounds the tombstones of a last-writer-wins map that is ready, and may lose old values. @deprecated Internal. */
+  useAsCache(maxBytes: number): void {
+    if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
   }
 
   /** Calls `handler` for every future change, until you call the returned function. */

@@ -66,6 +66,11 @@ export class Forgetting {
     return Math.max(this.beforeMs, this.forgottenMs);
   }
 
+  /** @internal Whether a row is older than a deletion that this node has forgotten early. */
+  predatesEarlyForgetting({ order }: Row<unknown>): boolean {
+    return stampMs(order) < Math.min(this.earlyMs, this.forgottenMs);
+  }
+
   /** A deletion was forgotten. */
   forgot({ order }: Row<unknown>): void {
     this.forgottenMs = Math.max(this.forgottenMs, stampMs(order) + 1);

@@ -74,6 +74,8 @@ export type MapMutation =
    * were deleted meanwhile; or after `patienceMs` without a comparison.
    */
   | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
+  /** The map is a cache of this size: it forgets tombstones early, and drops the values that they might have deleted. */
+  | { readonly type: "cache"; readonly maxBytes: number }
   /** There is no snapshot, or it cannot be read. */
   | { readonly type: "noSnapshot" }
   /**

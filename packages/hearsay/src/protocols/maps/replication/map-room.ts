@@ -62,6 +62,8 @@ const DELETIONS_TAKEN = 1 / 2;
 export class MapRoom {
   /** Bytes that the last refused row of another node has needed; 0 if there is none. */
   lacked = 0;
+  /** @internal The size of a cache. It limits only the tombstones, because the cache evicts values itself. */
+  cacheBytes: number | undefined = undefined;
   readonly #weights: RowWeights;
   readonly #own = new MapMemory();
   readonly #node: MapMemory;
@@ -95,6 +97,7 @@ export class MapRoom {
 
   /** Whether it has too many deletions, or the node has, and this map has its share of them. */
   get hasTooManyDeletions(): boolean {
+    if (this.#own.deletions > DELETIONS_KEPT * (this.cacheBytes ?? Infinity)) return true;
     return this.#accounts.some(({ limit, memory: { deletions, maps } }) => {
       return deletions > DELETIONS_KEPT * limit && this.#own.deletions * maps >= deletions;
     });

@@ -308,6 +308,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
         this.isRestored ||= this.loading.rows > 0;
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
+      case "cache":
+        this.room.cacheBytes = asked.maxBytes;
+        return undefined;
       case "noSnapshot":
         this.loading.isReading = false;
         return undefined;
@@ -576,10 +579,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.#withoutExpired(rows, this.#expiryMs(turn)).filter((row) => {
       // If the clocks differ by more than `forgetAfterMs`, a deletion can look forgotten although it is new here.
       if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
-      if (!map.wasDeleted(row, horizonMs, nowMs)) return true;
+      if (!map.wasDeleted(row, horizonMs, nowMs) && !this.#mayBeInvalidated(row)) return true;
       map.deleteAgain(row, nowMs);
       return false;
     });
+  }
+
+  /** A forgotten deletion may have covered a value that this node never saw. A cache prefers a miss to a stale value. */
+  #mayBeInvalidated(row: Row<unknown>): boolean {
+    const { map, room, forgetting } = this;
+    if (room.cacheBytes === undefined || row.value === undefined) return false;
+    if (!forgetting.predatesEarlyForgetting(row) || map.covers(row)) return false;
+    return map.rowsAt(row.key).every(({ value }) => value === undefined);
   }
 
   /** Rows whose time to live is over become deletions. */

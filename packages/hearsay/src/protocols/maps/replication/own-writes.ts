@@ -47,10 +47,10 @@ export interface WrittenMap<C extends SharedCrdt> {
   changed(keys: readonly string[], turn: StoreTurn): void;
 }
 
-/** All mutations but those of snapshots and of agreement. */
+/** All mutations but those of caches, snapshots and agreement. */
 export type OwnMutation = Exclude<
   MapMutation,
-  AgreedMutation | { readonly type: "load" | "noSnapshot" | "takeUp" }
+  AgreedMutation | { readonly type: "cache" | "load" | "noSnapshot" | "takeUp" }
 >;
 
 /** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
