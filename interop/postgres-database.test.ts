@@ -344,6 +344,26 @@ describe.skipIf(lacksPgBouncer())("postgres(pool)", () => {
     );
   });
 
+  test.each([
+    ["rows", "(cluster, map, key, stamp, writer, expires_at) SELECT 'shop', 'm', i, 1, 'a', i"],
+    ["ticks", "SELECT 'shop', 'r', i, 'a', i"],
+  ])("a clean-up reports a backlog of %s, unless they are locked", async (table, values) => {
+    const { rows } = connect();
+    const hasBacklog = async (): Promise<boolean> => {
+      let isReported = false;
+      await rows.cleanUp(0, { onBacklog: () => void (isReported = true) });
+      return isReported;
+    };
+    expect(await hasBacklog()).toBe(false);
+    await admin.query(`INSERT INTO hearsay.${table} ${values} FROM generate_series(1, 5002) i`);
+    const client = await admin.connect();
+    await client.query(`BEGIN; SELECT FROM hearsay.${table} WHERE key = '1' FOR UPDATE`);
+    const reports = [await hasBacklog(), await hasBacklog()];
+    await client.query("COMMIT").finally(() => client.release());
+    expect(reports).toEqual([true, false]);
+    expect(await column(`SELECT key FROM hearsay.${table}`)).toEqual(["1"]);
+  });
+
   test("no call reads the whole table, despite a long transaction and plans for an empty table", async () => {
     const single = server.pool({ max: 1 });
     const services = postgres(single).connect("shop");

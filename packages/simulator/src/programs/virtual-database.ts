@@ -214,7 +214,9 @@ export class VirtualDatabase implements Database {
             return { ...changes, items: changes.items.map(withoutValue) };
           }),
         cleanUp: (keepMs, options) =>
-          call("rows.cleanUp", options, (tables) => tables.cleanUp(keepMs, nowMs())),
+          call("rows.cleanUp", options, (tables) => {
+            if (tables.cleanUp(keepMs, nowMs())) options?.onBacklog?.();
+          }),
       }),
       claimTick: (claim, options) =>
         call("claimTick", options, (tables) => tables.claimTick(claim, nowMs())),

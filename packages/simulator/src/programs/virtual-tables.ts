@@ -76,12 +76,14 @@ export class VirtualTables {
     return [...this.#rows.values()].filter((stored) => stored.position > position);
   }
 
-  cleanUp(keepMs: number, nowMs: number): void {
-    removeSome(this.#ticks, ({ expiresAt }) => expiresAt < nowMs);
-    removeSome(this.#rows, ({ row }) => {
+  /** Returns whether more remains to be removed. */
+  cleanUp(keepMs: number, nowMs: number): boolean {
+    const hasTicks = removeSome(this.#ticks, ({ expiresAt }) => expiresAt < nowMs);
+    const hasRows = removeSome(this.#rows, ({ row }) => {
       const endedAt = row.value === undefined ? row.stamp / 1000 : (row.expiresAt ?? Infinity);
       return endedAt + keepMs < nowMs;
     });
+    return hasTicks || hasRows;
   }
 
   claimTick({ ring, key, claimant, keepMs }: TickClaim, nowMs: number): boolean {
@@ -117,7 +119,8 @@ function idOf(first: string, second: string): string {
   return `${first.length}:${first}${second}`;
 }
 
-function removeSome<T>(table: Map<string, T>, isOver: (entry: T) => boolean): void {
+function removeSome<T>(table: Map<string, T>, isOver: (entry: T) => boolean): boolean {
   const over = [...table].filter(([, entry]) => isOver(entry));
   for (const [id] of over.slice(0, CLEAN_UP_BATCH)) table.delete(id);
+  return over.length > CLEAN_UP_BATCH;
 }

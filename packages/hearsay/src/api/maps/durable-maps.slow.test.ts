@@ -271,6 +271,18 @@ describe("polling", () => {
       expect(cluster.node("n5").map("own5").get("k")).toBe(1);
     }));
 
+  test("a clean-up continues until its backlog is gone", () =>
+    simulate(async ({ cluster, database, node }) => {
+      const { claimTick } = database.connect(undefined);
+      const claim = (key: number) =>
+        claimTick({ ring: "r", key: `${key}`, claimant: "a", keepMs: 1 });
+      await Promise.all(Array.from({ length: 2001 }, (_, key) => claim(key)));
+      await node("a");
+      await cluster.until(() => database.calls["rows.cleanUp"] > 0);
+      await cluster.sleep("5s");
+      expect(database.calls["rows.cleanUp"]).toBe(3);
+    }));
+
   test("nodes without maps clean up their ticks, unless a node with maps does", () =>
     simulate(async ({ cluster, database, node }) => {
       const cleanUps = async (): Promise<number> => {

@@ -104,6 +104,16 @@ export class RowCalls implements Subsystem {
     this.#open.take(call)?.abort();
   }
 
+  /** Resolves with whether more rows remain to be removed. */
+  async #cleanUp(keepMs: number, options: AbortOptions): Promise<boolean> {
+    let hasBacklog = false;
+    await this.#database.rows.cleanUp(keepMs, {
+      ...options,
+      onBacklog: () => void (hasBacklog = true),
+    });
+    return hasBacklog;
+  }
+
   #send(request: RowStoreCall, options: AbortOptions): Promise<unknown> {
     const { rows } = this.#database;
     switch (request.method) {
@@ -119,7 +129,7 @@ export class RowCalls implements Subsystem {
           rows.changes(request.cursor, request.limit, options)
         );
       case "cleanUp":
-        return rows.cleanUp(request.keepMs, options);
+        return this.#cleanUp(request.keepMs, options);
       default:
         return assertNever(request);
     }

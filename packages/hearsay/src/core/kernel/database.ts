@@ -86,8 +86,14 @@ export interface RowStore {
     limit: number,
     options?: AbortOptions,
   ): Promise<DatabaseChanges<ChangedKey>>;
-  /** Removes a bounded number of expired ticks, and of rows that were deleted or expired more than `keepMs` ago. */
-  cleanUp(keepMs: number, options?: AbortOptions): Promise<void>;
+  /**
+   * Removes a bounded number of expired ticks, and of rows that were deleted or expired more than
+   * `keepMs` ago. If more remain, call `onBacklog` before you resolve, and the node repeats the call soon.
+   */
+  cleanUp(
+    keepMs: number,
+    options?: AbortOptions & { readonly onBacklog?: () => void },
+  ): Promise<void>;
 }
 
 /** Returns the store with a `changedKeys` that is not enumerable. @internal */

@@ -19,6 +19,7 @@ import { escapeText, unescapeText } from "../services/escaping.ts";
 import { functionCall } from "../services/pg-call.ts";
 import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
+import { removableRows } from "./postgres-functions.ts";
 import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
 
@@ -66,7 +67,8 @@ export function rowsIn(
   const loadRows = define("load_rows", TEXT, TEXT, NUMBER);
   const changedRows = define("changed_rows", TEXT, NUMBER);
   const changedKeys = prepare(selectKeys(invocation("changed_rows", TEXT, NUMBER)));
-  const cleanUp = define("clean_up", NUMBER);
+  // Not prepared: a plan that was cached for a small table would scan the large one.
+  const cleanUp = selectBacklog(schema, invocation("clean_up", NUMBER));
   const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
 
   function writeBatch(
@@ -126,7 +128,10 @@ export function rowsIn(
         changedKeys([id, cursor ?? "", whole(limit)], options, (result) =>
           decodeChanges(result, decodeKeys),
         ),
-      cleanUp: (keepMs, options) => cleanUp([id, whole(keepMs)], options, () => {}),
+      cleanUp: (keepMs, options) =>
+        postgres.decoded(cleanUp, [id, whole(keepMs)], options ?? {}, (rows) => {
+          if (resultOf(rows).field() !== "") options?.onBacklog?.();
+        }),
     },
     claimTick({ ring, key, claimant, keepMs }, options) {
       const values = [id, indexed(ring), indexed(key), escapeText(claimant), whole(keepMs)];
@@ -143,6 +148,19 @@ function selectKeys(page: string): string {
   const fields = [1, 2, 3].map((field) => `split_part(line, chr(9), ${field})`).join(", ");
   return `SELECT string_agg(CASE WHEN n = 1 THEN line ELSE concat_ws(chr(9), ${fields}, octet_length(line)) END, chr(30) ORDER BY n) AS result
 FROM unnest(string_to_array(${page}, chr(30))) WITH ORDINALITY AS page (line, n)`;
+}
+
+/**
+ * Runs a clean-up, and adds a field that is empty unless removable rows remain. `FOR UPDATE` skips
+ * the rows that the clean-up has just deleted, which the statement's snapshot still contains.
+ */
+function selectBacklog(schema: string, cleanUp: string): string {
+  const probes = removableRows("$1::text", "$2::text::bigint").map(
+    ([table, condition]) =>
+      `(SELECT 1 FROM ${schema}.${table} WHERE ${condition} ORDER BY expires_at LIMIT 1 FOR UPDATE SKIP LOCKED)`,
+  );
+  return `WITH cleaned AS MATERIALIZED (SELECT ${cleanUp}::bigint AS now_ms)
+SELECT concat(now_ms, chr(9), coalesce(${probes.join(", ")})) AS result FROM cleaned`;
 }
 
 function resultOf(rows: readonly PostgresRow[]): ResultReader {

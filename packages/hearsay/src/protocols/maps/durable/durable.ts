@@ -25,7 +25,15 @@ import { describeWait, FAILED_REPLICA_MS, isMigrating, migrate, onMark } from ".
 import { onPeerFailed } from "./migration.ts";
 import { onRingFound, VOTES_READY_MS } from "./old-votes.ts";
 import { dropUnusedRows, onScanned, scanRows } from "./partial.ts";
-import { CLEAN_UP_MS, cleanUp, cleanerName, HAS_MAPS, onChanges, onPolled } from "./polling.ts";
+import {
+  CLEAN_UP_MS,
+  cleanUp,
+  cleanerName,
+  HAS_MAPS,
+  onChanges,
+  onCleanedUp,
+  onPolled,
+} from "./polling.ts";
 import { poll, POLL_MS, onVerified, pollIfDue, verifyUnpolled } from "./polling.ts";
 import type { PollAnswer } from "./polling.ts";
 import { declareSchema, hasOtherSchema, reportOtherSchema } from "./schemas.ts";
@@ -317,7 +325,8 @@ function onAnswer(step: Step, id: number, answer: unknown): void {
   // After a pause of this process, the rows may be older than deletions that are forgotten.
   if (now >= state.callTimeouts.get(id)) return onFailure(step, id, NO_ANSWER, true);
   const call = endCall(step, id);
-  if (call === undefined || call.purpose.type === "background") return;
+  if (call === undefined) return;
+  if (call.purpose.type === "background") return onCleanedUp(step, call, answer === true);
   const { purpose } = call;
   const rows = answer as RowAnswer<DatabaseRow>;
   noteAnswer(step, call, rows.nowMs);

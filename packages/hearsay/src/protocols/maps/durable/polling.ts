@@ -67,6 +67,11 @@ export function cleanUp(step: Step): void {
   callDatabase(step, { method: "cleanUp", keepMs: step.parts.keepMs }, { type: "background" });
 }
 
+/** Continues after a pause as long as the call took, so that a backlog occupies one connection for half of the time. */
+export function onCleanedUp({ state, now }: Step, call: OpenCall, hasBacklog: boolean): void {
+  if (hasBacklog) state.cleanUpAt = later(now, Math.max(1, now - call.sentAt));
+}
+
 export function poll(step: Step): void {
   const { polling } = step.state;
   if (polling.isBusy) return;
