@@ -138,8 +138,8 @@ test.each([OFF_MS, -OFF_MS])(
         return call(caches[i]!).finally(() => now.mockRestore());
       };
       const read = (i: number) => on(i, (keyv) => keyv.get(["0", "1"]));
-      for (const i of [0, 1]) await on(i, (keyv) => keyv.set(`${i}`, value, TTL_MS));
-      await cluster.sleep(TTL_MS - 2000);
+      for (const i of [0, 1]) await on(i, (keyv) => keyv.set(`${i}`, value, 6000));
+      await cluster.sleep(4000);
       for (const i of [0, 1, 2]) expect(await read(i)).toEqual([value, value]);
       await cluster.sleep(4000);
       for (const i of [0, 1, 2]) expect(await read(i)).toEqual([undefined, undefined]);

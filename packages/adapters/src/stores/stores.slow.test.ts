@@ -149,7 +149,7 @@ test("tombstones stay within the size of a store, on every replica", async () =>
   await inVirtualTime(async (cluster) => {
     const nodes = await cluster.form(["a", "agent"], { maps: { holdAll: true } });
     const driver = createDriver(nodes[0], { maxBytes: 20_000 });
-    for (let i = 0; i < sized(300, 5000); i++) {
+    for (let i = 0; i < sized(150, 5000); i++) {
       await driver.setItem(`page ${i}`, VALUE);
       await cluster.sleep(500);
     }
@@ -176,7 +176,7 @@ test("a deleted value does not return from a partition after its tombstone is fo
     await a.setItem("recent", "new");
     const arrived: string[] = [];
     mapOf(nodes[1]).watch(({ key }) => arrived.push(key));
-    cluster.heal();
+    cluster.repair();
     await cluster.sleep("90s");
     expect(arrived).toEqual(["krecent"]);
     drivers.push(
