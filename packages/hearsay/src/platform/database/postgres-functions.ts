@@ -17,7 +17,7 @@ export type Quote = (body: string) => string;
 const OLDEST_SERVED = 1;
 
 /** Expired rows and ticks that one clean-up removes from PostgreSQL, of each kind. */
-const MAX_CLEANED_ROWS = 5000;
+export const MAX_CLEANED_ROWS = 5000;
 
 /** A cursor that was not used for this long cannot be verified, and counts as restored. */
 const WITNESS_KEEP_MS = 86_400_000;
@@ -248,18 +248,6 @@ function changes(schema: string): Definition {
   return { name: "changed_rows", parameters: "in_cursor text, max_rows bigint", variables, body };
 }
 
-/** What a clean-up at `now_ms` removes. The arguments are SQL expressions. */
-export function removableRows(
-  cluster: string,
-  keepMs: string,
-): [table: string, condition: string][] {
-  return [
-    ["rows", `cluster || '' = ${cluster} AND expires_at <= now_ms - ${keepMs}`],
-    ["rows", "cluster || '' = '%' AND expires_at <= now_ms"],
-    ["ticks", "expires_at < now_ms"],
-  ];
-}
-
 /** Skips locked rows, so it cannot deadlock with a batch or with another clean-up. */
 function cleanUp(schema: string): Definition {
   const remove = (table: string, condition: string): string => `
@@ -267,7 +255,9 @@ function cleanUp(schema: string): Definition {
     WHERE ${condition}
     ORDER BY expires_at LIMIT ${MAX_CLEANED_ROWS} FOR UPDATE SKIP LOCKED));`;
   const body = [
-    ...removableRows("in_cluster", "keep_ms").map(([table, condition]) => remove(table, condition)),
+    remove("rows", "cluster || '' = in_cluster AND expires_at <= now_ms - keep_ms"),
+    remove("rows", "cluster || '' = '%' AND expires_at <= now_ms"),
+    remove("ticks", "expires_at < now_ms"),
     "\n  RETURN now_ms;",
   ];
   return { name: "clean_up", parameters: "keep_ms bigint", body: body.join("") };

@@ -19,7 +19,7 @@ import { escapeText, unescapeText } from "../services/escaping.ts";
 import { functionCall } from "../services/pg-call.ts";
 import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
-import { removableRows } from "./postgres-functions.ts";
+import { MAX_CLEANED_ROWS } from "./postgres-functions.ts";
 import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
 
@@ -67,8 +67,7 @@ export function rowsIn(
   const loadRows = define("load_rows", TEXT, TEXT, NUMBER);
   const changedRows = define("changed_rows", TEXT, NUMBER);
   const changedKeys = prepare(selectKeys(invocation("changed_rows", TEXT, NUMBER)));
-  // Not prepared: a plan that was cached for a small table would scan the large one.
-  const cleanUp = selectBacklog(schema, invocation("clean_up", NUMBER));
+  const cleanUp = prepare(countDeletions(schema, invocation("clean_up", NUMBER)));
   const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
 
   function writeBatch(
@@ -129,8 +128,8 @@ export function rowsIn(
           decodeChanges(result, decodeKeys),
         ),
       cleanUp: (keepMs, options) =>
-        postgres.decoded(cleanUp, [id, whole(keepMs)], options ?? {}, (rows) => {
-          if (resultOf(rows).field() !== "") options?.onBacklog?.();
+        cleanUp([id, whole(keepMs)], options, (result) => {
+          if (Number(result.field()) >= MAX_CLEANED_ROWS) options?.onBacklog?.();
         }),
     },
     claimTick({ ring, key, claimant, keepMs }, options) {
@@ -151,16 +150,17 @@ FROM unnest(string_to_array(${page}, chr(30))) WITH ORDINALITY AS page (line, n)
 }
 
 /**
- * Runs a clean-up, and adds a field that is empty unless removable rows remain. `FOR UPDATE` skips
- * the rows that the clean-up has just deleted, which the statement's snapshot still contains.
+ * Adds the number of rows that a call deletes to its result, again without a new schema version. A
+ * query for the remaining rows would lack the functions' planner settings, and could scan the table.
+ * The counters, those of `pg_stat_xact_all_tables`, can include earlier transactions.
  */
-function selectBacklog(schema: string, cleanUp: string): string {
-  const probes = removableRows("$1::text", "$2::text::bigint").map(
-    ([table, condition]) =>
-      `(SELECT 1 FROM ${schema}.${table} WHERE ${condition} ORDER BY expires_at LIMIT 1 FOR UPDATE SKIP LOCKED)`,
-  );
-  return `WITH cleaned AS MATERIALIZED (SELECT ${cleanUp}::bigint AS now_ms)
-SELECT concat(now_ms, chr(9), coalesce(${probes.join(", ")})) AS result FROM cleaned`;
+function countDeletions(schema: string, call: string): string {
+  const deleted = ["rows", "ticks"]
+    .map((table) => `pg_stat_get_xact_tuples_deleted(to_regclass('${schema}.${table}'))`)
+    .join(" + ");
+  return `WITH earlier AS MATERIALIZED (SELECT ${deleted} AS n),
+  done AS MATERIALIZED (SELECT ${call} AS answer, n FROM earlier)
+SELECT concat(answer, chr(9), ${deleted} - n) AS result FROM done`;
 }
 
 function resultOf(rows: readonly PostgresRow[]): ResultReader {
