@@ -123,6 +123,11 @@ export class VirtualDatabase implements Database {
     return { name: this.name, connect: (cluster) => this.#services(cluster, machine) };
   }
 
+  /** @internal The rows of all tables, including deletions. @deprecated Internal. */
+  get rowCount(): number {
+    return [...this.#tables.values()].reduce((sum, tables) => sum + tables.rowCount, 0);
+  }
+
   /**
    * Returns the committed row of a key, which may be a deletion. `cluster` is the nodes' option
    * `cluster`.

@@ -32,6 +32,10 @@ export class VirtualTables {
   /** By address. */
   #nodes = new Map<string, { readonly name: string; readonly expiresAt: number }>();
 
+  get rowCount(): number {
+    return this.#rows.size + this.#records.size + this.#ticks.size + this.#nodes.size;
+  }
+
   /** Entries are immutable, so a copy can share them. */
   copy(): VirtualTables {
     const copy = new VirtualTables();
