@@ -126,6 +126,24 @@ test("no instance keeps or loads the sessions, and the limits of maps do not app
   });
 });
 
+test("clear() of the store's map ends all sessions, even those that are read meanwhile", async () => {
+  const site = new Site(1);
+  const { cluster, database } = site;
+  await cluster.run(async () => {
+    const a = await site.start("a", { database });
+    await logIn(a, 300);
+    const b = await site.start("b", { database });
+    const map = cluster.node("b").map(MAP);
+    expect(() => map.keys()).toThrow("use all() or clear() of the session store");
+    await map.clear({ prefix: keyOf("user 0") });
+    expect([await a.length(), await a.get("user 0")]).toEqual([299, null]);
+    await Promise.all([map.clear(), ...Array.from({ length: 50 }, (_, i) => b.get(`user ${i}`))]);
+    expect([await a.length(), await a.get("user 1")]).toEqual([0, null]);
+    database.isDown = true;
+    await expect(map.clear()).rejects.toMatchObject({ code: "ERR_DATABASE" });
+  });
+});
+
 test("an instance keeps at most 4 MiB of the sessions that it has just used", async () => {
   const site = new Site(1);
   const { cluster, database } = site;

@@ -15,6 +15,7 @@ import { Listing } from "../http/json-pieces.ts";
 import { readinessOf } from "../http/node-readiness.ts";
 import { readingRoute } from "../http/route.ts";
 import type { Route } from "../http/route.ts";
+import { scanEntries } from "../http/scanned-entries.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 
 /** The agent's other routes write, or open the map or topic that they name. An examination only pings, and a view only reads. */
@@ -86,12 +87,16 @@ function valuesRoute(node: HearsayNode): Route {
     role: "read",
     summary: "the first entries of a map or set, or the value of a counter",
     answer: z.unknown(),
-    handle: ({ params: { map: name } }) => {
+    handle: async ({ params: { map: name } }) => {
       const view = node.maps().find((one) => one.name === name);
       if (view === undefined)
         throw new ApiError("ERR_NOT_FOUND", `no map ${name} is open on this node`);
       const { kind, keys } = view;
       if (kind === "counter") return { name, kind, value: node.counter(name).value };
+      if (kind !== "set" && node.map(name).isPartial) {
+        const { entries } = await scanEntries(node.map(name), { limit: MAX_SHOWN_ENTRIES });
+        return { name, kind, keys, entries: entries.map(({ key, value }) => [key, value]) };
+      }
       const entries = firstOf(kind === "set" ? node.set(name) : entriesOf(node.map(name)));
       return { name, kind, keys, entries: new Listing(entries) };
     },

@@ -14,6 +14,7 @@ import { Listing } from "./json-pieces.ts";
 import { KeyPage, pageQuery } from "./key-pages.ts";
 import { readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
+import { scanEntries } from "./scanned-entries.ts";
 
 /** Keys on one page of the dashboard's map browser. */
 const MAX_BROWSED_KEYS = 12;
@@ -59,9 +60,9 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
       role: "read",
       summary: "a page of an open map",
       answer: browsedSchema,
-      errors: ["ERR_NOT_FOUND"],
+      errors: ["ERR_NOT_FOUND", "ERR_DATABASE"],
       query: { prefix: pageQuery.prefix, after: pageQuery.after },
-      handle: ({ params: { map: name }, query }) => {
+      handle: async ({ params: { map: name }, query }) => {
         const held = node.heldMaps().find((one) => one.name === name);
         if (held === undefined) {
           throw new ApiError(
@@ -74,6 +75,13 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
           return { entries: [{ key: name, texts: [`${node.counter(name).value}`] }] };
         }
         const map = kind === "set" ? undefined : node.map(name);
+        if (map?.isPartial === true) {
+          const { entries, next } = await scanEntries(map, { ...query, limit: MAX_BROWSED_KEYS });
+          return {
+            entries: entries.map(({ key, value }) => ({ key, texts: [shortJson(value)] })),
+            next,
+          };
+        }
         const set = kind === "set" ? node.set(name) : undefined;
         const page = new KeyPage(
           node,

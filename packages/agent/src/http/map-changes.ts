@@ -3,6 +3,7 @@
  * with the present entries, and if there is no map, waits until a member writes to it.
  * @module
  */
+import { HearsayError } from "hearsay";
 import type { MapChange, ReplicatedMap } from "hearsay";
 import { Waiters } from "hearsay/kernel";
 import type { EntryJson, MapChangeJson } from "../answers/maps.ts";
@@ -103,7 +104,7 @@ export class MapChanges implements AsyncIterator<LongText, void> {
     try {
       this.#found = this.#attach()?.items[Symbol.iterator]();
     } catch {
-      // The name is open now, and is no map.
+      // The name is open now, and is no map that can be watched.
       this.#hasEnded = true;
     }
   }
@@ -112,6 +113,10 @@ export class MapChanges implements AsyncIterator<LongText, void> {
   #attach(): Listing<EntryJson> | undefined {
     const map = this.#find();
     if (map === undefined) return undefined;
+    if (map.isPartial) {
+      const message = `${JSON.stringify(map.name)} cannot be watched, because only the database has its sessions: list it instead`;
+      throw new HearsayError("ERR_OPTION", message);
+    }
     this.#changes = map.changes({ maxEvents: CHANGE_BUFFER });
     return entriesOf(this.#node, map, { prefix: this.#prefix }).items;
   }

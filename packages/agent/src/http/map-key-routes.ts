@@ -97,9 +97,10 @@ function readingKeyRoute(node: MapNode): Route {
       if (open !== undefined && policy !== undefined) mapOf(node, map, conflict, policy);
       if (isTurnOver()) await nextTurn();
       if (latest === "true") checkComparable(key, open?.get(key));
-      const values = latest === "true" ? [await open?.latest(key)] : (open?.all(key) ?? []);
+      const isRemote = latest === "true" || open?.isPartial === true;
+      const values = isRemote ? [await open?.latest(key)] : (open?.all(key) ?? []);
       const [value] = values;
-      if (latest === "true") await laterTurn();
+      if (isRemote) await laterTurn();
       else if (isTurnOver()) await nextTurn();
       if (value !== undefined) {
         answerHeaders["etag"] = entityTagOf(value);

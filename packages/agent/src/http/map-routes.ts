@@ -26,6 +26,7 @@ import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";
 import { isMapOpen, mapOf, readyMap } from "./opened-maps.ts";
 import { actionRoute, eventsRoute, readingRoute } from "./route.ts";
 import type { Route } from "./route.ts";
+import { scanEntries } from "./scanned-entries.ts";
 import type { StreamSlots } from "./stream-slots.ts";
 
 export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[] {
@@ -51,6 +52,7 @@ export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[
       handle: async ({ params: { map }, query: { conflict, ...which } }) => {
         const open = await readyMap(node, map, conflict);
         if (open === undefined) return { map, entries: [] };
+        if (open.isPartial) return { map, ...(await scanEntries(open, which)) };
         const page = entriesOf(node, open, which);
         return {
           map,

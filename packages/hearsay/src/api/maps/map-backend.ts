@@ -60,6 +60,8 @@ export interface MapBackend {
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
+  /** Whether `table` may lack rows of the database. */
+  readonly isPartial?: boolean;
   /** Absent if no database has the map. */
   scan?(after: string | undefined): Promise<ScannedPage>;
   /** @throws HearsayError as `updates` does */

@@ -526,6 +526,7 @@ export class Maps implements Subsystem {
       write: (asked, options) => open().backend.write(asked, options),
       updates: () => open().backend.updates(),
       isLinearizable: () => open().backend.isLinearizable(),
+      isPartial: () => open().backend.isPartial === true,
       scan: (after) => open().backend.scan?.(after),
       table: () => open().backend.table,
       isMigrating: () => open().backend.isMigrating,

@@ -102,7 +102,7 @@ export class MigrationBackend implements MapBackend {
   start(): void {
     const [ports, map] = [this.#ports, this.#map];
     const { snapshots } = ports.host;
-    this.#send({ type: "open", map, isPartial: map.startsWith(SESSIONS_PREFIX) });
+    this.#send({ type: "open", map, isPartial: this.isPartial });
     const found = Promise.all([snapshots?.maps(), ports.oldRings?.find(map, this.#policy)]);
     const stored = found.then(([saved, foundedMs]) => {
       // A snapshot store that cannot be listed may have the map.
@@ -138,6 +138,10 @@ export class MigrationBackend implements MapBackend {
 
   updates(): KeyUpdates {
     return this.#forwarding ?? this.database.updates();
+  }
+
+  get isPartial(): boolean {
+    return this.#map.startsWith(SESSIONS_PREFIX);
   }
 
   scan(after: string | undefined): Promise<ScannedPage> {

@@ -97,6 +97,8 @@ export interface SharedPorts {
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
+  /** @internal */
+  isPartial?(): boolean;
   /** @internal `undefined` if no database has the map. */
   scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
@@ -163,6 +165,11 @@ export abstract class SharedValue<C extends { readonly type: string }> {
       if (options?.complete === undefined) return this.ports.ready(options);
       return this.#readyAs(options);
     }, options);
+  }
+
+  /** @internal Whether only the database has all rows, as for durable sessions. @deprecated Internal. */
+  get isPartial(): boolean {
+    return this.#ended === undefined && this.ports.isPartial?.() === true;
   }
 
   /** @internal Bounds the tombstones of a last-writer-wins map that is ready, and may lose old values. @deprecated Internal. */
@@ -318,6 +325,10 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** @throws HearsayError `ERR_OPTION` */
   protected chosenKeys(options: KeyOptions): IterableIterator<string> {
+    if (this.isPartial) {
+      const message = `${JSON.stringify(this.name)} cannot be iterated, because only the database has its sessions: use all() or clear() of the session store`;
+      throw new HearsayError("ERR_OPTION", message);
+    }
     return this.#keysWith(KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED)).prefix);
   }
 
@@ -331,6 +342,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     const written = new Set<string>();
     const remove = async (key: string): Promise<unknown> =>
       this.write({ type: "delete", key }, options);
+    if (this.isPartial) return this.#removeScanned(prefix, remove);
     let deletions: Promise<unknown>[] = [];
     this.#clearings.add(written);
     try {
@@ -344,6 +356,19 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     } finally {
       this.#clearings.delete(written);
     }
+  }
+
+  /** Does not spare keys that change meanwhile: in a partial map, a mere read is such a change. */
+  async #removeScanned(prefix: string, remove: (key: string) => Promise<unknown>): Promise<void> {
+    let after: string | undefined;
+    do {
+      const page = (await this.ports.scan?.(after)) as ScannedPage;
+      await Promise.all(
+        page.entries.flatMap(([key]) => (key.startsWith(prefix) ? remove(key) : [])),
+      );
+      this.checkOpen();
+      after = page.next;
+    } while (after !== undefined);
   }
 
   async #readyAs(options: ReadyOptions): Promise<void> {
