@@ -1,21 +1,21 @@
 /**
- * Runs an application for hours of virtual time, and prints what it uses in each hour, as JSON.
+ * Runs an application for hours of virtual time, and prints what it uses in each given hour, as JSON.
  * It has a process of its own, so that the heap and the CPU time are its own. It needs a build.
  *
- *     node --expose-gc application.mjs database|disks REQUESTS_PER_HOUR HOURS RETENTION_MINUTES
+ *     node --expose-gc application.mjs database|disks REQUESTS_PER_HOUR RETENTION_MINUTES HOUR...
  *
  * Two web instances are replaced every hour. A worker is never replaced, because a deployment would hide its leaks.
  */
 import assert from "node:assert/strict";
 import { promisify } from "node:util";
-import { getHeapCodeStatistics } from "node:v8";
 import { createExpressSessionStore } from "@hearsay/adapters/express-session";
 import { createKeyvStore } from "@hearsay/adapters/keyv";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import { heapDataBytes, indexScriptLines } from "./heap-data.mjs";
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-const [requests, hours, minutes] = process.argv.slice(3).map(Number);
+const [requests, minutes, ...hours] = process.argv.slice(3).map(Number);
 const retentionMs = minutes * MINUTE_MS;
 
 const cluster = new VirtualCluster({ seed: 1 });
@@ -96,30 +96,31 @@ async function runHour(hour) {
 
 const sum = (numbers) => numbers.reduce((a, b) => a + b, 0);
 
-/** Includes buffers, which hold the rows of maps, but not compiled code. */
-function heapBytes() {
+async function memory() {
+  // Real time: weak references are cleared only after an iteration of the event loop.
+  await new Promise((resolve) => setImmediate(resolve));
   for (let i = 0; i < 2; i++) globalThis.gc();
-  const { heapUsed, arrayBuffers } = process.memoryUsage();
-  const code = getHeapCodeStatistics();
-  return heapUsed + arrayBuffers - code.code_and_metadata_size - code.bytecode_and_metadata_size;
+  return { buffers: process.memoryUsage().arrayBuffers, heap: await heapDataBytes() };
 }
 
 await cluster.run(async () => {
   const nodes = await cluster.form(["worker", ...webNames(0)], options);
   await Promise.all(nodes.map(start));
 });
-const emptyBytes = heapBytes();
-for (let hour = 0; hour < hours; hour++) {
+indexScriptLines();
+const empty = await memory();
+for (let hour = 0; hour < hours.at(-1); hour++) {
   const before = process.cpuUsage();
   await cluster.run(() => runHour(hour), { within: 2 * HOUR_MS });
   const { user } = process.cpuUsage(before);
+  if (!hours.includes(hour + 1)) continue;
+  const { heap, buffers } = await memory();
   const sizes = cluster.nodes.flatMap((node) =>
     Array.from(cluster.disk(node).copy().values(), ({ length }) => length),
   );
-  // Real time: weak references are cleared only after an iteration of the event loop.
-  await new Promise((resolve) => setImmediate(resolve));
   const usage = {
-    heapBytes: heapBytes() - emptyBytes,
+    heapBytes: heap - empty.heap,
+    bufferBytes: buffers - empty.buffers,
     files: sizes.length,
     fileBytes: sum(sizes),
     mapRows: sum(cluster.nodes.flatMap((node) => node.maps().map((map) => map.keys + map.deleted))),

@@ -6,13 +6,17 @@ import { expect, it } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("./application.mjs", import.meta.url));
 /** A logout is kept for a fixed hour, so the steady state begins in the second hour. */
-const HOURS = 4;
+const MIDDLE_HOUR = 2;
+const LAST_HOUR = 4;
 const RETENTION_MINUTES = 10;
 
 /** The noise that each measure may have, as a factor and an amount. */
 const TOLERANCES = {
-  // Coarse: the heap of the whole process rises by up to 1 MB in these two hours.
-  heapBytes: [1, 1_500_000],
+  // The simulator keeps a host and a story for each of four replaced instances (allow 16 KiB each),
+  // and the number of live rows varies (64 KiB). A leak of 330 bytes for each request exceeds the sum.
+  heapBytes: [1, 131_072],
+  // Buffers hold the simulated files and the rows of maps, so they vary like the files.
+  bufferBytes: [1.3, 131_072],
   files: [1, 0],
   // Logs are compacted at different moments.
   fileBytes: [1.3, 131_072],
@@ -28,10 +32,10 @@ type Usage = Record<Measure, number>;
 async function run(
   level: string,
   requests: number,
-  hours = HOURS,
+  hours: readonly number[],
   minutes = RETENTION_MINUTES,
 ): Promise<Usage[]> {
-  const words = ["--expose-gc", PROGRAM, level, requests, hours, minutes].map(String);
+  const words = ["--expose-gc", PROGRAM, level, requests, minutes, ...hours].map(String);
   const { stdout } = await promisify(execFile)(process.execPath, words);
   return stdout
     .trim()
@@ -46,24 +50,21 @@ function exceeded(usage: Usage, base: Usage, times = 1): Measure[] {
   });
 }
 
-/** Compares the end of a run with its middle. */
-function growing(hours: readonly Usage[]): Measure[] {
-  return exceeded(hours.at(-1)!, hours[hours.length / 2 - 1]!);
-}
-
-it.each(["database", "disks"])(
+it.for(["database", "disks"])(
   "usage is flat over time, and at most linear in the traffic: %s",
-  async (level) => {
-    const [quiet, busy] = [await run(level, 20), await run(level, 200)];
-    const figures = JSON.stringify({ quiet, busy });
-    expect(growing(quiet), figures).toEqual([]);
-    expect(growing(busy), figures).toEqual([]);
-    expect(exceeded(busy.at(-1)!, quiet.at(-1)!, 10), figures).toEqual([]);
+  async (level, { annotate }) => {
+    const [quiet] = await run(level, 20, [MIDDLE_HOUR]);
+    const [middle, end] = await run(level, 200, [MIDDLE_HOUR, LAST_HOUR]);
+    await annotate(JSON.stringify({ quiet, middle, end }));
+    expect(exceeded(end!, middle!)).toEqual([]);
+    expect(exceeded(middle!, quiet!, 10)).toEqual([]);
   },
 );
 
-it("the comparison detects an application in which nothing expires", async () => {
-  expect(growing(await run("database", 400, 2, 600))).toEqual(
-    expect.arrayContaining(["heapBytes", "fileBytes", "mapRows", "databaseRows"]),
+it("the comparison detects an application in which nothing expires", async ({ annotate }) => {
+  const [middle, end] = await run("database", 100, [1, 2], 600);
+  await annotate(JSON.stringify({ middle, end }));
+  expect(exceeded(end!, middle!)).toEqual(
+    expect.arrayContaining(["heapBytes", "bufferBytes", "fileBytes", "mapRows", "databaseRows"]),
   );
 });
