@@ -6,7 +6,7 @@
 import { describeThrown, NO_CHANNELS, RESPONSE_MS } from "../../../core/kernel/index.ts";
 import type { ReportedJob } from "../../../protocols/membership/diagnosis/index.ts";
 import { channelsIn } from "../../../protocols/membership/swim/index.ts";
-import { isLargeCluster, nextTurn, paced } from "../../calls/pacing.ts";
+import { isLargeCluster, nextTurn, paced, workersFor } from "../../calls/pacing.ts";
 import type { Subsystem } from "../../runtime/subsystem.ts";
 import type { Rings } from "../rings/rings.ts";
 import { WorkTable } from "./cluster-work.ts";
@@ -78,7 +78,7 @@ export class WorkSurvey implements Subsystem {
     const others = membership
       .members()
       .filter(({ name, state }) => name !== self && (state === "alive" || state === "suspect"));
-    await paced(others, clock, async ({ name, meta }) => {
+    const addMember = async ({ name, meta }: (typeof others)[number]): Promise<void> => {
       // Steps that end at once would otherwise share one event-loop iteration.
       await pause();
       // Serf and memberlist have no jobs, locks or rings.
@@ -87,7 +87,8 @@ export class WorkSurvey implements Subsystem {
         clock.now() < endsAt ? await this.#ask(name, "all") : "not asked, because time ran out";
       if (typeof work === "string") table.addUnanswered(name, work);
       else table.add(name, work);
-    });
+    };
+    await paced(others, clock, addMember, workersFor(others.length, SURVEY_MS / ANSWER_MS));
     // If this node has stopped meanwhile, the members are not to blame.
     host.need();
     return table.result;
