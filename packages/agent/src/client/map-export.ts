@@ -46,9 +46,10 @@ export async function exportMap(
       }
     } else await save(file, download());
   } catch (error) {
-    if (isReported(error)) throw error;
+    if (isReported(error) && !stop.aborted) throw error;
     const outcome = file === "-" ? "the output is incomplete" : `${file} was not written`;
-    const message = `the export failed after ${keyCount(keys)}, and ${outcome}: ${(error as Error).message}`;
+    const why = stop.aborted ? "interrupted by a signal" : (error as Error).message;
+    const message = `the export failed after ${keyCount(keys)}, and ${outcome}: ${why}`;
     throw new CommandError(printable(message), { cause: error });
   }
   stderr.write(`exported ${keyCount(keys)} from ${printable(map)}\n`);

@@ -28,13 +28,17 @@ const MEASURES: readonly ((entry: BackupEntry) => number)[] = [
 
 type Send = (text: string, query: object) => Promise<ImportedJson>;
 
-/** @param file `-` for standard input */
+/**
+ * @param file `-` for standard input
+ * @param untilSignal runs the writes. Before them, a signal may simply end the process.
+ */
 export async function importMap(
   agent: AgentClient,
   map: string,
   file: string,
   copies: number | "all",
   terminal: Terminal,
+  untilSignal: (work: (stop: AbortSignal) => Promise<void>) => Promise<void>,
 ): Promise<ImportedJson> {
   if (file === "-" && terminal.stdin.isTTY === true) {
     throw new UsageError("expected the name of a backup file, or a backup on standard input");
@@ -47,18 +51,23 @@ export async function importMap(
     const lines = readBackup(input.first(file === "-" ? terminal.stdin : file));
     total = await validate(lines, send, terminal.stderr);
     const report = keyProgress(terminal.stderr, "importing", total);
-    for await (const batch of batches(readBackup(input.second()))) {
-      const { imported, expired } = await send(batch, { copies });
-      result.imported += imported;
-      result.expired += expired;
-      report(result.imported + result.expired);
-    }
+    await untilSignal(async (stop) => {
+      for await (const batch of batches(readBackup(input.second()))) {
+        if (stop.aborted) throw new Error("interrupted by a signal");
+        const { imported, expired } = await send(batch, { copies });
+        result.imported += imported;
+        result.expired += expired;
+        report(result.imported + result.expired);
+      }
+    });
     return result;
   } catch (error) {
     const why = printable((error as Error).message);
     if (total !== undefined) {
       const done = `at least ${result.imported} of ${keyCount(total)}`;
-      throw new CommandError(`the import stopped after ${done}, and can be repeated: ${why}`);
+      throw new CommandError(
+        `the import stopped after writing ${done}, and can be repeated: ${why}`,
+      );
     }
     if (isReported(error)) throw error;
     const name = file === "-" ? "standard input" : printable(file);

@@ -8,6 +8,9 @@ import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
+import { AgentClient } from "../client/agent-client.ts";
+import { exportMap } from "../client/map-export.ts";
+import { importMap } from "../client/map-import.ts";
 import { BACKUP_TYPE, backupHeader, readBackup } from "../files/backup-format.ts";
 import { createApi } from "../http/api.ts";
 import { jsonAnswer } from "../http/exchange.ts";
@@ -134,7 +137,15 @@ it.each([
   ["value: a number", '{"key":"b","value":[1e999]}'],
   ["base64", '{"key":"b","base64":"a?"}'],
   ["expiresAt", '{"key":"b","value":1,"expiresAt":"2030-01-01T00:00:00"}'],
-  ["ttlMs", '{"key":"b","value":1,"expiresAt":"9999-01-01T00:00:00Z"}'],
+  // The exponent selects JSON.stringify with a replacer, which recurses.
+  [
+    "value: the JSON is nested",
+    `{"key":"1e100","value":${"[".repeat(50_000)}${"]".repeat(50_000)}}`,
+  ],
+  [
+    "expiresAt: expected a time at most 365 days",
+    '{"key":"b","value":1,"expiresAt":"9999-01-01T00:00:00Z"}',
+  ],
 ])("refuses a bad line before it writes the first batch: %s", async (message, line) => {
   expect(await kv(["import", "bad"], GOOD.repeat(501), "\n", line)).toMatchObject(
     failure(2, `line 503: ${message}`),
@@ -173,8 +184,24 @@ it("an import reports its progress, and how far it got", async () => {
   const done = jsonAnswer({ map: "m", imported: 500, expired: 0 });
   intercept = ({ url }) => (url.includes("dryRun") || batches++ < 20 ? done : full);
   const result = await kv(["import", "m"], GOOD.repeat(10_001));
-  expect(result).toMatchObject(failure(1, "stopped after at least 10000 of 10001 keys"));
+  expect(result).toMatchObject(failure(1, "stopped after writing at least 10000 of 10001 keys"));
   expect(result.stderr).toContain("validating: 10000 keys\nimporting: 10000 of 10001 keys\n");
+});
+
+it("an interrupted import or export says what it has written", async () => {
+  const agent = new AgentClient(server.address);
+  const terminal = new MemoryTerminal({}, [GOOD.repeat(501)]);
+  const stop = new AbortController();
+  intercept = ({ url }) => {
+    if (!url.includes("dryRun")) stop.abort();
+    return jsonAnswer({ map: "m", imported: 500, expired: 0 });
+  };
+  await expect(
+    importMap(agent, "m", "-", 1, terminal, (work) => work(stop.signal)),
+  ).rejects.toThrow("writing at least 500 of 501 keys, and can be repeated: interrupted");
+  await expect(exportMap(agent, "m", file, terminal, stop.signal)).rejects.toThrow(
+    "was not written: interrupted",
+  );
 });
 
 it("refuses internal maps, other kinds, and missing maps and files", async () => {

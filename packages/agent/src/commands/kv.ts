@@ -204,7 +204,14 @@ const addBackups: AddCommand = (kv, context) => {
       const agent = await context.client(flags);
       const { importMap } = await import("../client/map-import.ts");
       const { keyCount } = await import("../client/progress.ts");
-      const result = await importMap(agent, map, file ?? "-", copiesOf(flags), context.terminal);
+      const result = await importMap(
+        agent,
+        map,
+        file ?? "-",
+        copiesOf(flags),
+        context.terminal,
+        untilSignal,
+      );
       const done = `imported ${keyCount(result.imported)} into ${printable(map)}`;
       const skipped = result.expired > 0 ? `, and skipped ${result.expired} that had expired` : "";
       context.show(flags, result, done + skipped);

@@ -2,7 +2,7 @@
  * The backup of a map, in JSON Lines.
  *
  *     {"format":"hearsay-map","version":1,"map":"flags"}
- *     {"key":"a","value":true,"expiresAt":"2030-01-01T00:00:00.000Z"}
+ *     {"key":"a","value":true,"expiresAt":"2027-01-01T00:00:00.000Z"}
  *     {"key":"b","base64":"/wA="}
  *     {"end":true}
  *
@@ -157,7 +157,12 @@ function encodeValue(value: unknown, source: string): Buffer {
     check(part !== Infinity && part !== -Infinity);
     return part;
   };
-  return Buffer.from(JSON.stringify(value, /\de\+?\d{3}/iu.test(source) ? finite : undefined));
+  try {
+    return Buffer.from(JSON.stringify(value, /\de\+?\d{3}/iu.test(source) ? finite : undefined));
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    throw new Error("value: the JSON is nested too deeply; write it as base64", { cause: error });
+  }
 }
 
 function decodeBase64(text: unknown): Buffer {
@@ -173,7 +178,7 @@ function parseTime(text: unknown): number | undefined {
   const time = typeof text === "string" ? text.replace(" ", "T") : "";
   const iso = time.replace(/([+-]\d\d)(\d\d)$/u, "$1:$2");
   if (timeSchema.safeParse(iso).success) return Date.parse(iso);
-  throw new Error('expiresAt: expected a time with its zone, such as "2030-01-01T00:00:00Z"');
+  throw new Error('expiresAt: expected a time with its zone, in the form "YYYY-MM-DDThh:mm:ssZ"');
 }
 
 function invalid(line: number, message: string): InvalidBackup {

@@ -8,6 +8,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReplicatedMap } from "hearsay";
+import { DAY_MS } from "hearsay/kernel";
 import * as z from "zod";
 import { importedSchema } from "../answers/maps.ts";
 import {
@@ -36,6 +37,8 @@ const KIND = "last-writer-wins";
 
 /** Writes that begin in one step. The next step waits for their commits or copies. */
 const STEP_WRITES = 100;
+/** The longest time to live of a map's value. */
+const EXPIRY_DAYS = 365;
 
 export function mapBackupRoutes(node: BackupNode): readonly Route[] {
   return [exportRoute(node), importRoute(node)];
@@ -97,6 +100,10 @@ function importRoute(node: BackupNode): Route {
       for (const entry of entries) {
         if (isTurnOver()) await nextTurn();
         const ttlMs = ttlOf(entry);
+        if (ttlMs !== undefined && ttlMs > EXPIRY_DAYS * DAY_MS) {
+          const message = `expiresAt: expected a time at most ${EXPIRY_DAYS} days ahead; omit it for a key that never expires`;
+          throw new HearsayError("ERR_OPTION", message);
+        }
         map.checkStored(entry.key, entry.bytes, { ttlMs: isExpired(ttlMs) ? undefined : ttlMs });
       }
       const result = { map: name, imported: 0, expired: 0 };
