@@ -52,6 +52,7 @@ export async function runReplay(
     const what = `it ends in the middle of line ${recording.tornLine}, where its writer was killed`;
     terminal.stderr.write(`hearsay: ${file}: ${what}; the earlier lines are valid\n`);
   }
+  if (flags.node !== undefined) checkNode(recording, flags.node);
   const printed = printedAlone(recording);
   if (printed !== undefined) {
     if (flags.step === true || breaks.length > 0) {
@@ -66,6 +67,21 @@ export async function runReplay(
   }
   const node = ofFile(file, () => replayNode(recording));
   return new Replay(node, flags, breaks, terminal).run(recording);
+}
+
+/** Empty for a trace, whose inputs name their nodes. */
+function recordedName({ config }: Recording["head"]): string {
+  return (config as { readonly name?: string } | undefined)?.name ?? "";
+}
+
+/** @throws UsageError */
+function checkNode({ head, records }: Recording, node: string): void {
+  const names = new Set(head.kind === "node" ? [recordedName(head)] : []);
+  for (const one of records)
+    if (one.record === "input" && one.name !== undefined) names.add(one.name);
+  if (names.has(node)) return;
+  const known = [...names].slice(0, 10).join(", ") + (names.size > 10 ? ", …" : "");
+  throw new UsageError(printable(`--node: expected a node of this file (${known}), got "${node}"`));
 }
 
 /** Why a recording cannot be run again; `undefined` if it can. */
@@ -236,7 +252,7 @@ async function printTrace(
   { stdout }: Terminal,
 ): Promise<number> {
   const inputs = records.filter((record) => record.record === "input");
-  const recorded = (head.config as { readonly name?: string } | undefined)?.name ?? "";
+  const recorded = recordedName(head);
   // A world's time begins at 0, a node's with its process.
   const begin = head.kind === "world" ? 0 : (inputs[0]?.at ?? 0);
   for (const input of inputs) {

@@ -53,6 +53,11 @@ async function replay(args: readonly string[], input = "") {
 }
 
 describe("hearsay replay", () => {
+  it("accepts only the recorded node for --node", async () => {
+    expect((await replay([file, "--node", "a"])).status).toBe(0);
+    expect(await replay([file, "--node", "zz"])).toMatchObject({ status: 2, stdout: "" });
+  });
+
   it("tells what the node told, and that all was the same", async () => {
     const { status, stdout, stderr } = await replay([file]);
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
@@ -157,6 +162,7 @@ describe("hearsay replay", () => {
     expect((await replay([path, "--node", "b", "--verbose"])).stdout).toBe(
       "       0ms  b  start\n       0ms  b  greeting\n",
     );
+    expect((await replay([path, "--node", "zz"])).stderr).toContain('(a, b), got "zz"');
     const { status, stderr } = await replay([path, "--step"]);
     expect(status).toBe(2);
     expect(stderr).toContain("expected a node's recording for --step and --break, got a trace");

@@ -2,7 +2,7 @@
  * `hearsay sim run`: carries out a scenario file and compares the results with those in the file.
  * @module
  */
-import { writeFileSync } from "node:fs";
+import { existsSync, statSync, writeFileSync } from "node:fs";
 import { checkStory, runScenarioWith, ScenarioError, ScenarioRunner } from "hearsay/sim";
 import type { StoryReport } from "hearsay/sim";
 import { ScenarioProgress } from "./scenario-progress.ts";
@@ -31,6 +31,9 @@ export function runScenarioCommand(file: string, flags: RunFlags, terminal: Term
   const isCrowd = isCrowdScenario(text);
   if (isCrowd && flags.trace !== undefined) {
     throw new UsageError("--trace: a crowd cannot be traced; omit this option");
+  }
+  if (flags.trace !== undefined && isSameFile(file, flags.trace)) {
+    throw new UsageError("--trace: the trace would overwrite the scenario; name another file");
   }
   const trace: string[] = [];
   const progress = terminal.stderr.isTTY
@@ -113,6 +116,13 @@ function read(file: string): string {
     );
   };
   return fileText(file, readInputFile(file, { name: "a scenario", checkStart }));
+}
+
+/** Also recognizes links and other spellings of a path. */
+function isSameFile(first: string, second: string): boolean {
+  if (!existsSync(first) || !existsSync(second)) return false;
+  const [a, b] = [statSync(first, { bigint: true }), statSync(second, { bigint: true })];
+  return a.isFile() && a.dev === b.dev && a.ino === b.ino;
 }
 
 function write(file: string, text: string): void {

@@ -61,6 +61,12 @@ describe("hearsay sim run", () => {
     }
   });
 
+  test("refuses a trace that would overwrite the scenario", async () => {
+    const path = file(story);
+    const { status } = await hearsay("sim", "run", path, "--trace", `${folder}/./story.scenario`);
+    expect([status, readFileSync(path, "utf8")]).toEqual([2, story]);
+  });
+
   test("writes a trace that can be printed, node by node", async () => {
     const trace = join(folder, "story.trace");
     expect((await hearsay("sim", "run", file(story), "--trace", trace)).status).toBe(0);
