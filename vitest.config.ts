@@ -49,6 +49,7 @@ const quick: TestProjectInlineConfiguration[] = [
     resolve: { alias: sources },
     test: {
       ...bound,
+      ...native,
       name: "library",
       include: ["packages/*/src/**/*.test.ts"],
       exclude: [...exclude, SLOW],

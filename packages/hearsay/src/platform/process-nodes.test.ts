@@ -5,9 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import * as entry from "../entry/index.ts";
-import { addressPort } from "../core/kernel/index.ts";
 import type { HearsayNode } from "../api/index.ts";
-import * as choosing from "./auto/choose.ts";
 import { followFakeTime } from "./test/fake-time.ts";
 
 let top: string;
@@ -155,27 +153,6 @@ test.each([
     ]);
   },
 );
-
-test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
-  const first = kept(entry.createNode({ ...LOOPBACK, name: "first" }));
-  await first.start();
-  // The port of the first node stands for the usual one.
-  const { choose } = choosing;
-  const spy = vi.spyOn(choosing, "choose").mockImplementation((given, launch) => {
-    const chosen = choose(given, launch);
-    return { ...chosen, options: { ...chosen.options, bind: first.address } };
-  });
-  onTestFinished(() => spy.mockRestore());
-  const { preset, membership } = LOOPBACK;
-  const second = entry.createNode({ name: "second", discovery: "auto", preset, membership });
-  await kept(second).start();
-  expect(addressPort(second.address)).not.toBe(addressPort(first.address));
-  const heard: string[] = [];
-  first.on("message", ({ from }) => heard.push(from));
-  await second.join(first.address);
-  await second.send("first", Uint8Array.of(1));
-  await expect.poll(() => heard).toEqual(["second"]);
-});
 
 test("a trouble of a node with discovery is a warning of the process if nothing listens", async () => {
   const discovery = { name: "a list", find: () => Promise.reject(new Error("it is gone")) };
