@@ -12,6 +12,7 @@ async function survey(members: number, lagMs: number) {
     now: () => Date.now() as Instant,
     afterIo: (act: () => void) => act(),
     wake: (at: Instant, act: () => void) => {
+      // Real time: none passes, because the timers are fake.
       const timer = setTimeout(act, at + lagMs - Date.now());
       return () => clearTimeout(timer);
     },
