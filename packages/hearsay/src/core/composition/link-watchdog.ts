@@ -104,7 +104,9 @@ export class LinkWatchdog implements StreamOwner {
     this.watches.delete(peer);
     this.timers.delete(peer);
     // If only the outgoing direction stalls, the peer's messages hide that from this node.
-    if (this.#call.now - watch.pingedAt < GIVEN_UP_MS) this.suspectPath(peer);
+    // The peer waits before it gives up, so a ping that arrives with the end was delayed by a partition.
+    const sincePingMs = this.#call.now - watch.pingedAt;
+    if (sincePingMs >= RESPONSE_MS && sincePingMs < GIVEN_UP_MS) this.suspectPath(peer);
   }
 
   /** Lets the host test whether the path drops large packets, which a new link would not fix. */
