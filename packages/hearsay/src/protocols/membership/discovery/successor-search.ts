@@ -8,7 +8,8 @@ import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import type { KnownMember } from "./candidates.ts";
 
-const SEARCH_MS = 2 * RESPONSE_MS;
+/** The node leaves its rings only after the search, and PM2 kills a process 1.6 s after the signal. */
+const SEARCH_MS = RESPONSE_MS + ROUND_TRIP_MS;
 /** Membership reports no event when a member has formed. */
 const CHECK_MS = 50;
 
