@@ -53,6 +53,8 @@ interface Watch {
   sentAt: Instant;
   /** When the peer last pinged, because it had heard nothing. */
   pingedAt: number;
+  /** When bytes last arrived after a silence of `GIVEN_UP_MS`. */
+  resumedAt: number;
   /** Bytes that have arrived since `sentAt`. */
   unansweredBytes: number;
 }
@@ -93,6 +95,7 @@ export class LinkWatchdog implements StreamOwner {
       heardAt: now,
       sentAt: now,
       pingedAt: -Infinity,
+      resumedAt: -Infinity,
       unansweredBytes: 0,
     });
   }
@@ -104,9 +107,10 @@ export class LinkWatchdog implements StreamOwner {
     this.watches.delete(peer);
     this.timers.delete(peer);
     // If only the outgoing direction stalls, the peer's messages hide that from this node.
-    // The peer waits before it gives up, so a ping that arrives with the end was delayed by a partition.
-    const sincePingMs = this.#call.now - watch.pingedAt;
-    if (sincePingMs >= RESPONSE_MS && sincePingMs < GIVEN_UP_MS) this.suspectPath(peer);
+    // When a partition heals, old pings and the link's end arrive together, which proves nothing.
+    const { now } = this.#call;
+    const isBacklog = now - watch.resumedAt < RESPONSE_MS;
+    if (now - watch.pingedAt < GIVEN_UP_MS && !isBacklog) this.suspectPath(peer);
   }
 
   /** Lets the host test whether the path drops large packets, which a new link would not fix. */
@@ -143,6 +147,7 @@ export class LinkWatchdog implements StreamOwner {
     }
     this.#endTest(watch);
     watch.phase = "idle";
+    if (this.#call.now - watch.heardAt >= GIVEN_UP_MS) watch.resumedAt = this.#call.now;
     watch.heardAt = this.#call.now;
     watch.unansweredBytes += bytes === 0 ? PONG_AFTER_BYTES : bytes;
     const isDue = later(watch.sentAt, RESPONSE_MS) <= this.#call.now;
