@@ -1,4 +1,4 @@
-/** The built packages can be debugged, compile strictly, and add little to a small program (decision 0020). */
+/** The built packages can be debugged, compile strictly, and add little to a small program. */
 import {
   existsSync,
   mkdtempSync,

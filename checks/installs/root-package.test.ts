@@ -1,4 +1,4 @@
-/** An install from git gets the root package under the name of each published package (decision 0081). */
+/** An install from git gets the root package under the name of each published package. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { manifestOf } from "../packages.mjs";

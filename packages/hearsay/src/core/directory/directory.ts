@@ -6,7 +6,7 @@
  * opened names too, each with the version of its row. When this node has those versions, the change
  * is settled. The first wave of a process is a survey: its echo names all members that have any
  * name open.
- * @see docs/protocols/directory.md, docs/decisions/0034-every-node-knows-who-has-a-name-open.md
+ * @see docs/protocols/directory.md
  * @module
  */
 import {

@@ -12,7 +12,7 @@
  * Tenants and links can call at any time, so those calls only queue work. `settle` does it when the
  * node has handled its input.
  * @see RFC 9293, 3.5.1, half-open connections
- * @see docs/protocols/sessions.md, docs/decisions/0030-sessions-outlive-links.md
+ * @see docs/protocols/sessions.md
  * @module
  */
 import {

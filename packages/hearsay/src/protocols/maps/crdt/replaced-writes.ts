@@ -22,7 +22,7 @@ type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
 export const KEPT_AFTER = 16;
 /**
  * Earlier writes that one write names in a set or an observed-remove map. Beyond the limit, the
- * oldest are left out. See decision 0018.
+ * oldest are left out.
  */
 export const MAX_RECENT_AFTER = 1024;
 

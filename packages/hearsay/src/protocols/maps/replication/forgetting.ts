@@ -30,7 +30,7 @@ const MIN_REMEMBERED_MS = 10_000;
  * longer.
  */
 const STEPS = 16;
-/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. See decision 0018. */
+/** A node that has missed rows asks what others have seen at most so often in a step: about once a minute. */
 const TICKS = 64;
 
 interface PeerContext {

@@ -5,7 +5,7 @@
  * others. `MembershipNodeOptions` are limits that each node sets for itself.
  *
  * The presets are memberlist's own for a local network, the internet and one machine, so that a
- * node behaves like Go peers; only `local` sends news as often as the others (docs/decisions/0008).
+ * node behaves like Go peers; only `local` sends news as often as the others (docs/protocols/swim.md).
  * `tiny` lowers every limit, so that tests reach rare cases.
  * @module
  */
@@ -434,7 +434,7 @@ const WAN: MembershipConfig = {
   streamTimeoutMs: 30_000,
 };
 
-// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (decision 0008).
+// memberlist's `DefaultLocalConfig`, without its `RetransmitMult` of 2 (docs/protocols/swim.md#timers).
 // `lateWakeUpMs` is half the probe timeout, and `reconnectIntervalMs` half that of `lan`.
 const LOCAL: MembershipConfig = {
   ...LAN,

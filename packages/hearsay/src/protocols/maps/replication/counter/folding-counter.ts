@@ -29,13 +29,12 @@ import type { Total } from "./sum-names.ts";
 
 /**
  * Former processes whose sums a counter keeps separately. When there are 25% more, the counter
- * compacts the oldest sums into one total. See decision 0029.
+ * compacts the oldest sums into one total.
  */
 export const MAX_KEPT_SUMS = 1024;
 
 /**
- * Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong. See decision
- * 0029.
+ * Recent processes are not folded. Their number is limited to this multiple of the kept sums, because clocks can be wrong.
  */
 const RECENT = 16;
 

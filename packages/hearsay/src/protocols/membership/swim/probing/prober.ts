@@ -19,7 +19,7 @@
  * relay, or from another address of the peer. A TCP ack counts only at the end of the round,
  * because a UDP ack may still arrive. If the target gets no packets at all, the direct ping uses
  * TCP, and its ack counts at once.
- * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md; decision 0017
+ * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md
  * @module
  */
 import { assertNever, later, NEVER } from "../../../../core/kernel/index.ts";

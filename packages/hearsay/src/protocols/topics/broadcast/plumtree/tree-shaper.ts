@@ -25,7 +25,7 @@ type Arrived = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
 
 /**
  * Publications on others' trees before a node grows its own. An own tree costs one flood, and
- * shortens all later paths (decision 0019).
+ * shortens all later paths.
  */
 const BORROWED_PUBLICATIONS = 8;
 /**

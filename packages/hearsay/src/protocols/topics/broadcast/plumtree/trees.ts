@@ -6,7 +6,7 @@
  *
  * Two publications of different origins that travel at the same time take different ways. In one
  * tree each prunes links of the other, until parts of the cluster are connected by announcements
- * alone. With a tree for each origin that cannot happen: see decision 0019.
+ * alone. With a tree for each origin that cannot happen.
  * @module
  */
 import { LazyMap, NO_PEER, stateClass } from "../../../../core/kernel/index.ts";
