@@ -74,8 +74,8 @@ describe("the systemd unit", () => {
     expect(text).toContain("Type=notify\nNotifyAccess=all\n");
   });
 
-  it("hands over the key, and runs with the configuration of docs/operating.md", () => {
-    const docs = readFileSync(new URL("../docs/operating.md", DEPLOY), "utf8");
+  it("hands over the key, and runs with the configuration of docs/agent.md", () => {
+    const docs = readFileSync(new URL("../docs/agent.md", DEPLOY), "utf8");
     const [, json = ""] = /```json\n(.*?)```/su.exec(docs) ?? [];
     const config = join(mkdtempSync(join(tmpdir(), "hearsay-unit-")), "hearsay.json");
     writeFileSync(config, json);

@@ -296,7 +296,10 @@ describe("halts", () => {
   });
 });
 
-test("docs/doctor.md explains every code", () => {
-  const page = readFileSync(new URL("../../../../../../docs/doctor.md", import.meta.url), "utf8");
+test("docs/troubleshooting.md explains every code", () => {
+  const page = readFileSync(
+    new URL("../../../../../../docs/troubleshooting.md", import.meta.url),
+    "utf8",
+  );
   for (const code of FINDING_CODES) expect(page).toContain(`| \`${code}\``);
 });
