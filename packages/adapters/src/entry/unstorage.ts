@@ -133,7 +133,7 @@ export interface NitroMount extends DriverOptions {
 }
 
 /**
- * Creates the driver for a mount in the option `storage` of Nitro or Nuxt, using the shared node.
+ * Creates the driver for a mount in the option `storage` of Nitro or Nuxt, using the default node.
  * @throws HearsayError `ERR_OPTION`, also during a build if the option `devStorage` does not replace the mount
  */
 export default function createNitroDriver({

@@ -1,5 +1,5 @@
 /**
- * The node that an adapter uses: the shared node, the program's node, or a node that the adapter creates and closes.
+ * The node that an adapter uses: the default node, the program's node, or a node that the adapter creates and closes.
  * @module
  */
 import { createNode, HearsayNode, sharedNode } from "hearsay";
@@ -21,14 +21,14 @@ export interface ProgramNode {
 
 /** A node that does not start rejects unhandled, which ends the process as any server does that cannot start. */
 export function programNode(given: NodeOrOptions): ProgramNode {
-  if (given === undefined) return sharedProgramNode(sharedNode());
+  if (given === undefined) return defaultProgramNode(sharedNode());
   const isOwn = !isNode(given);
   const node = isOwn ? createNode(given) : given;
   const started = isOwn ? node.start() : Promise.resolve();
   return { node, platform: platformOf(node), isOwn, started };
 }
 
-function sharedProgramNode(node: HearsayNode): ProgramNode {
+function defaultProgramNode(node: HearsayNode): ProgramNode {
   const started = new Promise<void>((resolve) => {
     // A node that starts reports its own join.
     if (node.members().length > 0) resolve();

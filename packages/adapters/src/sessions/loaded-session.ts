@@ -3,7 +3,7 @@
  *
  * `@fastify/session` with `rolling`, and express-session with `resave`, save the session after every request. Comparing with the
  * stored session cannot tell whether this request or a concurrent one has made the difference.
- * @see docs/decisions/0082-adapters-observe-their-frameworks.md
+ * @see docs/internals/adapters.md#sessions
  * @module
  */
 import { areSameFields, fieldsOf, LOADED } from "./stored-session.ts";

@@ -213,8 +213,9 @@ export function createNode<Metadata = unknown>(
 /**
  * Returns the default node of this process, which adapters use unless you pass them a node. It is
  * the first node that your program created with `discovery` or a `database`. If there is no such
- * node, `sharedNode` creates and starts one. At a signal that your program handles, that node hands
- * over its work and keeps serving until the process exits; see docs/guides/shutdown.md.
+ * node, `sharedNode` creates and starts the shared node. At a signal that your program handles,
+ * only the shared node hands over its work and keeps serving until the process exits; see
+ * docs/guides/shutdown.md.
  * @param options of the new node, as for `createNode`; pass them before you create any adapter
  * @throws HearsayError as `createNode` does; `ERR_STATE` if the node already exists with other
  *   options

@@ -3,7 +3,7 @@
  *
  *     signal ─┬─ the program has no listener ──▶ HTTP servers stop ──▶ all nodes close ──▶ the signal is raised again
  *             │
- *             └─ it has a listener ─┬─ default node ──▶ stays open
+ *             └─ it has a listener ─┬─ no `closeOnSignals` ──▶ stays open
  *                                   ├─ `closeOnSignals: true` ──▶ closes
  *                                   └─ shared node ──▶ drains, and closes when the process has nothing else to do
  *

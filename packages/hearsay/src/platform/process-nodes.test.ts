@@ -61,7 +61,7 @@ test("a shared node that is closed while it starts leaves no unhandled rejection
   expect(await ready).toMatchObject({ code: "ERR_STATE" });
 });
 
-test("the program's first node is shared, with one warning if it is never started", () => {
+test("the program's first node is the default node, with one warning if it is never started", () => {
   followFakeTime();
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   const [first] = [
@@ -131,7 +131,7 @@ test.each([
   ["sharedNode", entry.sharedNode],
   ["createNode", entry.createNode],
 ] as const)(
-  "without Vitest's isolation, %s() warns once of a shared node that an earlier file left open",
+  "without Vitest's isolation, %s() warns once of a default node that an earlier file left open",
   async (_, call) => {
     const worker = Reflect.get(globalThis, "__vitest_worker__") as { filepath: string };
     const { filepath } = worker;
@@ -147,7 +147,7 @@ test.each([
     kept(call());
     expect(warnings).toEqual([
       [
-        expect.stringMatching(/a\.test\.ts has left the shared node open.* b\.test\.ts gets/u),
+        expect.stringMatching(/a\.test\.ts has left the default node open.* b\.test\.ts gets/u),
         { type: "HearsayWarning", code: "ERR_STATE" },
       ],
     ]);

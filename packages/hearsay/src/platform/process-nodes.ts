@@ -1,5 +1,6 @@
 /**
- * Creates the nodes of this process, and keeps the one that its adapters share.
+ * Creates the nodes of this process, and keeps its default node, which adapters use. That is the program's first node with discovery
+ * or a database, or else the shared node: the node that `sharedNode` creates, and the only node that drains at a signal.
  * @module
  */
 import { checkOptions, HearsayError } from "../core/kernel/index.ts";
@@ -18,11 +19,14 @@ import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "./weak-secret.ts";
 
 /** A program may load the library twice, and a development server loads it again after each change. */
-const SHARED = Symbol.for("hearsay.node");
+const DEFAULT_NODE = Symbol.for("hearsay.node");
 /** A property of a node that `sharedNode` has created. It is a function, because options can contain secrets. */
 const HAS_OPTIONS = Symbol.for("hearsay.has-options");
 const SIMULATED = Symbol.for("hearsay.simulator");
-const globals = globalThis as { [SHARED]?: HearsayNode | undefined; [SIMULATED]?: SimulatedNodes };
+const globals = globalThis as {
+  [DEFAULT_NODE]?: HearsayNode | undefined;
+  [SIMULATED]?: SimulatedNodes;
+};
 
 /** @internal */
 export function makeProcessNode<Metadata>(
@@ -50,10 +54,10 @@ export function sharedProcessNode(given: Partial<NodeOptions> | undefined): Hear
   if (given !== undefined) checkOptions(given);
   const simulated = globals[SIMULATED]?.sharedNode(given);
   if (simulated !== undefined) return simulated;
-  warnOfEarlierTestFile(globals[SHARED]);
+  warnOfEarlierTestFile(globals[DEFAULT_NODE]);
   const development = reloads();
   const start = (): HearsayNode => startSharedNode(given ?? {});
-  const node = globals[SHARED] ?? development?.outside(start) ?? start();
+  const node = globals[DEFAULT_NODE] ?? development?.outside(start) ?? start();
   if (given !== undefined) checkSameOptions(node, given);
   noteCall(node, "sharedNode");
   development?.shared(node);
@@ -64,7 +68,7 @@ export function sharedProcessNode(given: Partial<NodeOptions> | undefined): Hear
 function checkSameOptions(node: HearsayNode, given: Partial<NodeOptions>): void {
   const hasOptions = Reflect.get(node, HAS_OPTIONS) as ((given: object) => boolean) | undefined;
   if (hasOptions?.(given) === true || Object.keys(given).length === 0) return;
-  const message = `sharedNode(options): the shared node ${node.name} already exists with other options. Pass the options before the first adapter, createNode() or sharedNode() call; to change them, restart the process`;
+  const message = `sharedNode(options): the default node ${node.name} already exists with other options. Pass the options before the first adapter, createNode() or sharedNode() call; to change them, restart the process`;
   throw new HearsayError("ERR_STATE", message);
 }
 
@@ -87,7 +91,7 @@ function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
   return node;
 }
 
-/** @param replaced a node that is about to close, and whose successor is shared in its place */
+/** @param replaced a node that is about to close, and whose successor becomes the default node in its place */
 function newNode(given: Partial<NodeOptions>, ports: Ports, replaced?: HearsayNode): HearsayNode {
   const named = given as NodeOptions;
   const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
@@ -104,8 +108,8 @@ function newNode(given: Partial<NodeOptions>, ports: Ports, replaced?: HearsayNo
   };
   const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
   warnOfWeakSecret(options);
-  warnOfEarlierTestFile(globals[SHARED]);
-  if (globals[SHARED] === undefined || globals[SHARED] === replaced) share(node);
+  warnOfEarlierTestFile(globals[DEFAULT_NODE]);
+  if (globals[DEFAULT_NODE] === undefined || globals[DEFAULT_NODE] === replaced) makeDefault(node);
   return node;
 }
 
@@ -113,10 +117,10 @@ function construct<Metadata>(options: NodeOptions<Metadata>, ports: Ports): Hear
   return new HearsayNode(resolveNodeOptions(options), ports);
 }
 
-function share(node: HearsayNode): void {
-  globals[SHARED] = node;
+function makeDefault(node: HearsayNode): void {
+  globals[DEFAULT_NODE] = node;
   noteTestFile(node);
-  node.addLibraryHook("the shared node", () => {
-    if (globals[SHARED] === node) globals[SHARED] = undefined;
+  node.addLibraryHook("the default node", () => {
+    if (globals[DEFAULT_NODE] === node) globals[DEFAULT_NODE] = undefined;
   });
 }

@@ -94,6 +94,14 @@ describe("with a database", () => {
     });
   });
 
+  test("under a test runner, only a node with a database needs a secret, or a loopback address", () => {
+    const env = { VITEST_POOL_ID: "1", KUBERNETES_SERVICE_HOST: "10.0.0.1" };
+    const bind = "127.0.0.1:0";
+    expect(chosen(env)).toMatchObject({ bind });
+    expect(() => optionsOf(env)).toThrow(/by its database.*HEARSAY_SECRET/u);
+    expect(optionsOf({ ...env, HEARSAY_BIND: bind })).toMatchObject({ bind, discovery: undefined });
+  });
+
   test.each([
     [{}, { discovery: ["a:1"] }],
     [{}, { seeds: ["a:1"] }],

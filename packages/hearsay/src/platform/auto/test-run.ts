@@ -1,5 +1,5 @@
 /**
- * Keeps the nodes of a test among themselves, wherever the test runs.
+ * Keeps the nodes of a test among themselves, wherever the test runs. A database or a configured provider takes precedence.
  * @see docs/guides/development.md
  * @module
  */
