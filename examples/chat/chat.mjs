@@ -19,10 +19,12 @@ import { addPins } from "./pins.mjs";
 const { DATABASE_URL, PORT = 3000, SCHEDULE = "* * * * *", LIMIT = 1000 } = process.env;
 const { SHUTDOWN_DELAY_MS = 0 } = process.env;
 
+// The node and the queue each get a pool, so that lease renewals never wait behind the queue.
+const poolOptions = { connectionString: DATABASE_URL, max: 4, connectionTimeoutMillis: 5000 };
+const pool = DATABASE_URL ? new Pool(poolOptions).on("error", console.error) : undefined;
+const queuePool = pool && new Pool({ connectionString: DATABASE_URL }).on("error", console.error);
+
 // Without a database, the node asks the platform for the other instances.
-const pool = DATABASE_URL
-  ? new Pool({ connectionString: DATABASE_URL }).on("error", console.error)
-  : undefined;
 const node = sharedNode({ ...(pool && { database: postgres(pool) }), closeOnSignals: false });
 const flags = node.map("flags", { durable: node.hasDatabase });
 await Promise.all([node.ready(), flags.ready()]);
@@ -50,7 +52,7 @@ io.on("connection", (socket) => {
 });
 
 // Put slow work here, such as sending mail. A job can run twice after a crash.
-const jobs = await startJobs(pool, ({ pin }) => console.log(`mailed pin ${pin}`));
+const jobs = await startJobs(queuePool, ({ pin }) => console.log(`mailed pin ${pin}`));
 await Promise.all([addLogins(app, io), addPins(app, io, jobs)]);
 
 // With a database, each tick runs once by default.
