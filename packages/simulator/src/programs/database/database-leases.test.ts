@@ -48,6 +48,15 @@ test("the only survivor takes over a job after its lease has ended", async () =>
   expect(runs[1]!.token).toBeGreaterThan(runs[0]!.token);
 });
 
+test("a pause of 3 s moves no job", async () => {
+  const { cluster, runs, running } = await start();
+  for (const name of "abc") {
+    cluster.pause(name, "3s");
+    await cluster.sleep("10s");
+  }
+  expect([runs.length, running()]).toEqual([1, ["a"]]);
+});
+
 test("tokens grow across a crash of all instances, although the next clock is behind", async () => {
   const { cluster, database, program, runs } = await start();
   await Promise.all([..."abc"].map((name) => cluster.kill(name)));
