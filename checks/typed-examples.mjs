@@ -75,6 +75,7 @@ export async function checkTypedExamples(pages, assertions) {
 if (runsAs(import.meta.url)) {
   const paths = [
     ...guidePages(),
+    "docs/production.md",
     ...["hearsay", "adapters", "agent"].map((name) => `packages/${name}/README.md`),
   ];
   const assertions = new Assertions();

@@ -109,7 +109,8 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
   beforeAll(async () => {
     kubernetes = await KubernetesServer.create(4);
     await kubernetes.createNamespace("shop");
-    for (const call of callsOf("kubectl", blockOf("kubernetes", "Deploy"))) await kubectl(call);
+    for (const call of callsOf("kubectl", blockOf("deploy", "Deploy on Kubernetes")))
+      await kubectl(call);
     account = await kubernetes.mountAccount("shop", "chat");
     await until("the Role counts", START_MS, () => ask(account).then(Boolean, () => false));
   });
@@ -189,7 +190,7 @@ describe.skipIf(lacksKubernetes)("Kubernetes", () => {
   });
 
   test("the headless service of the page selects the chat's pods, also before they are ready", async () => {
-    await kubernetes.apply("shop", blockOf("kubernetes", "headless.yaml"));
+    await kubernetes.apply("shop", blockOf("deploy", "headless.yaml"));
     const { template } = (await stored("/apis/apps/v1", "deployments/chat")).spec;
     expect((await stored("/api/v1", "services/chat-gossip")).spec).toMatchObject({
       clusterIP: "None",

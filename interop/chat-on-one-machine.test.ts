@@ -47,7 +47,7 @@ describe.skipIf(lacksPostgres())("a table in PostgreSQL", () => {
 
   test("the chat goes through a deployment with the node of the page", DEPLOYMENT, async () => {
     const folder = slowChat();
-    writeFileSync(join(folder, "node.mjs"), blockOf("platforms", "node.mjs"));
+    writeFileSync(join(folder, "node.mjs"), blockOf("deploy", "node.mjs"));
     const ownNode = /^const node = sharedNode.*$/mu;
     const chat = fileOfChat("chat.mjs").replace(ownNode, 'import { node } from "./node.mjs";');
     writeFileSync(join(folder, "chat.mjs"), chat);

@@ -151,14 +151,14 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
   }
 
   test("as the page for Compose says", DEPLOYMENT, async () => {
-    const [app, file] = [slowChat(), blockOf("compose", "compose.yaml")];
+    const [app, file] = [slowChat(), blockOf("deploy", "compose.yaml")];
     expect(fileOfChat("compose.yaml")).toContain(file);
     const { deploy, environment, healthcheck } = parseYaml(file).services.chat;
-    expect(callsOf("docker", blockOf("compose", "Start"), app)).toEqual([
+    expect(callsOf("docker", blockOf("deploy", "Start with Compose"), app)).toEqual([
       "compose up --detach --wait",
     ]);
     // Twice the replicas start, and then all old ones stop together.
-    expect(callsOf("docker", blockOf("compose", "Deploy"), app)).toEqual([
+    expect(callsOf("docker", blockOf("deploy", "Deploy with Compose"), app)).toEqual([
       "compose ps --quiet chat",
       `compose up --detach --wait --build --no-recreate --scale chat=${2 * deploy.replicas}`,
       "stop OUTPUT",
@@ -189,8 +189,8 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
 
   test("as the page for Railway says", DEPLOYMENT, async () => {
     addIpv6();
-    const settings = parseYaml(blockOf("railway", "Service settings"));
-    const calls = callsOf("railway", blockOf("railway", "Deploy"));
+    const settings = parseYaml(blockOf("deploy", "Service settings"));
+    const calls = callsOf("railway", blockOf("deploy", "Deploy on Railway"));
     expect(calls).toEqual([expect.stringMatching(/^variable set /u), "up"]);
     const name = "chat.railway.internal";
     const env = variablesOf(`${calls[0]} RAILWAY_PRIVATE_DOMAIN=${name}`);
@@ -215,10 +215,10 @@ describe.skipIf(lacksDnsmasq || lacksNamespaces)("the chat goes through a deploy
       inside(place, "ip", "link", "set", "eth0", "mtu", "1280");
     }
     addIpv6();
-    const [app, file] = [slowChat(), blockOf("fly", "fly.toml")];
+    const [app, file] = [slowChat(), blockOf("deploy", "fly.toml")];
     writeFileSync(join(app, "fly.toml"), file);
     const toml = parseToml(file) as unknown as FlyToml;
-    const calls = callsOf("fly", blockOf("fly", "Deploy"));
+    const calls = callsOf("fly", blockOf("deploy", "Deploy on Fly.io"));
     expect(calls).toEqual([expect.stringMatching(/^secrets set /u), "deploy"]);
     expect(toml.deploy.max_unavailable).toBe(1);
     const envOf = (place: number) =>

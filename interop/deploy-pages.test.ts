@@ -1,6 +1,6 @@
 /** A documented command is a tested command. */
 import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { blocksIn, PAGES } from "./test/deploy-pages.ts";
 
@@ -15,11 +15,11 @@ function untestedIn(page: string, markdown: string): string[] {
   });
 }
 
-test.each(readdirSync(PAGES))("a test uses each block of docs/deploy/%s", (file) => {
-  expect(untestedIn(basename(file, ".md"), readFileSync(join(PAGES, file), "utf8"))).toEqual([]);
+test("a test uses each block of docs/deploy.md", () => {
+  expect(untestedIn("deploy", readFileSync(join(PAGES, "deploy.md"), "utf8"))).toEqual([]);
 });
 
 test("a block that no test uses is found", () => {
-  const markdown = '```sh title="Deploy"\na\n```\n```sh title="New"\nb\n```\n```sh\nc\n```\n';
-  expect(untestedIn("fly", markdown)).toEqual(["b\n", "c\n"]);
+  const markdown = '```sh title="fly.toml"\na\n```\n```sh title="New"\nb\n```\n```sh\nc\n```\n';
+  expect(untestedIn("deploy", markdown)).toEqual(["b\n", "c\n"]);
 });

@@ -1,4 +1,4 @@
-/** The PM2 commands of docs/deploy/one-machine.md, under a real PM2. */
+/** The PM2 commands of docs/deploy.md, under a real PM2. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -42,8 +42,8 @@ async function deployUnderLoad(
 }
 
 test("a reload fails no request and logs nobody out", DEPLOYMENT, async () => {
-  const start = blockOf("one-machine", "Start with PM2");
-  const log = await deployUnderLoad(slowChat(), start, blockOf("one-machine", "Deploy with PM2"));
+  const start = blockOf("deploy", "Start with PM2");
+  const log = await deployUnderLoad(slowChat(), start, blockOf("deploy", "Deploy with PM2"));
   expect(log).toContain("exited with code [0]");
 });
 
@@ -70,10 +70,10 @@ test("the commands for Windows stop every worker by a message", DEPLOYMENT, asyn
   const app = slowChat();
   // Windows has no signals. Only a real one has a second argument, its number.
   const refuse = 'process.prependListener("SIGINT", (_, number) => number && process.exit(9));\n';
-  const lines = blockOf("one-machine", "End of server.mjs on Windows");
+  const lines = blockOf("deploy", "End of server.mjs on Windows");
   appendFileSync(join(app, "server.mjs"), refuse + lines);
-  const start = blockOf("one-machine", "Start on Windows");
-  const log = await deployUnderLoad(app, start, blockOf("one-machine", "Deploy on Windows"));
+  const start = blockOf("deploy", "Start on Windows");
+  const log = await deployUnderLoad(app, start, blockOf("deploy", "Deploy on Windows"));
   expect(new Set(log.match(/exited with code \[\d+\]|SIGKILL/gu))).toEqual(
     new Set(["exited with code [0]"]),
   );
@@ -86,7 +86,7 @@ test("without the flags, a worker names those of the page", DEPLOYMENT, async ()
   await shell("pm2 start server.mjs -i 1", app);
   await until(output, START_MS, () => output().includes("[ERR_PLATFORM]"));
   const flags = /--\w+-timeout \d+/gu;
-  expect(output().match(flags)).toEqual(blockOf("one-machine", "Start with PM2").match(flags));
+  expect(output().match(flags)).toEqual(blockOf("deploy", "Start with PM2").match(flags));
 });
 
 test("a worker that listens after the listen timeout says so", DEPLOYMENT, async () => {

@@ -1,4 +1,4 @@
-/** The recipes of docs/deploy/one-machine.md for node:cluster and systemd. */
+/** The recipes of docs/deploy.md for node:cluster and systemd. */
 import { spawn, spawnSync } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -35,7 +35,7 @@ function useProcesses() {
 test("node:cluster replaces its workers under load", DEPLOYMENT, async () => {
   const [app, door] = [slowChat(), { port: await freePort() }];
   const { run, output } = useProcesses();
-  writeFileSync(join(app, "primary.mjs"), blockOf("one-machine", "primary.mjs"));
+  writeFileSync(join(app, "primary.mjs"), blockOf("deploy", "primary.mjs"));
   const primary = run("node primary.mjs", app, { PORT: `${door.port}` });
   await until(output, START_MS, () => /^started$/mu.test(output()));
   const workers = (): string[] =>
@@ -61,7 +61,7 @@ test.skipIf(lacksProgram("systemd-analyze", "systemd") || lacksProgram("curl"))(
     const top = temporaryFolder();
     const { run, output } = useProcesses();
     const moved = (block: string): string => block.replaceAll("/srv/chat", top);
-    const unit = moved(blockOf("one-machine", "/etc/systemd/system/chat@.service"));
+    const unit = moved(blockOf("deploy", "/etc/systemd/system/chat@.service"));
     writeFileSync(join(top, "chat@.service"), unit);
     const verify = ["verify", join(top, "chat@.service")];
     expect(spawnSync("systemd-analyze", verify, { encoding: "utf8" })).toMatchObject({
@@ -87,7 +87,7 @@ test.skipIf(lacksProgram("systemd-analyze", "systemd") || lacksProgram("curl"))(
     };
     const release = (name: string): string[] => {
       slowChat(join(top, "releases", name));
-      const script = `RELEASE=${name}\n${moved(blockOf("one-machine", "Deploy with systemd"))}`;
+      const script = `RELEASE=${name}\n${moved(blockOf("deploy", "Deploy with systemd"))}`;
       const calls = callsOf("systemctl", script);
       for (const call of calls) expect(call).toMatch(/^restart chat@\d+$/u);
       return calls;

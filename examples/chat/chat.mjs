@@ -1,5 +1,5 @@
 // A chat with rooms, logins, pinned messages, background jobs, a rate limit, a cron task and a flag.
-// With DATABASE_URL, PostgreSQL keeps its data; without the variable, it runs in memory. See docs/deploy.
+// With DATABASE_URL, PostgreSQL keeps its data; without the variable, it runs in memory. See docs/deploy.md.
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createExpressStore } from "@hearsay/adapters/express-rate-limit";

@@ -1,4 +1,4 @@
-/** The blocks of the pages in docs/deploy, and the application that tests deploy with them. */
+/** The blocks of docs/deploy.md and docs/production.md, and the application that tests deploy with them. */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { CHAT } from "./chat.ts";
 import { removeFolder } from "./remove-folder.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
-export const PAGES: string = join(ROOT, "docs", "deploy");
+export const PAGES: string = join(ROOT, "docs");
 
 const SERVER = `import { sharedNode } from "hearsay";
 // Real time: the start of a large application, four times as long as PM2 waits by default.
