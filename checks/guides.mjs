@@ -17,6 +17,7 @@
  */
 import { spawn } from "node:child_process";
 import {
+  existsSync,
   mkdtempSync,
   readFileSync,
   readdirSync,
@@ -29,6 +30,7 @@ import { basename, delimiter, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { freePort } from "../scripts/free-port.mjs";
+import { lacks } from "../scripts/gate.mjs";
 import { compile } from "../scripts/source-hooks.mjs";
 import { Assertions, runsAs } from "./report.mjs";
 import { root } from "./sources.mjs";
@@ -285,6 +287,33 @@ export function guidePages() {
   );
 }
 
+/**
+ * The README as a reader follows it whose Node.js cannot run TypeScript: only the file's name changes.
+ * @param {string} readme
+ */
+export function asJavaScript(readme) {
+  return readme.replaceAll(".mts", ".mjs");
+}
+
+/**
+ * Runs the README's program as JavaScript, and as TypeScript on the Node.js 22 that `.ci/run` installs.
+ * @param {string} readme
+ * @param {string} modules
+ * @param {Assertions} assertions
+ */
+async function checkReadme(readme, modules, assertions) {
+  await checkGuide("README.md as JavaScript", asJavaScript(readme), modules, assertions);
+  const runtimes = process.env["HEARSAY_RUNTIMES"] ?? "";
+  const installed = existsSync(runtimes) ? readdirSync(runtimes) : [];
+  const folder = installed.find((name) => name.startsWith("nodejs-22"));
+  if (folder === undefined) {
+    lacks("HEARSAY_RUNTIMES lacks Node.js 22: see .ci/run");
+    return;
+  }
+  const typed = readme.replaceAll(/^node /gmu, `"${join(runtimes, folder, "bin", "node")}" `);
+  await checkGuide("README.md as TypeScript", typed, modules, assertions);
+}
+
 if (runsAs(import.meta.url)) {
   const named = process.argv.slice(2).map((path) => basename(path));
   const pages = guidePages();
@@ -294,7 +323,9 @@ if (runsAs(import.meta.url)) {
   for (const page of pages) {
     if (named.length > 0 && !named.includes(basename(page))) continue;
     const markdown = readFileSync(join(root, page), "utf8");
-    await checkGuide(page, markdown, join(root, "node_modules"), assertions);
+    const modules = join(root, "node_modules");
+    if (page === "README.md") await checkReadme(markdown, modules, assertions);
+    else await checkGuide(page, markdown, modules, assertions);
   }
   assertions.conclude("guides");
 }

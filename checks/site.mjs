@@ -130,7 +130,7 @@ async function read(executablePath, assertions) {
 
     await page.goto(`${origin}/playground/`);
     await page.getByRole("link", { name: "Home" }).click();
-    await page.getByRole("heading", { name: "Your instances, one cluster" }).waitFor();
+    await page.getByRole("heading", { name: "Gossip for TypeScript" }).waitFor();
     assertions.that(true, "the playground leads to the front page");
 
     await page.getByRole("link", { name: "Get started" }).first().click();

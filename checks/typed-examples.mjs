@@ -76,6 +76,7 @@ if (runsAs(import.meta.url)) {
   const paths = [
     ...guidePages(),
     "docs/production.md",
+    "docs/protocols/your-own.md",
     ...["hearsay", "adapters", "agent"].map((name) => `packages/${name}/README.md`),
   ];
   const assertions = new Assertions();

@@ -1,40 +1,38 @@
 /**
- * The front page. Its program is the README's first, which CI runs.
+ * The front page. Its two ways in, its program and its figures come from the README.
  * @module
  */
-import { readFileSync } from "node:fs";
 
-/** Title, sentence and page of each card. */
-const FEATURES = [
-  [
-    "Know who is alive",
-    "Nodes find each other, and notice a crash within seconds.",
-    "guides/members",
-  ],
-  ["Send messages", "Publish to a topic, or ask the instance that owns a key.", "topics"],
-  ["Share state", "Maps, sets and counters that every instance reads locally.", "maps"],
-  ["Run it once", "Jobs, cron tasks and locks that move when an instance dies.", "run-it-once"],
-  ["Keep your framework", "Adapters for socket.io, sessions, caches and rate limits.", "adapters/"],
-  [
-    "Test with partitions",
-    "Run your own program in a seeded simulator, in virtual time.",
-    "testing",
-  ],
-];
+/**
+ * @param {string} readme
+ * @param {string} title
+ */
+function sectionOf(readme, title) {
+  const section = readme.split(/^(?=## )/mu).find((text) => text.startsWith(`## ${title}\n`));
+  if (section === undefined) throw new Error(`the front page needs "## ${title}" in README.md`);
+  return section.trim();
+}
 
-export function frontPage() {
-  const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
-  const program = /^```js title=.*\n(?<code>[^]*?)^```$/mu.exec(readme)?.groups?.["code"];
-  if (program === undefined)
-    throw new Error("README.md needs a `js` block with a title for the front page");
+/** @param {string} readme */
+function waysIn(readme) {
+  const item = /^- \*\*\[(?<title>.+?)\]\(\.(?<link>\/.+?)\.md\)\.\*\* (?<details>.+)$/gmu;
+  const ways = Array.from(readme.matchAll(item), ({ groups }) => groups);
+  if (ways.length !== 2) {
+    throw new Error("the front page needs two list items in README.md that start with a bold link");
+  }
+  return ways;
+}
+
+/** @param {string} readme The README, with the links of the site. */
+export function frontPage(readme) {
   const head = {
     layout: "home",
     titleTemplate: "gossip for TypeScript",
     hero: {
       name: "hearsay",
-      text: "Your instances, one cluster",
+      text: "Gossip for TypeScript",
       tagline:
-        "Node.js processes learn which of them are alive, and share messages and state. No Redis, no etcd, no dependencies.",
+        "Each process talks to a few peers, and soon the whole cluster knows who is alive and what has changed.",
       actions: [
         { theme: "brand", text: "Get started", link: "/docs/guides/get-started" },
         {
@@ -46,19 +44,16 @@ export function frontPage() {
         { theme: "alt", text: "Overview", link: "/overview" },
       ],
     },
-    features: FEATURES.map(([title, details, page]) => ({ title, details, link: `/docs/${page}` })),
+    features: waysIn(readme),
   };
   // JSON is YAML.
   return `---
 ${JSON.stringify(head)}
 ---
 
-## A whole program
+${sectionOf(readme, "A first program")}
 
-Its instances find each other by themselves, on one machine and [in production](./docs/discovery.md).
-
-\`\`\`js
-${program}\`\`\`
+${sectionOf(readme, "Figures")}
 
 ## See what the cluster does
 
@@ -66,6 +61,6 @@ ${program}\`\`\`
 
 ![The dashboard: one of eight members is dead, and what to do about it](./docs/pictures/dashboard.png)
 
-[All pages](./docs/index.md) · [API](./api/index.md) · [Limits](./docs/limits.md) · [Results](./docs/results/index.md)
+[All pages](./docs/index.md) · [API](./api/index.md) · [Limits](./overview.md#limits) · [Results](./docs/results/index.md)
 `;
 }

@@ -22,7 +22,6 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 
 const OWN = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md"];
 
-const DECISIONS = "docs/decisions/README.md";
 /** It links to some 200 source files, whose pages would take most of the time of a build. */
 const FIXED_LIMITS = "docs/fixed-limits.md";
 
@@ -40,9 +39,7 @@ export function writePages(pages) {
   const seen = new Set(queue);
   for (const path of queue) {
     const text =
-      path === "examples/README.md"
-        ? listOfExamples()
-        : readFileSync(join(root, path), "utf8") + (path === DECISIONS ? listOfDecisions() : "");
+      path === "examples/README.md" ? listOfExamples() : readFileSync(join(root, path), "utf8");
     const linked = eachLink(withTitles(text), (link) => {
       if (/^[a-z][a-z0-9+.-]*:|^#/iu.test(link)) return link;
       const [to = "", anchor] = link.split("#", 2);
@@ -67,9 +64,9 @@ export function writePages(pages) {
       return `${relative(path, pageOf(target))}${hash}`;
     });
     write(path, linked);
+    if (path === "README.md") write("index.md", frontPage(linked));
   }
   for (const path of sources) write(`source/${path}.md`, sourcePage(path));
-  write("index.md", frontPage());
   mkdirSync(join(pages, "public"), { recursive: true });
   copyFileSync(join(root, "docs", "openapi.json"), join(pages, "public", "openapi.json"));
 }
@@ -151,15 +148,4 @@ function listOfExamples() {
     ...rows,
     "",
   ].join("\n");
-}
-
-/** On a site, no list of files shows the pages of a folder. */
-function listOfDecisions() {
-  const folder = posix.dirname(DECISIONS);
-  const pages = readdirSync(join(root, folder)).filter((file) => /^\d/u.test(file));
-  const items = pages.toSorted().map((file) => {
-    const [title = ""] = readFileSync(join(root, folder, file), "utf8").split("\n", 1);
-    return `- [${title.replace(/^# /u, "")}](${file})`;
-  });
-  return `\n${items.join("\n")}\n`;
 }

@@ -36,7 +36,7 @@ const clone = join(work, "clone");
  * @returns {Map<string, string>}
  */
 function commandsOf(page) {
-  const block = /^```sh\n(?<code>(?<manager>p?npm) .*\$(?<source>REPO|PACKS)[^`]*)```$/gmu;
+  const block = /^```sh\n(?<code>(?<manager>p?npm) [^`]*?\$(?<source>REPO|PACKS)[^`]*)```$/gmu;
   const matches = readFileSync(join(root, page), "utf8").matchAll(block);
   return new Map(
     Array.from(matches, ({ groups = {} }) => {
@@ -122,6 +122,8 @@ async function checkWay(way, commands) {
   const agent = join(globals[way.startsWith("npm") ? 0 : 1] ?? "", "hearsay");
   const version = new RegExp(`^${manifestOf(root).version}$`, "mu");
   await project.runs(`${way}: the agent's command runs`, [agent, "--version"], version);
+  project.write("handler.mjs", 'import { createHandler } from "@hearsay/agent/handler";\n');
+  await project.runs(`${way}: the project has the handler`, [process.execPath, "handler.mjs"]);
   const add = way.startsWith("npm") ? ["npm", "install", "--allow-git=root"] : ["pnpm", "add"];
   await checkChat(project, way, add, assertions);
 }

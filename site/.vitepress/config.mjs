@@ -81,8 +81,7 @@ export default defineConfig({
             // Guides come first, and the changelog last.
             boostDocument: (/** @type {string} */ id) => {
               if (id.includes("/guides/")) return 4;
-              if (id.includes("CHANGELOG")) return 0.1;
-              return id.includes("/decisions/") ? 0.3 : 1;
+              return id.includes("CHANGELOG") ? 0.1 : 1;
             },
           },
         },
@@ -90,8 +89,8 @@ export default defineConfig({
     },
     outline: [2, 3],
     nav: [
-      { text: "Guides", link: "/docs/guides/get-started" },
       { text: "Gossip", link: "/docs/gossip" },
+      { text: "Applications", link: "/docs/guides/get-started" },
       { text: "API", link: "/api/", activeMatch: "^/api/" },
       { text: "Agent", link: "/docs/agent" },
       { text: "Results", link: "/docs/results/" },

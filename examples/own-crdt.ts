@@ -1,16 +1,5 @@
-# Your own CRDT
-
-If none of the [built-in types](../protocols/crdts.md) fits, you have three choices:
-
-| you want to                                              | use                                                                         |
-| -------------------------------------------------------- | --------------------------------------------------------------------------- |
-| combine concurrent values of a key, replicated by a node | a [map](../maps.md) with `merge`, as in [carts.ts](../../examples/carts.ts) |
-| replicate any data structure by anti-entropy             | `DigestStore`, as in [own-store.ts](../../examples/own-store.ts)            |
-| write a type with the interface of the built-in types    | `DeltaCrdt`, as below                                                       |
-
-Each write of a `DeltaCrdt` is a _row_, identified by a _dot_: the replica's name and its next number. The _context_ is the set of dots that a replica has seen. This type collects ratings and returns their mean:
-
-```ts run
+// A CRDT of your own, which collects ratings and returns their mean.
+// docs/guides/extending.md explains it.
 import { latticeConformance } from "hearsay/conformance";
 import { DotSet, type Delta, type DeltaCrdt, type DotRuns, type Row } from "hearsay/crdt";
 
@@ -65,12 +54,3 @@ const laws = latticeConformance({
   },
 });
 for (const { run } of laws) run();
-```
-
-```text output
-ann reads 4, and bob reads 4
-```
-
-Replicas converge if `merge` is commutative, associative and idempotent. `latticeConformance` checks these laws on random histories with lost, duplicated and reordered deltas. A failing case shows the two states that differ, and names the likely mistake.
-
-A replica that has lost its state needs a new name, because its dots must stay unique. To send deltas and contexts as bytes, use `deltaField` and `contextField`; see [gossip-key-value.ts](../../examples/gossip-key-value.ts).
