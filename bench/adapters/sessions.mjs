@@ -2,9 +2,10 @@
  * The requests per second of three warm Express instances, with sessions in hearsay and in connect-redis. Nine of ten requests
  * read their session, and one changes it. It takes about 90 s, and needs `redis-server` and idle cores.
  *
- *     npm run build && node bench/adapters/sessions.mjs [--warm-up 20] [--seconds 2] [--rounds 5]
+ *     npm run build && node bench/adapters/sessions.mjs [--warm-up 20] [--seconds 2] [--rounds 5] [--delay 0]
  *
  * The two sides take turns, and each figure is the median of the rounds. CPU is the time of the instances and of redis-server.
+ * `--delay` adds milliseconds in each direction between the instances, and between them and Redis, through a proxy.
  * @module
  */
 import { rmSync } from "node:fs";
@@ -14,6 +15,7 @@ import { startRedis } from "../harness/beside-redis.mjs";
 import { milliseconds, option } from "../harness/children.mjs";
 import { reportGoal } from "../harness/goals.mjs";
 import { loadConnection } from "../harness/http-load.mjs";
+import { freePortRange, startProxy } from "../harness/latency.mjs";
 import { digits, printMachine, quantile, table } from "../harness/measure.mjs";
 import { Fleet } from "./trial-fleet.mjs";
 
@@ -25,6 +27,7 @@ const args = process.argv.slice(2);
 const warmUp = Number(option(args, "warm-up", 20));
 const seconds = Number(option(args, "seconds", 2));
 const rounds = Number(option(args, "rounds", 5));
+const delayMs = Number(option(args, "delay", 0));
 
 class Site {
   #ports = [];
@@ -34,11 +37,17 @@ class Site {
   constructor(name, file, redis) {
     this.name = name;
     this.redis = redis;
-    this.fleet = new Fleet(file, { redisPort: redis?.port });
+    this.file = file;
   }
 
   async start() {
-    for (let i = 0; i < INSTANCES; i++) await this.fleet.add();
+    const port = this.redis?.port ?? (await freePortRange(INSTANCES));
+    this.proxy = await startProxy(port, this.redis ? 1 : INSTANCES, delayMs);
+    this.fleet = new Fleet(this.file, this.redis && { redisPort: this.proxy.port });
+    for (let i = 0; i < INSTANCES; i++) {
+      const [bind, advertise] = [port, this.proxy.port].map((first) => `127.0.0.1:${first + i}`);
+      await this.fleet.add({ bind, advertise });
+    }
     this.#ports = await Promise.all(this.fleet.instances().map((call) => call("listen")));
     for (let i = 0; i < USERS; i++) {
       const response = await fetch(`http://127.0.0.1:${this.#ports[0]}/login`);
@@ -108,7 +117,10 @@ try {
   }
   table(["connections", "store", "requests/s", "p50, ms", "p99, ms", "CPU, µs", "ratio"], rows);
 } finally {
-  for (const { fleet } of sites) fleet.end();
+  for (const { fleet, proxy } of sites) {
+    fleet?.end();
+    proxy?.end();
+  }
   await server.end();
   rmSync(project, { recursive: true, force: true });
 }

@@ -52,12 +52,16 @@ export class Fleet {
     return this.#serving.map(({ call }) => call);
   }
 
-  /** Starts an instance with a new name. */
-  async add() {
+  /**
+   * Starts an instance with a new name.
+   * @param {{ bind: string, advertise?: string }} addresses
+   */
+  async add(addresses = { bind: "127.0.0.1:0" }) {
     const instance = new Instance();
     const name = `instance-${this.#all.push(instance)}`;
     const seeds = this.#serving.map(({ address }) => address);
-    instance.address = await instance.call("$open", this.file, name, seeds, this.backend);
+    const options = { name, seeds, ...addresses };
+    instance.address = await instance.call("$open", this.file, options, this.backend);
     this.#serving.push(instance);
   }
 
@@ -107,13 +111,13 @@ export class Fleet {
 function serveTrial() {
   const functions = {
     $cpu: () => process.cpuUsage(),
-    async $open(file, name, seeds, { redisPort }) {
+    async $open(file, options, { redisPort }) {
       const { createNode } = createRequire(file)("hearsay");
-      const node = redisPort ? undefined : createNode({ name, bind: "127.0.0.1:0", seeds });
+      const node = redisPort ? undefined : createNode(options);
       await node?.start();
       await node?.ready();
       const { open } = await import(pathToFileURL(file).href);
-      const opened = await open({ node, redisPort, name });
+      const opened = await open({ node, redisPort, name: options.name });
       Object.assign(functions, opened, {
         async $close() {
           await opened.close?.();

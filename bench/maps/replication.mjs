@@ -11,23 +11,14 @@
  * real network. The pause is the longest interval between two callbacks of a 1 ms timer, in either node.
  * @module
  */
-import { execFile, fork } from "node:child_process";
+import { execFile } from "node:child_process";
 import { setImmediate as nextIteration, setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createNode, textEncoding } from "hearsay";
-import { freePort } from "../../scripts/free-port.mjs";
 import { startRedis } from "../harness/beside-redis.mjs";
-import {
-  askAll,
-  Child,
-  isChild,
-  milliseconds,
-  next,
-  option,
-  serve,
-  sum,
-} from "../harness/children.mjs";
+import { askAll, Child, isChild, milliseconds, option, serve, sum } from "../harness/children.mjs";
+import { freePortRange, startProxy } from "../harness/latency.mjs";
 import { watchLoop } from "../harness/event-loop.mjs";
 import { digits, printMachine, table } from "../harness/measure.mjs";
 
@@ -118,8 +109,8 @@ async function measure(pair, act) {
 
 /** Runs `use` with a node that has the map, and a node that has not opened it. */
 async function withPair(keys, bytes, rtt, options, use) {
-  const port = await twoFreePorts();
-  const proxy = await startProxy(port, 2, rtt);
+  const port = await freePortRange(2);
+  const proxy = await startProxy(port, 2, rtt, "--one-way");
   const pair = [0, 1].map(() => new Child(fileURLToPath(import.meta.url)));
   const start = (i, seeds) => {
     const [bind, advertise] = [port, proxy.port].map((first) => `${HOST}:${first + i}`);
@@ -143,28 +134,11 @@ async function withPair(keys, bytes, rtt, options, use) {
   }
 }
 
-async function twoFreePorts() {
-  for (;;) {
-    const first = await freePort();
-    if ((await freePort()) === first + 1) return first;
-  }
-}
-
-async function startProxy(target, count, rtt) {
-  if (rtt === 0) return { port: target, end() {} };
-  const port = await twoFreePorts();
-  const args = [target, port, count, rtt, "--one-way"];
-  const proxy = fork(new URL("../harness/delay-proxy.mjs", import.meta.url), args);
-  await next(proxy);
-  proxy.send("delay");
-  return { port, end: () => proxy.kill() };
-}
-
 async function copyRedis(keys, bytes, rtt) {
   const options =
     "--repl-diskless-sync yes --repl-diskless-sync-delay 0 --repl-diskless-load on-empty-db";
   const [source, replica] = await Promise.all([0, 1].map(() => startRedis(...options.split(" "))));
-  const proxy = await startProxy(source.port, 1, rtt);
+  const proxy = await startProxy(source.port, 1, rtt, "--one-way");
   const call = async ({ port }, ...command) => {
     return (await promisify(execFile)("redis-cli", ["-h", HOST, "-p", `${port}`, ...command]))
       .stdout;
