@@ -54,9 +54,9 @@ describe.skipIf(lacksChromium)("the playground", () => {
       await page.getByRole("button", { name: /^Next/ }).click();
       await until(async () => expect(await title.innerText()).not.toBe(shown));
     }
-    expect(titles).toHaveLength(30);
+    expect(titles).toHaveLength(35);
     expect(titles[3]).toMatch(/suspects n4/);
-    expect(titles[14]).toMatch(/among 5 nodes and among 500/);
+    expect(titles[19]).toMatch(/among 5 nodes and among 500/);
     expect(titles.at(-1)).toMatch(/every node has the average: 200\.5/);
     await page.getByRole("button", { name: "A crash" }).click();
     await page.getByRole("button", { name: "Next", exact: true }).click();
