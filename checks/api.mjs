@@ -1,7 +1,7 @@
 /**
  * Checks that the API is what `api/` reports, that each entry point lists its names, and that the docs use no internal or deprecated
  * name. Needs a build. Run it: `node checks/api.mjs`. With `--write` it renews `api/`.
- * @see docs/stability.md
+ * @see docs/upgrading.md#api-stability
  * @module
  */
 import { execFileSync } from "node:child_process";

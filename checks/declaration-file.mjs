@@ -1,7 +1,7 @@
 /**
  * Reads a declaration file: what it declares, what it imports, and what it exports of other files.
  *
- * In an entry point, a comment `@tier NAME` gives its tier to all exports up to the next such comment (docs/stability.md).
+ * In an entry point, a comment `@tier NAME` gives its tier to all exports up to the next such comment (docs/upgrading.md#api-stability).
  * @module
  */
 import { posix } from "node:path";

@@ -1,5 +1,5 @@
 // A custom protocol, in which all nodes learn the highest number that any node was given.
-// docs/guides/own-protocol.md explains it.
+// docs/guides/extending.md#your-own-protocol explains it.
 import type { TenantContext } from "hearsay";
 import { channelMessage, float64, text } from "hearsay/codec";
 import { tenantConformance } from "hearsay/conformance";

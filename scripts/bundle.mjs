@@ -1,7 +1,7 @@
 /**
  * Writes the `dist/` of each package, unless it is up to date. `npm run build` runs this after the compiler. Arguments choose some of
  * the parts: `node scripts/bundle.mjs agent pages`.
- * @see docs/decisions/0020-bundled-entry-points.md
+ * @see docs/internals/conventions.md#packaging
  * @module
  */
 import { rmSync, statSync } from "node:fs";

@@ -1,4 +1,4 @@
-// The script `prepare`: npm and pnpm run it to build an install from git (docs/decisions/0081-one-package-from-git.md).
+// The script `prepare`: npm and pnpm run it to build an install from git (docs/internals/conventions.md#installs-from-git).
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { build, root } from "./bootstrap.mjs";

@@ -8,8 +8,8 @@ import { root } from "../checks/sources.mjs";
 import { MODULES } from "./modules.mjs";
 
 const TIERS = {
-  stable: "[Stable](/docs/stability.md#stable)",
-  "building-block": "[Building block](/docs/stability.md#building-blocks)",
+  stable: "[Stable](/docs/upgrading.md#stable)",
+  "building-block": "[Building block](/docs/upgrading.md#building-blocks)",
 };
 
 /**
@@ -47,7 +47,7 @@ function firstPage() {
   };
   return `# API
 
-Most programs need only [\`createNode\`](./hearsay/functions/createNode.md) and the [\`HearsayNode\`](./hearsay/classes/HearsayNode.md) that it returns. [What is stable](/docs/stability.md) explains the tiers.
+Most programs need only [\`createNode\`](./hearsay/functions/createNode.md) and the [\`HearsayNode\`](./hearsay/classes/HearsayNode.md) that it returns. [What is stable](/docs/upgrading.md#api-stability) explains the tiers.
 
 ## Stable
 

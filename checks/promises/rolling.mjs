@@ -80,7 +80,7 @@ async function replaceAll(story, { old, today }) {
  */
 async function flow(story) {
   await story.all(async ({ name, call }) => {
-    // A member's very first request to one that leaves may be lost, as docs/requests.md says.
+    // A member's very first request to one that leaves may be lost, as docs/messaging.md#requests says.
     await story.all((other) => call("requestTo", other.name, "echo"));
     const { done: before } = await call("traffic");
     const stalled = async () => {

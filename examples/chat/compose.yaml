@@ -1,4 +1,4 @@
-# See docs/deploy/compose.md.
+# See docs/deploy.md#docker-compose.
 services:
   chat:
     build: { context: ../.., dockerfile: examples/chat/Containerfile }

@@ -1,4 +1,4 @@
-// Background jobs for the chat. hearsay has no queue: pg-boss keeps the jobs in the same database. See docs/guides/queues.md.
+// Background jobs for the chat. hearsay has no queue: pg-boss keeps the jobs in the same database. See docs/run-it-once.md#queues.
 import { setTimeout as sleep } from "node:timers/promises";
 
 const QUEUE = "mail";

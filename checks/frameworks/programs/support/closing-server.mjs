@@ -1,5 +1,5 @@
 /**
- * A server that shuts down as docs/guides/shutdown.md says. Its request uses the node after the server has stopped listening.
+ * A server that shuts down as docs/production.md#shutdown says. Its request uses the node after the server has stopped listening.
  * @module
  */
 import { once } from "node:events";

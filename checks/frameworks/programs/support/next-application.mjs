@@ -1,5 +1,5 @@
 /**
- * A Next.js application with the setup of docs/adapters/next.md. It shows the price that a file has.
+ * A Next.js application with the setup of docs/adapters/README.md#nextjs. It shows the price that a file has.
  * @module
  */
 import { execFile } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
  * Events by the name of their trigger, for both adapters for GraphQL. Each trigger is a topic, which is open while it is used.
- * @see docs/adapters/graphql.md
+ * @see docs/adapters/README.md#graphql-subscriptions
  * @module
  */
 import { createHash } from "node:crypto";

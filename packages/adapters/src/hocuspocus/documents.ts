@@ -1,6 +1,6 @@
 /**
  * The open documents of one Hocuspocus, and the hooks by which it reports them.
- * @see docs/adapters/hocuspocus.md
+ * @see docs/adapters/README.md#hocuspocus
  * @module
  */
 import { HearsayError } from "hearsay";

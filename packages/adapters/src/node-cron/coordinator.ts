@@ -1,7 +1,7 @@
 /**
  * Decides which instance runs a task at its time: the one for which `ring.once` is true. With
  * `noOverlap`, that instance must also get the task's lock.
- * @see docs/adapters/node-cron.md
+ * @see docs/adapters/README.md#node-cron
  * @module
  */
 import { HearsayError } from "hearsay";

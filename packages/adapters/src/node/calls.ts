@@ -1,7 +1,7 @@
 /**
  * Applies the library's rules for listeners and awaited calls to work that an adapter does without its node. A virtual node is
  * exempt from contexts and pauses, because the simulator uses the async context to find the running process.
- * @see docs/guides/async-context.md
+ * @see docs/guides/development.md#async-context
  * @module
  */
 import { HearsayError } from "hearsay";

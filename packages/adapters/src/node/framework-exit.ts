@@ -1,6 +1,6 @@
 /**
  * Tells the library how a framework in this process shuts down at a signal. The globals reach every copy of the library.
- * @see docs/decisions/0082-adapters-observe-their-frameworks.md
+ * @see docs/internals/adapters.md#the-node-of-an-adapter
  * @module
  */
 

@@ -5,7 +5,7 @@
  *                        └─ no answer ─▶ the second ── no answer ─▶ this instance        └──channel──▶ the other of the two
  *
  * A request brings the copy of the window that its instance has. So an instance that takes over has the numbers at once.
- * @see docs/decisions/0028-two-instances-count-a-client.md
+ * @see docs/internals/adapters.md#rate-limits
  * @module
  */
 import { createHash, randomBytes } from "node:crypto";

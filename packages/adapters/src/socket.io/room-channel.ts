@@ -7,7 +7,7 @@
  *                                     └───────▶ learns of the room
  *     delivers 7 and 8     ◀── 7, confirmed ───
  *
- * @see docs/decisions/0041-rooms-are-announced.md
+ * @see docs/internals/adapters.md#rooms
  * @module
  */
 import { HearsayError } from "hearsay";

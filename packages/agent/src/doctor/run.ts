@@ -4,7 +4,7 @@
  *     --http a --http b ─▶ awake? ─▶ examination ─▶ reports ─┐
  *                            └─ no answer ─▶ silent ─────────┴─▶ diagnose ─▶ sentences, or JSON
  *
- * @see docs/doctor.md
+ * @see docs/troubleshooting.md#doctor
  * @module
  */
 import { diagnose } from "hearsay";

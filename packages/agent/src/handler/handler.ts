@@ -1,6 +1,6 @@
 /**
  * `@hearsay/agent/handler`: readiness, metrics and the dashboard of a program's own node, to mount in its HTTP server.
- * @see docs/guides/health.md
+ * @see docs/production.md#readiness
  * @module
  */
 import type { IncomingMessage, ServerResponse } from "node:http";

@@ -8,7 +8,7 @@
  *     DELETE /v1/leases/:lease    the work has ended
  *     POST   /v1/rings/:ring/once/:key    whether this request is the first with its key
  *
- * @see docs/guides/any-language.md
+ * @see docs/http-api.md
  * @module
  */
 import type { HearsayNode } from "hearsay";

@@ -6,7 +6,7 @@
  *     POST /v1/presence/:room/keys/:key    makes a key present
  *     PUT  /v1/tracked/:id                 replaces its meta
  *
- * @see docs/guides/any-language.md
+ * @see docs/http-api.md
  * @module
  */
 import { randomUUID } from "node:crypto";

@@ -6,7 +6,7 @@
  *     POST /v1/handlers/:name          the requests of a name, while the client is connected
  *     POST /v1/answers/:id             answers one; /error fails it
  *
- * @see docs/guides/any-language.md
+ * @see docs/http-api.md
  * @module
  */
 import type { HearsayNode, RequestOptions } from "hearsay";

@@ -6,7 +6,7 @@
  *     POST   /v1/rings/:ring/hold           opens one while the client is connected, and reports each move
  *     GET    /v1/rings/:ring/owners/:key    the owner, and those next in line
  *
- * @see docs/guides/any-language.md
+ * @see docs/http-api.md
  * @module
  */
 import type { Ring, RingHalt, RingView } from "hearsay";

@@ -4,7 +4,7 @@
  *     GET  /v1/serf/events         events and queries, as server-sent events
  *     POST /v1/serf/answers/:id    the body, as it is, to the member that asked
  *
- * @see docs/guides/any-language.md
+ * @see docs/http-api.md
  * @module
  */
 import { randomUUID } from "node:crypto";

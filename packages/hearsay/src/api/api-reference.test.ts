@@ -29,17 +29,17 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Reliable channel",
-    intro: "`node.channel(name, listener)`. See [channels](channels.md).",
+    intro: "`node.channel(name, listener)`. See [channels](messaging.md#channels).",
     from: [["api/channels/reliable-channel.ts", "ReliableChannel"]],
   },
   {
     title: "Presence",
-    intro: "`node.presence(room)`. See [presence](presence.md).",
+    intro: "`node.presence(room)`. See [presence](guides/members.md#presence).",
     from: [["api/presence/presence.ts", "Presence"]],
   },
   {
     title: "Topic",
-    intro: "`node.topic(name)`. See [topics](topics.md).",
+    intro: "`node.topic(name)`. See [topics](messaging.md#topics).",
     from: [["api/topics/topic.ts", "Topic"]],
   },
   {
@@ -64,12 +64,13 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "State",
-    intro: "`node.state`. See [state of members](state.md).",
+    intro: "`node.state`. See [state of members](guides/members.md#member-state).",
     from: [["api/state/node-state.ts", "NodeState"]],
   },
   {
     title: "Ring",
-    intro: "`node.ring(name)`. See [one owner for each key](ownership.md).",
+    intro:
+      "`node.ring(name)`. See [one owner for each key](run-it-once.md#one-owner-for-each-key).",
     from: [["api/coordination/rings/ring.ts", "Ring"]],
   },
   {
@@ -79,7 +80,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     title: "Aggregate",
-    intro: "`node.aggregate(name, value)`. See [aggregates](aggregates.md).",
+    intro: "`node.aggregate(name, value)`. See [aggregates](guides/members.md#aggregates).",
     from: [["api/aggregates/aggregate.ts", "Aggregate"]],
   },
   {
@@ -100,7 +101,7 @@ const GROUPS: readonly Group[] = [
   {
     title: "Virtual deployment",
     intro:
-      "`new VirtualDeployment(cluster, program, options)` of `hearsay/sim`. See [testing deployments](testing-deployments.md).",
+      "`new VirtualDeployment(cluster, program, options)` of `hearsay/sim`. See [testing deployments](testing.md#deployments).",
     from: [["../../simulator/src/deployments/virtual-deployment.ts", "VirtualDeployment"]],
   },
   {

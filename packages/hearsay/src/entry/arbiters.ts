@@ -1,6 +1,6 @@
 /**
  * `hearsay/arbiters`: PostgreSQL or Kubernetes decides which side of a partition continues.
- * @see docs/arbiters.md
+ * @see docs/advanced/arbiters.md
  * @module
  */
 

@@ -215,7 +215,7 @@ export function createNode<Metadata = unknown>(
  * the first node that your program created with `discovery` or a `database`. If there is no such
  * node, `sharedNode` creates and starts the shared node. At a signal that your program handles,
  * only the shared node hands over its work and keeps serving until the process exits; see
- * docs/guides/shutdown.md.
+ * docs/advanced/shutdown.md.
  * @param options of the new node, as for `createNode`; pass them before you create any adapter
  * @throws HearsayError as `createNode` does; `ERR_STATE` if the node already exists with other
  *   options

@@ -8,7 +8,7 @@
  *                                   └─ shared node ──▶ drains, and closes when the process has nothing else to do
  *
  * A framework such as NestJS handles the signal, removes its listener, and raises the signal again. That signal takes the upper path.
- * @see docs/guides/shutdown.md; docs/decisions/0088-the-shared-node-drains-at-a-signal.md
+ * @see docs/advanced/shutdown.md; docs/internals/lifecycle.md#draining
  * @module
  */
 import { DEFAULT_CLOSE_TIMEOUT_MS, noop } from "../api/index.ts";

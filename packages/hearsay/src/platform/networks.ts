@@ -1,6 +1,6 @@
 /**
  * Reads this machine's networks and routes, from which a node chooses its address.
- * @see docs/decisions/0079-the-address-is-chosen-before-the-start.md
+ * @see docs/internals/discovery.md#choosing-the-address
  * @module
  */
 import dgram from "node:dgram";

@@ -7,7 +7,7 @@
  *
  * Every instance has a new name and an empty disk, and is ready when its program resolves. Each method resolves when
  * the old instances have exited and the new instances are ready. Await one method before you call the next.
- * @see docs/testing-deployments.md
+ * @see docs/testing.md#deployments
  * @module
  */
 import { checkInteger, HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";

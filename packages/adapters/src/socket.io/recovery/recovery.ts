@@ -7,7 +7,7 @@
  *     has seen of each sender
  *
  * A server that shuts down gives its sessions to another one in the same way.
- * @see docs/decisions/0083-each-server-keeps-a-journal-for-recovery.md
+ * @see docs/internals/adapters.md#connection-state-recovery
  * @module
  */
 import { randomBytes } from "node:crypto";

@@ -1,7 +1,7 @@
 /**
  * The boundary between a program and its node. Every public method that returns a promise passes through `run`, and the node
  * calls the program's listeners through `notify`.
- * @see docs/guides/async-context.md
+ * @see docs/guides/development.md#async-context
  * @module
  */
 import { abortable, HearsayError } from "../../core/kernel/index.ts";

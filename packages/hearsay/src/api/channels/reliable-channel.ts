@@ -2,7 +2,7 @@
  * A channel between the members that have one name open. Made by `node.channel`.
  *
  * Each value arrives once and in the order of its sender, whatever happens to connections, or the sender learns that it may not have.
- * @see docs/channels.md
+ * @see docs/messaging.md#channels
  * @module
  */
 import { MAX_CHANNEL_VALUE_BYTES } from "../../protocols/messages/channels/index.ts";
@@ -62,7 +62,7 @@ const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
 };
 
 /**
- * A reliable, ordered channel between members, returned by `node.channel`. See docs/channels.md.
+ * A reliable, ordered channel between members, returned by `node.channel`. See docs/messaging.md#channels.
  */
 export class ReliableChannel<T = unknown> {
   /** The name of the channel. */

@@ -1,6 +1,6 @@
 /**
  * A request, topic or map, defined once for both ends: its name, its types and its schemas.
- * @see docs/guides/types.md
+ * @see docs/guides/development.md#types-and-validation
  * @module
  */
 import { option, optionError, callOptionTable } from "../../core/kernel/index.ts";

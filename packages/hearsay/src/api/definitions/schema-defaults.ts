@@ -6,7 +6,7 @@
  *
  * Standard Schema does not say what is a default. So a field counts as one if only the output has it, and if the schema gives the
  * same output when the field is added to the input.
- * @see docs/decisions/0085-schemas-run-at-the-reader.md
+ * @see docs/internals/messaging.md#schemas
  * @module
  */
 import { afterValidation, fieldAt } from "./validator.ts";

@@ -6,7 +6,7 @@
  *     3  the host's likeliest address
  *
  * On a host that has only loopback yet, a node that needs other hosts first waits for an address.
- * @see docs/decisions/0079-the-address-is-chosen-before-the-start.md
+ * @see docs/internals/discovery.md#choosing-the-address
  * @module
  */
 import { ANSWER_MS } from "../../protocols/membership/discovery/index.ts";

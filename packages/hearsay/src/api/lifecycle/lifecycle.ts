@@ -329,7 +329,7 @@ export class Lifecycle implements ShutdownNode {
   #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
     if (!this.shutdown.hasBegun)
       this.#stopReason =
-        " by the automatic shutdown. To decide yourself when it closes, see docs/guides/shutdown.md";
+        " by the automatic shutdown. To decide yourself when it closes, see docs/production.md#shutdown";
     this.calls
       .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
       .catch((error: Error) => this.trouble(error));

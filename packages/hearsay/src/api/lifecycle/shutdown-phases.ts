@@ -2,7 +2,7 @@
  * The phases of `close`, `leave` and `stop`. Phases run in order. The steps of a phase run
  * concurrently, and the phase ends when each step has finished or timed out. After the last phase,
  * or after an error, `close` and `stop` close the sockets.
- * @see docs/guides/shutdown.md
+ * @see docs/production.md#shutdown
  * @module
  */
 import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";

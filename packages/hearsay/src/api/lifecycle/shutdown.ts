@@ -1,7 +1,7 @@
 /**
  * The shutdown of a node: runs the phases of `shutdown-phases.ts`, and resolves overlapping calls of
  * `close`, `leave` and `stop`.
- * @see docs/guides/shutdown.md
+ * @see docs/production.md#shutdown
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";

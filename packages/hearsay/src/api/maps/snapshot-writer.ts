@@ -3,7 +3,7 @@
  *
  * The first save of a process always rewrites the snapshot. So a log never continues behind a damaged or interrupted segment, and the
  * writer need not know how the loaded file differs from the map.
- * @see docs/decisions/0074-snapshots-have-a-log.md
+ * @see docs/protocols/maps.md#the-log
  * @module
  */
 import type { Crc32 } from "../../core/codec/index.ts";

@@ -5,7 +5,7 @@
  *     the dead that it has forgotten ─▶ a connection to each ───────────────────────────────────┼─▶ NodeReport
  *     conflicts, refusals, pauses ──────────────────────────────────────────────────────────────┘
  *
- * @see protocols/membership/diagnosis/diagnose.ts, docs/doctor.md
+ * @see protocols/membership/diagnosis/diagnose.ts, docs/troubleshooting.md#doctor
  * @module
  */
 import { reportOf, SAFE_PACKET_BYTES } from "../../protocols/membership/diagnosis/index.ts";

@@ -53,7 +53,7 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly requests: RequestStats;
   /** Reliable channels. */
   readonly channels: ChannelStats;
-  /** The usage of the node's limits, fullest first, with up to 16 maps or rings of each kind. See docs/limits.md. */
+  /** The usage of the node's limits, fullest first, with up to 16 maps or rings of each kind. See docs/production.md#sizing. */
   readonly capacities?: readonly Capacity[];
   /** Up to 16 maps whose replicas on this node may lack writes. */
   readonly replicasBehind?: readonly ReplicaBehind[];

@@ -35,7 +35,7 @@ import type { PubSubConfig } from "../../protocols/topics/pubsub/index.ts";
 
 /**
  * The protocol that delivers a topic's messages, which determines the guarantees; see
- * docs/topics.md.
+ * docs/messaging.md#topics.
  */
 export type Delivery = "tree" | "flood" | "rumor" | "mail";
 

@@ -65,7 +65,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly discovery?: DiscoveryOption | undefined;
   /**
    * A database that serves as the source of truth, such as `postgres(pool)` from
-   * `hearsay/postgres`; see docs/database.md. It provides discovery, durable maps, and the default
+   * `hearsay/postgres`; see docs/postgres.md. It provides discovery, durable maps, and the default
    * policy of jobs, locks and ticks.
    * @default none
    */
@@ -178,7 +178,7 @@ export interface NodeOptions<Metadata = unknown> extends WireOptions, Membership
   readonly tenants?: (context: TenantContext) => readonly Tenant[];
   /**
    * Whether the node uses only TCP, for networks that block UDP. Other hearsay nodes adapt
-   * automatically. For memberlist, see docs/tcp-only.md.
+   * automatically. For memberlist, see docs/discovery.md#networks-without-udp.
    * @default false
    */
   readonly tcpOnly?: boolean;

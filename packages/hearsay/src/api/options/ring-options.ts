@@ -61,7 +61,7 @@ export interface RingOptions {
    * continues; with `"majority"`, the side with a majority of the voters; with
    * `"oldest"`, the side with the oldest member; with `"none"`, no side; with `{ quorum: 3 }`, each
    * side with at least three members; and with `{ arbiter }`, the side that the arbiter chooses.
-   * See docs/run-it-once.md.
+   * See docs/advanced/quorums.md.
    * @default "all", or the database's arbiter if the node has a `database`
    */
   readonly policy?: RingPolicy;

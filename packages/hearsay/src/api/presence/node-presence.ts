@@ -5,7 +5,7 @@
  *
  * The channel loses, repeats and reorders nothing between `up` and `down`. So there are no versions, repairs or timers here, and an
  * entry cannot outlast the conversation with the process that tracks it.
- * @see docs/presence.md
+ * @see docs/guides/members.md#presence
  * @module
  */
 import { HearsayError, LazyMap, LazySet, Waiters } from "../../core/kernel/index.ts";

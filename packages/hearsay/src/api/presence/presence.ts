@@ -2,7 +2,7 @@
  * Who is in one room, on all instances. Made by `node.presence`.
  *
  * A key, such as a user, is present while at least one living member tracks it.
- * @see docs/presence.md
+ * @see docs/guides/members.md#presence
  * @module
  */
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
@@ -50,7 +50,7 @@ const MAX_META_LENGTH = 16_384;
 
 /**
  * A presence room, returned by `node.presence`. A key, such as a user id, is present while at least
- * one live member tracks it. See docs/presence.md.
+ * one live member tracks it. See docs/guides/members.md#presence.
  */
 export class Presence<Meta = unknown> {
   /** The name of the room. */

@@ -5,7 +5,7 @@
  *     of(member) ◀── encoding ── what this node knows of the member
  *                                   └──▶ watchers
  *
- * The state ends with its member: see docs/state.md.
+ * The state ends with its member: see docs/guides/members.md#member-state.
  * @module
  */
 import {
@@ -99,7 +99,7 @@ export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = cal
 
 /**
  * Per-member state, available as `node.state`. Each member writes its own keys, and reads the keys
- * of all other members. See docs/state.md.
+ * of all other members. See docs/guides/members.md#member-state.
  */
 export class NodeState implements Subsystem {
   readonly #config: StateConfig;

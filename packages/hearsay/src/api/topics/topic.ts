@@ -116,7 +116,7 @@ interface TopicSchema<T> {
   readonly incoming: ValidationQueue;
 }
 
-/** A publish/subscribe topic, returned by `node.topic`. See docs/topics.md. */
+/** A publish/subscribe topic, returned by `node.topic`. See docs/messaging.md#topics. */
 export class Topic<T = unknown, Input = any> {
   readonly name: string;
   /** @internal @deprecated Internal. */

@@ -3,7 +3,7 @@
  *
  * Serf, memberlist and hearsay 0.3 skip the field and answer with an ack. So they log no error, and
  * the dialer gets authenticated proof that the peer has no handshake.
- * @see docs/decisions/0069-noise-handshake.md
+ * @see docs/wire/handshake.md
  * @module
  */
 import { DecodeError } from "../kernel/index.ts";

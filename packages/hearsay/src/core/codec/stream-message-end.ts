@@ -7,7 +7,7 @@
  *
  * memberlist reads one encrypted frame each way, so a message must be complete before it is
  * encrypted. Its writer may write it in pieces without marking the end.
- * @see docs/decisions/0009-whole-before-sealed.md
+ * @see docs/wire/memberlist.md#encryption
  * @module
  */
 import type { Field } from "./field.ts";

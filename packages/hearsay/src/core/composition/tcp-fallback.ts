@@ -17,7 +17,7 @@
  *
  * A dead connection accepts packets and delivers none. So `peerDown`, or a second `packetsLost`,
  * drops a silent link, and the next packet dials again.
- * @see docs/decisions/0013-packets-on-links.md, docs/tcp-only.md
+ * @see docs/protocols/sessions.md#packets-on-links, docs/discovery.md#networks-without-udp
  * @module
  */
 import {

@@ -1,7 +1,7 @@
 /**
  * The contract of an arbiter: a store outside the cluster that prevents split brain. It decides
  * which side of a partition may act.
- * @see docs/arbiters.md
+ * @see docs/advanced/arbiters.md
  * @module
  */
 import type { AbortOptions } from "./waiting.ts";

@@ -1,6 +1,6 @@
 /**
  * The contract of a database: the source of truth for discovery, leases, ticks and durable maps.
- * @see docs/database.md
+ * @see docs/postgres.md
  * @module
  */
 import type { Arbiter } from "./arbiter.ts";

@@ -16,7 +16,7 @@
  * | another object with `save` and `restore`     | `{ "@": "plug-in", state }` | by that object's `restore`        |
  * | a function, or an object marked as `wiring`  | `{ "@": "wiring" }`         | as the new machine has it         |
  * | the nth object again                         | `{ "@": n }`                | as the same object                |
- * @see docs/decisions/0011-state-is-plain-data.md
+ * @see docs/recording.md#saved-state
  * @module
  */
 import { HearsayError, invariant } from "./errors.ts";

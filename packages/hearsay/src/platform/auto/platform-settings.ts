@@ -3,7 +3,7 @@
  *
  * Each check reads what its platform exposes. Checks run when the node starts, and then every
  * second, because some settings show only by their effect.
- * @see docs/decisions/0078-platform-settings-are-reported.md
+ * @see docs/internals/lifecycle.md#platform-settings
  * @module
  */
 import fs from "node:fs";
@@ -84,7 +84,7 @@ function pm2({ env }: Host, closeTimeoutMs: number): Check[] {
       process.platform === "win32" &&
       env["shutdown_with_message"] !== "true" &&
       !env["PM2_KILL_USE_MESSAGE"] &&
-      'On Windows, PM2 kills a process without a signal, so every stop is a crash. Start the application with --shutdown-with-message --wait-ready, call process.send("ready") when it listens, close it at the message "shutdown", and deploy with `pm2 restart --parallel 1` instead of `pm2 reload` (docs/deploy/one-machine.md)',
+      'On Windows, PM2 kills a process without a signal, so every stop is a crash. Start the application with --shutdown-with-message --wait-ready, call process.send("ready") when it listens, close it at the message "shutdown", and deploy with `pm2 restart --parallel 1` instead of `pm2 reload` (docs/deploy.md#one-machine)',
   ];
 }
 

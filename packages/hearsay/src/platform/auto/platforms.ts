@@ -1,6 +1,6 @@
 /**
  * Recognises the platform of this process by its variables.
- * @see docs/deploy/platforms.md has the source of each
+ * @see docs/deploy.md#other-platforms has the source of each
  * @module
  */
 

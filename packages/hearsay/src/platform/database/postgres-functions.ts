@@ -4,7 +4,7 @@
  *
  * Each function takes the schema version that its caller needs, and returns one string: records of
  * tab-separated fields, of which the first record starts with the server's clock.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 import { DURABLE_COMMIT, IS_READ_ONLY } from "../services/postgres-database.ts";

@@ -1,6 +1,6 @@
 /**
  * Finds out whether the view `hearsay_arbiter` leads into the schema of another application.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";

@@ -3,7 +3,7 @@
  * default row for each record. A rollout must continue in that row, yet two clusters must not share
  * it. So the first cluster that writes the default row marks it, in the version, and other clusters
  * use rows of their own.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 import crypto from "node:crypto";

@@ -1,6 +1,6 @@
 /**
  * The tables of `postgres(pool)`, and the statement that creates or migrates them.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 import { ARBITER_COLUMNS } from "../arbiters/postgres-statements.ts";

@@ -3,7 +3,7 @@
  *
  * A module was evaluated again if its code has changed, or if its top level repeats a call. A loop also repeats a call, but in
  * the asynchronous context of the first call.
- * @see docs/decisions/0080-a-reload-keeps-the-node.md
+ * @see docs/internals/testing.md#hot-reload
  * @module
  */
 import fs from "node:fs";

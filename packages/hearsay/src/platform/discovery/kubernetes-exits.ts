@@ -5,7 +5,7 @@
  * runs of one container never overlap, so the process has exited if that container started or
  * finished later. Both times come from the clock of the pod's machine. A restart count would not do:
  * the status lags, so a new process cannot learn its own count.
- * @see docs/decisions/0058-container-times-prove-exits.md
+ * @see docs/protocols/exits.md#kubernetes
  * @module
  */
 import fs from "node:fs";

@@ -1,7 +1,7 @@
 /**
  * Runs statements on a pool of `pg`, and discards the connection of a statement that is cancelled.
  * Functions of the schema are called as prepared statements.
- * @see docs/decisions/0089-prepared-statements.md
+ * @see docs/internals/postgres.md#prepared-statements
  * @module
  */
 import type { Waiter } from "../../core/kernel/index.ts";

@@ -2,7 +2,7 @@
  * Where the default tables of the arbiter and of discovery are created: in a schema of their own, behind
  * a view. Migration tools such as `drizzle-kit push` drop what they do not know from the schema `public`,
  * and a dropped view loses no rows.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 import { tableObjects } from "./postgres-errors.ts";

@@ -1,7 +1,7 @@
 /**
  * Keeps other roles out of the views `hearsay_arbiter` and `hearsay_nodes`. A view receives the
  * default privileges of its own schema, and uses its owner's privileges on the table.
- * @see docs/decisions/0067-postgres-schema.md
+ * @see docs/internals/postgres.md#design-of-the-schema
  * @module
  */
 

@@ -5,7 +5,7 @@
  *                   (AsyncLocalStorage)        └─ none ────────────▶ the real function
  *
  * All clusters of a thread share one set of replacements, which the last cluster removes.
- * @see docs/decisions/0054-globals-follow-the-async-context.md
+ * @see docs/internals/testing.md#virtual-globals
  * @module
  */
 import type { Rng } from "../../../../hearsay/src/core/kernel/index.ts";

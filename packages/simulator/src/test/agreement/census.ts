@@ -1,7 +1,7 @@
 /**
  * Counts the instances of one ring that the test has started, closed and killed, and derives what the ring's policy
  * guarantees. It asks no node who votes.
- * @see docs/decisions/0063-checkers-judge-from-outside.md
+ * @see docs/campaigns.md#agreement
  * @module
  */
 import type { Setup } from "./setup.ts";

@@ -405,6 +405,6 @@ function memoryLost({
     foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
     recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,
   }[cause];
-  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/run-it-once.md`;
+  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/advanced/quorums.md`;
   return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
 }

@@ -4,7 +4,7 @@
  *     head start ──▶ read the ring's record ──▶ claim the row ──▶ true or false
  *                              └──▶ the ring's grant ──┘   while nodes without the database take part
  *
- * @see docs/decisions/0068-ticks-are-rows.md
+ * @see docs/internals/rings.md#ticks-as-rows
  * @module
  */
 import { MAX_CLAIMS, TICK_MEMORY_FACTOR } from "../../../protocols/locks/agreement/index.ts";

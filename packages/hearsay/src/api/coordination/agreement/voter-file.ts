@@ -3,7 +3,7 @@
  *
  * A failed write is retried, and the node does not vote until it succeeds. So the file always has all that the node has promised.
  * A write never replaces a state that this process has not read: it belongs to an earlier process, or to one that shares the store.
- * @see docs/decisions/0062-votes-need-an-exclusive-store.md
+ * @see docs/internals/maps.md#votes-on-disk
  * @module
  */
 import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";

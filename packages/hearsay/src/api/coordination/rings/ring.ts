@@ -4,7 +4,7 @@
  *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
  *                                                                             └── differs from the last one ──▶ watchers
  *
- * @see docs/ownership.md
+ * @see docs/run-it-once.md#one-owner-for-each-key
  * @module
  */
 import { MAX_CLAIM_KEY_BYTES } from "../../../protocols/locks/agreement/index.ts";
@@ -80,7 +80,7 @@ const PAUSED: Refused<NoOwnerReason> = {
 /** Owners that one call of `ring.owners` returns. */
 const MAX_OWNERS = 65_536;
 
-/** Assigns each key to one live member. Returned by `node.ring`; see docs/ownership.md. */
+/** Assigns each key to one live member. Returned by `node.ring`; see docs/run-it-once.md#one-owner-for-each-key. */
 export class Ring {
   /** The name of the ring. */
   readonly name: string;

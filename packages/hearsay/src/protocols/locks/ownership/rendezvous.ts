@@ -10,7 +10,7 @@
  *
  * The numbers are part of the protocol: a node with other numbers would disagree with the cluster
  * about all owners.
- * @see docs/ownership.md
+ * @see docs/run-it-once.md#one-owner-for-each-key
  * @module
  */
 import { ln } from "../../../core/kernel/index.ts";

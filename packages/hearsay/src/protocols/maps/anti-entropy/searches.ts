@@ -13,7 +13,7 @@
  * A member that has a snapshot of the store opens it before it answers. A snapshot that is unreadable is a gap for all who search.
  * A newcomer does not learn of suspects, so a member that suspects a replica confirms nothing until the suspicion ends.
  * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
- * @see docs/decisions/0053-every-member-confirms-an-absent-map.md
+ * @see docs/protocols/anti-entropy.md#searches
  * @module
  */
 import {

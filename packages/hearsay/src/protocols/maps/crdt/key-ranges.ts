@@ -7,7 +7,7 @@
  *
  * An insertion is a binary search and an append. The code abbreviates the key, so that splits and listings rarely read keys that they
  * do not need. In a large table, each such read would wait for memory twice.
- * @see Graefe and Larson 2001, B-tree Indexes and CPU Caches ("poor man's normalized keys"); docs/decisions/0075-rows-are-packed.md
+ * @see Graefe and Larson 2001, B-tree Indexes and CPU Caches ("poor man's normalized keys"); docs/protocols/maps.md#packed-rows
  * @module
  */
 

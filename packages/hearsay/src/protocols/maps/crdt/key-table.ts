@@ -7,7 +7,7 @@
  *
  * A key keeps its slot, a positive integer, until it is deleted. The table grows by linear hashing (Litwin 1980): each new slot splits
  * two buckets, so no insertion rehashes the table. Iteration behaves like that of a `Map`.
- * @see docs/decisions/0075-rows-are-packed.md
+ * @see docs/protocols/maps.md#packed-rows
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";

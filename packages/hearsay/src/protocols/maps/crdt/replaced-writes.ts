@@ -3,7 +3,7 @@
  *
  * A key that many short-lived processes write would name them all. So a node leaves out the writes that it would recognise as
  * deleted without that: it has seen them, and no longer has them.
- * @see docs/decisions/0018-forgetting-deletions.md
+ * @see docs/protocols/maps.md#deletions
  * @module
  */
 import type { Row } from "./delta-crdt.ts";

@@ -13,7 +13,7 @@
  * A last segment without its commit was interrupted by a crash, and is ignored.
  *
  * Format 1 is a base without a head, format 2 is a base, and format 3 is a base with a log. A base of a newer format is refused.
- * @see docs/decisions/0074-snapshots-have-a-log.md
+ * @see docs/protocols/maps.md#the-log
  * @module
  */
 import { encodeUtf8, int, list, record, text } from "../../../core/codec/index.ts";

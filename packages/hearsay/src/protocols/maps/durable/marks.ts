@@ -1,6 +1,6 @@
 /**
  * What the database records about the migration of each map, as keys of hidden maps that no program can open.
- * @see docs/decisions/0066-maps-migrate-through-their-plain-store.md
+ * @see docs/protocols/durable-maps.md#migration
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";

@@ -7,7 +7,7 @@
  *
  * Updates wait until no member has the plain store open: then no leader decides updates outside the database, and each row of the
  * plain replicas has been imported.
- * @see docs/decisions/0066-maps-migrate-through-their-plain-store.md
+ * @see docs/protocols/durable-maps.md#migration
  * @module
  */
 import { OUTAGE_MS } from "../../../core/kernel/index.ts";

@@ -9,7 +9,7 @@
  * A deletion that is forgotten leaves one trace: this node has seen the row, and no longer has it. So each node also learns what
  * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows.
  * Such a report counts only when this node has all rows that its sender had.
- * @see docs/decisions/0018-forgetting-deletions.md
+ * @see docs/protocols/maps.md#deletions
  * @module
  */
 import { stampMs } from "../crdt/index.ts";

@@ -7,7 +7,7 @@
  *                                         then each follower pulls from the leader, because it may be the next leader
  *
  * A replica that closes first transfers its rows to another one. So if a replica disappears before it has answered, all are asked again.
- * @see docs/decisions/0056-updates-are-a-machine.md
+ * @see docs/protocols/agreement.md#updates-of-maps
  * @module
  */
 import { later, RESPONSE_MS } from "../../../core/kernel/index.ts";

@@ -1,11 +1,11 @@
 /**
  * The limits that ordinary use can reach, and the finding for a limit that is nearly reached.
- * @see docs/limits.md
+ * @see docs/production.md#sizing
  * @module
  */
 import type { Finding } from "./finding.ts";
 
-/** The usage of one limit of a node. docs/limits.md lists the kinds. */
+/** The usage of one limit of a node. docs/production.md#sizing lists the kinds. */
 export interface Capacity {
   /** What is limited, such as `mapKeys`. Later versions may add kinds. */
   readonly kind: string;
@@ -75,7 +75,7 @@ export function capacityFindings(all: readonly ReportedCapacity[]): Finding[] {
   }
   return Array.from(groups.values(), ({ fullest, members }) => {
     const others = members.size > 1 ? `, and ${members.size} members are near this limit` : "";
-    const remedy = KINDS.get(fullest.kind)?.[1] ?? "See docs/limits.md.";
+    const remedy = KINDS.get(fullest.kind)?.[1] ?? "See docs/production.md#sizing.";
     return {
       code: "nearly-full",
       about: [...members].toSorted(),

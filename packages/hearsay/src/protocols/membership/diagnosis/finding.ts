@@ -1,6 +1,6 @@
 /**
  * The findings of a diagnosis. Codes are stable, but messages may change.
- * @see docs/doctor.md
+ * @see docs/troubleshooting.md#doctor
  * @module
  */
 
@@ -36,7 +36,7 @@ export const FINDING_CODES = [
   "job-failing",
 ] as const;
 
-/** The stable code of a finding. docs/doctor.md explains each code. */
+/** The stable code of a finding. docs/troubleshooting.md#doctor explains each code. */
 export type FindingCode = (typeof FINDING_CODES)[number];
 
 export interface Finding {

@@ -1,7 +1,7 @@
 /**
  * Decides how long a closing node waits for instances that have just started. Its present members are no substitute, because they may be
  * closing too. A member that is still forming is no successor yet: it has opened no ring, and has begun no search for a map.
- * @see docs/decisions/0094-a-closing-node-looks-for-a-successor.md
+ * @see docs/protocols/bootstrap.md#the-search-for-a-successor
  * @module
  */
 import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";

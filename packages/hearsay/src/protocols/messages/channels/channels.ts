@@ -3,7 +3,7 @@
  *
  * Sessions deliver once and in order. This machine adds which members take part, and how much each
  * has handled: back-pressure reaches from the receiving program to the sender.
- * @see docs/channels.md
+ * @see docs/messaging.md#channels
  * @module
  */
 import {

@@ -12,7 +12,7 @@
  * A node asks a member whether it has a handler when a key needs the answer, and the member then
  * reports changes by itself. An answer holds until the next one arrives, so a member that hangs or
  * has crashed blocks no key that it did not serve.
- * @see docs/decisions/0032-receivers-ask-who-has-a-handler.md
+ * @see docs/internals/messaging.md#finding-a-handler
  * @module
  */
 import {

@@ -20,7 +20,7 @@
  * - An answer in parts can be `STREAM_WINDOW_BYTES` ahead of the program that reads it. Then the
  *   handler waits (back-pressure).
  *
- * @see docs/requests.md
+ * @see docs/messaging.md#requests
  * @module
  */
 import {

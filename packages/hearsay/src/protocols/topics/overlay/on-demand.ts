@@ -4,7 +4,7 @@
  * Subscribers do not know how a topic is delivered, so a node that floods declares that in the
  * directory, and every node that learns of it opens its links. A 0.3 node floods without a
  * declaration, so a subscriber also opens its links when such a member is alive.
- * @see docs/decisions/0051-the-overlay-starts-on-demand.md
+ * @see docs/protocols/publish-subscribe.md#the-overlay
  * @module
  */
 import {

@@ -4,7 +4,7 @@
  * A run stays in the log long enough to survive two minor garbage collections. If each run were
  * allocated, the collector would copy it twice and then need a full collection to free it. Those
  * pauses set the tail latency of a busy topic.
- * @see docs/decisions/0093-the-topic-log-reuses-its-memory.md
+ * @see docs/protocols/publish-subscribe.md#the-memory-of-the-log
  * @module
  */
 import type { KeptRun, Run, RunPage, TopicStream } from "./stream.ts";

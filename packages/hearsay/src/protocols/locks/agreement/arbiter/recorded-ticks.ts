@@ -1,7 +1,7 @@
 /**
  * The ticks in an arbiter's record. A tick is committed only when the record lists it, so whoever
  * takes the record over inherits the ticks, also from a cluster that has crashed or was never met.
- * @see docs/decisions/0060-the-arbiter-record-lists-ticks.md
+ * @see docs/internals/arbiters.md#ticks-in-the-record
  * @module
  */
 import { encodeUtf8 } from "../../../../core/codec/index.ts";

@@ -6,7 +6,7 @@
  *                                    └─▶ otherwise a placeholder, until it returns, departs or is replaced
  *
  * The rule only restricts the views that a leader proposes. Quorums are counted as in version 0.4.
- * @see docs/decisions/0100-silence-leaves-three-voters.md
+ * @see docs/protocols/agreement.md#silent-voters
  * @module
  */
 import { isAnswering } from "../grants/leases.ts";

@@ -5,7 +5,7 @@
  *
  * The voters enforce the wait, so it also binds a candidate of 0.3. A voter of 0.3 returns no stamp, and does not count. A
  * promise ends early when its leader has resigned, or has certainly exited.
- * @see docs/decisions/0073-read-leases.md
+ * @see docs/protocols/agreement.md#read-leases
  * @module
  */
 import { later, NEVER } from "../../../../core/kernel/index.ts";

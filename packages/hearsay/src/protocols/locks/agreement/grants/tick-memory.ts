@@ -8,7 +8,7 @@
  * predecessor covers all calls, so a new cluster needs no start-up margin.
  *
  * Messages carry the period as an age, `memoryMs`. A delay can only shorten the period.
- * @see docs/decisions/0059-a-ring-grants-only-calls-that-its-memory-covers.md
+ * @see docs/protocols/agreement.md#ticks
  * @module
  */
 import { DAY_MS, later } from "../../../../core/kernel/index.ts";

@@ -6,7 +6,7 @@
  * writes into the arbiter's record when that was last the case, so nodes that start later and
  * clusters that share only the database know it too. A record without that time was written by a
  * leader that does not claim rows.
- * @see docs/decisions/0068-ticks-are-rows.md
+ * @see docs/internals/rings.md#ticks-as-rows
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";

@@ -7,7 +7,7 @@
  *
  * A recovery cannot know the last tokens of the lost voters. Because of the lag, no lost leader's
  * clock has moved those tokens past the survivor's clock.
- * @see docs/decisions/0101-tokens-lag-the-clock.md
+ * @see docs/protocols/agreement.md#fencing-tokens
  * @module
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../core/kernel/index.ts";

@@ -8,7 +8,7 @@
  *
  * A process whose sum is final goes on in a new one. So all nodes that fold up to one time get the same total, without an
  * agreement. If they have known different sums, the total with more additions stays.
- * @see docs/decisions/0029-counters-fold-old-sums.md
+ * @see docs/protocols/maps.md#counters
  * @module
  */
 import { emptiedRow, PNCounter, sumRow } from "../../crdt/index.ts";

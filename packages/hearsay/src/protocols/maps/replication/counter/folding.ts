@@ -7,7 +7,7 @@
  *     a snapshot has a total ──────┘           └─ it differs: the node was separated for long. It adds again
  *                                                 what it has added since then, and reports `mapSeparated`
  *
- * @see docs/decisions/0029-counters-fold-old-sums.md
+ * @see docs/protocols/maps.md#counters
  * @module
  */
 import type { StoreTurn } from "../../anti-entropy/index.ts";

@@ -10,7 +10,7 @@
  *
  * A large ping is a ping and a padding ack, which fills the packet. A member that is asked to ping
  * this node uses a datagram. That tests the reverse direction when the forward one is blocked.
- * @see docs/doctor.md
+ * @see docs/troubleshooting.md#doctor
  * @module
  */
 import {

@@ -12,7 +12,7 @@
  *
  * Source addresses can be forged, and so can addresses in messages. To prevent reflection attacks,
  * an answer goes only to the source of the packet, or to a member.
- * @see docs/protocols/swim.md, docs/tcp-only.md
+ * @see docs/protocols/swim.md, docs/discovery.md#networks-without-udp
  * @module
  */
 import {

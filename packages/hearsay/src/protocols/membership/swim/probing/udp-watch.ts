@@ -8,7 +8,7 @@
  * Such a member is alive and stays so, but a person should check a firewall. A hearsay node gets
  * all packets on a link until datagrams work again; memberlist's nodes get news by state exchanges
  * only. An application gets one event for a member every ten minutes at most.
- * @see docs/tcp-only.md
+ * @see docs/discovery.md#networks-without-udp
  * @module
  */
 import { later, LazyMap, MINUTE_MS } from "../../../../core/kernel/index.ts";
