@@ -86,3 +86,27 @@ test("an outage stops jobs and locks within 5 s, delays ticks, and then all resu
   expect(await cluster.run(() => a.lock("x", () => "held"))).toBe("held");
   await cluster.until(() => running().length === 1, { within: "15s" });
 });
+
+test("a rollout from memory to a database runs one job at a time", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const database = new VirtualDatabase(cluster);
+  const running = new Set<string>();
+  let most = 0;
+  const program = (node: HearsayNode): void => {
+    node.on("trouble", () => {});
+    node.single("job", async ({ signal }) => {
+      most = Math.max(most, running.add(node.name).size);
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      running.delete(node.name);
+    });
+  };
+  const discovery = "kubernetes";
+  for (const old of await cluster.form(["a", "b"], { discovery }, program)) {
+    await cluster.launch({ name: `new-${old.name}`, discovery, database }, program);
+    await cluster.sleep("10s");
+    expect(running.size).toBe(1);
+    await cluster.run(() => old.close());
+  }
+  await cluster.sleep("10s");
+  expect([most, ...running]).toEqual([1, expect.stringContaining("new-")]);
+});
