@@ -97,3 +97,22 @@ test("a slow database is no trouble for ticks, and an outage is reported as ERR_
     expect(await a.halts()).toEqual([]);
   });
 });
+
+test("ticks wait through an outage, but are skipped after five minutes unless their lease is longer", async () => {
+  await inVirtualTime(async (cluster) => {
+    const database = new VirtualDatabase(cluster);
+    const [a] = await cluster.form(["a"], { database });
+    const codes: string[] = [];
+    a.on("trouble", ({ error }) => void codes.push(error.code));
+    const coordinator = createCoordinator(a);
+    database.isDown = true;
+    const late = coordinator.shouldRun("late");
+    const leased = coordinator.shouldRun("leased", 3_600_000);
+    await cluster.sleep("2m");
+    const recent = coordinator.shouldRun("recent");
+    await cluster.sleep("200s");
+    database.mend();
+    expect(await Promise.all([late, leased, recent])).toEqual([false, true, true]);
+    expect(codes).toContain("ERR_TICK_SKIPPED");
+  });
+});

@@ -82,6 +82,9 @@ test("calls fail while the database is down, and resume afterwards", async () =>
     database.isDown = true;
     await expect(a.destroy("ann")).rejects.toThrow("cannot confirm the session");
     await expect(a.get("ann")).rejects.toThrow("cannot confirm the session");
+    const began = site.cluster.now();
+    await expect(a.get("ann")).rejects.toMatchObject({ code: "ERR_DATABASE" });
+    expect(site.cluster.now() - began).toBeCloseTo(10_000, -3);
     database.mend();
     expect(await a.get("ann")).toEqual({ user: "ann" });
   });

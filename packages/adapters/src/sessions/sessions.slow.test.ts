@@ -225,3 +225,16 @@ test("a session with a value that JSON would lose is refused, with its path", ()
   withThreeStores(async ([a]) => {
     await expect(a.set("id", { cart: new Map() })).rejects.toThrow("value.cart is a Map");
   }));
+
+test.each(["kill", "pause"] as const)(
+  "a %s of the leader costs about 6 s and no session",
+  (fault) =>
+    withThreeStores(async ([a, b], cluster) => {
+      await a.set("id", { user: "ann" });
+      const leader = cluster.node("a").rings()[0]!.coordinator!;
+      await cluster[fault](leader);
+      const began = cluster.now();
+      expect(await (leader === "a" ? b : a).get("id")).toEqual({ user: "ann" });
+      expect(cluster.now() - began).toBeLessThan(7000);
+    }),
+);

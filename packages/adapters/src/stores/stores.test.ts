@@ -129,3 +129,16 @@ test("a store that has not reached its cluster is ready, but not complete", asyn
     await expect(store.ready({ complete: true })).rejects.toMatchObject({ code: "ERR_SEPARATED" });
   });
 });
+
+test("a paused instance delays only one write, by 0.75 s", async () => {
+  await withThreeNodes(async (nodes, cluster) => {
+    const stores = nodes.map((node) => createKeyvStore(node));
+    await Promise.all(stores.map((store) => store.ready()));
+    const keyv = new Keyv<number>({ store: stores[0]! });
+    await keyv.set("price", 0);
+    cluster.pause("c");
+    const began = cluster.now();
+    for (const price of [1, 2, 3]) await keyv.set("price", price);
+    expect(cluster.now() - began).toBeCloseTo(750, -2);
+  });
+});

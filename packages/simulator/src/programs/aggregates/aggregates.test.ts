@@ -173,3 +173,15 @@ describe("an aggregate", () => {
     );
   });
 });
+
+test("with the default epochs, each side of a partition has its own result after about 8 s", () =>
+  cluster.run(async () => {
+    const nodes = await cluster.form(["a", "b", "c", "d"]);
+    const loads = nodes.map((node, i) => node.aggregate("load", () => i));
+    const ranges = () => loads.map(({ min, max }) => `${min}-${max}`);
+    await cluster.sleep("12s");
+    expect(ranges()).toEqual(["0-3", "0-3", "0-3", "0-3"]);
+    cluster.partition(["a", "b"], ["c", "d"]);
+    await cluster.sleep("9s");
+    expect(ranges()).toEqual(["0-1", "0-1", "2-3", "2-3"]);
+  }));

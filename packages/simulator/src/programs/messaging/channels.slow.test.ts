@@ -187,3 +187,33 @@ test("wrong arguments are refused at once", async () => {
     await expect(large).rejects.toMatchObject({ code: "ERR_MESSAGE_TOO_LARGE" });
   });
 });
+
+test("broken connections lose, repeat and reorder no value", async () => {
+  await withTrio(async ([a, b], cluster) => {
+    const [{ channel }, { heard }] = [listen(a), listen(b)];
+    const values = Array.from({ length: 30 }, (_, i) => i);
+    for (const value of values) {
+      await channel.send("b", value);
+      if (value % 10 === 5) cluster.links.silence();
+      await cluster.sleep("500ms");
+    }
+    await channel.flush();
+    expect(heard).toEqual(["up a", ...values]);
+  });
+});
+
+test.each([
+  ["node", 7000],
+  ["channel", 5000],
+])("a stuck receiver delays %s.close() by about %i ms, and is reported", async (what, ms) => {
+  await withTrio(async ([a, b], cluster) => {
+    const troubles = troublesOf(a);
+    b.channel("c", { message: () => new Promise(() => {}) });
+    const { channel } = listen(a);
+    await channel.send("b", 1);
+    const began = cluster.now();
+    await (what === "node" ? a : channel).close();
+    expect(Math.abs(cluster.now() - began - ms)).toBeLessThan(1000);
+    expect(troubles).not.toEqual([]);
+  });
+});
