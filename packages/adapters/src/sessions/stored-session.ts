@@ -121,7 +121,12 @@ export function fieldsOf(session: SessionJson = {}): string {
 
 /** Ignores the order of the top-level fields, which the frameworks change when they load a session. */
 export function areSameFields(one: string, other: string): boolean {
-  return one === other || (one.length === other.length && sorted(one) === sorted(other));
+  if (one === other) return true;
+  // The spread gives the values of `other` the order of `one`. Equal lengths rule out missing fields.
+  return (
+    one.length === other.length &&
+    JSON.stringify({ ...JSON.parse(one), ...JSON.parse(other) }) === one
+  );
 }
 
 function hasSameAttributes(one: Cookie, other: Cookie): boolean {
@@ -134,9 +139,4 @@ function hasSameAttributes(one: Cookie, other: Cookie): boolean {
 function expiryOf(cookie: Cookie | undefined): number {
   const expires = cookie?.["expires"];
   return typeof expires === "string" ? Date.parse(expires) : Number.NaN;
-}
-
-function sorted(fields: string): string {
-  const entries = Object.entries(JSON.parse(fields) as object);
-  return JSON.stringify(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 }
