@@ -2,12 +2,12 @@
  * Values of requests and answers: bytes stay bytes, all else is JSON.
  * @module
  */
-import { decodeUtf8, encodeUtf8 } from "../../core/codec/index.ts";
+import { decodeUtf8, encodeUtf8, writeAscii } from "../../core/codec/index.ts";
 import { describeThrown, HearsayError, Slab } from "../../core/kernel/index.ts";
 import { jsonText } from "./topic-encoding.ts";
 import type { EncodedValue } from "../../protocols/messages/requests/index.ts";
 
-const TEXTS = /* @__PURE__ */ new Slab();
+const JSON_BYTES = /* @__PURE__ */ new Slab();
 
 /** @throws TypeError for what JSON would lose */
 export function encodeValue(value: unknown): EncodedValue {
@@ -19,13 +19,8 @@ export function encodeValue(value: unknown): EncodedValue {
 
 /** Most JSON is ASCII, and needs one pass. */
 function bytesOf(text: string): Uint8Array {
-  const ascii = TEXTS.room(text.length);
-  for (let i = 0; i < ascii.length; i++) {
-    const unit = text.charCodeAt(i);
-    if (unit >= 0x80) return encodeUtf8(text);
-    ascii[i] = unit;
-  }
-  return ascii;
+  const ascii = JSON_BYTES.room(text.length);
+  return writeAscii(text, ascii) ? ascii : encodeUtf8(text);
 }
 
 /**

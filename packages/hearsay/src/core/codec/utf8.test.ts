@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import { HearsayError } from "../kernel/index.ts";
 import { refusal } from "./test/limits.ts";
-import { decodeUtf8, encodeUtf8, utf8Size } from "./utf8.ts";
+import { decodeUtf8, encodeUtf8, utf8Size, writeAscii } from "./utf8.ts";
 
 const text = fc.string({
   unit: fc.oneof(
@@ -21,6 +21,13 @@ test("well-formed text survives, and its size is known beforehand", () => {
       expect(decodeUtf8(bytes)).toBe(value);
     }),
   );
+});
+
+test.each([3, 100])("writeAscii writes %i characters only if all are ASCII", (length) => {
+  const target = new Uint8Array(length);
+  expect(writeAscii("ü".padStart(length), target)).toBe(false);
+  expect(writeAscii("n".repeat(length), target)).toBe(true);
+  expect(decodeUtf8(target)).toBe("n".repeat(length));
 });
 
 test("arbitrary bytes are read exactly as the platform's strict decoder reads them", () => {

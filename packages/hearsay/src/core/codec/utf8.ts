@@ -69,12 +69,25 @@ export function writeUtf8(text: string, target: Uint8Array, at: number): number 
   return at;
 }
 
+/** Fills `target`, which is as long as `text`. Returns `false` if `text` is not ASCII. @internal */
+export function writeAscii(text: string, target: Uint8Array): boolean {
+  if (native !== undefined && text.length >= NATIVE_BYTES) {
+    // Any other character needs more room.
+    return native.encoder.encodeInto(text, target).read === text.length;
+  }
+  for (let i = 0; i < text.length; i++) {
+    const unit = text.charCodeAt(i);
+    if (unit >= 0x80) return false;
+    target[i] = unit;
+  }
+  return true;
+}
+
 /** Encodes a string as UTF-8. */
 export function encodeUtf8(text: string): Uint8Array {
   if (native !== undefined && text.length >= NATIVE_BYTES) {
     const ascii = new Uint8Array(text.length);
-    // Any other character needs more room.
-    if (native.encoder.encodeInto(text, ascii).read === text.length) return ascii;
+    if (writeAscii(text, ascii)) return ascii;
   }
   const bytes = new Uint8Array(utf8Size(text));
   writeUtf8(text, bytes, 0);
