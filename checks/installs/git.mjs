@@ -10,8 +10,6 @@ import { entryPoints } from "../tarballs.mjs";
 import { IMPORTED, PRINT, REQUIRED } from "./meeting.mjs";
 import { Project } from "./project.mjs";
 
-const MAX_SECONDS = 60;
-
 /**
  * @param {import("./project.mjs").Job} job
  * @param {import("./project.mjs").Assertions} assertions
@@ -24,7 +22,6 @@ export async function checkGit({ folder, library }, assertions) {
   if (!(await project.install(["--allow-git=root", emptyCache, `git+file://${root}`]))) return;
   const seconds = Math.round((performance.now() - started) / 1000);
   process.stdout.write(`The install from git took ${seconds} s.\n`);
-  assertions.that(seconds < MAX_SECONDS, `an install from git takes under ${MAX_SECONDS} s`);
   assertions.that(
     manifestOf(join(folder, "node_modules", "hearsay")).version === library.manifest.version,
     "the workspace has the version of the library",

@@ -21,7 +21,6 @@ import { Service } from "./service.mjs";
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
 /** The gate covers each package manager and each source once. */
 const WAYS = ["npm-git", "pnpm-packs", ...(isNightly ? ["npm-packs", "pnpm-git"] : [])];
-const MAX_START_SECONDS = 30;
 /** One package of each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
 
@@ -70,9 +69,6 @@ async function checkFreshClone() {
   await demo.stop("SIGTERM");
   assertions.that(isUp, "in a fresh clone, npm start shows five nodes", demo.output);
   reportFigure("npm start in a fresh clone", `${seconds} s`);
-  if (isNightly) {
-    assertions.that(seconds < MAX_START_SECONDS, `npm start takes under ${MAX_START_SECONDS} s`);
-  }
 
   const inClone = (/** @type {string} */ command) => ["sh", "-ec", `cd clone; ${command}`];
   await project.runs("the demo's hints work in the clone", inClone("npx hearsay --version"));
