@@ -94,6 +94,11 @@ const GROUPS: readonly Group[] = [
     from: [["api/serf/serf-keys.ts", "SerfKeys"]],
   },
   {
+    title: "Gossip node",
+    intro: "`createGossip(options)` returns a [`GossipNode`](gossip.md).",
+    from: [["api/gossip/gossip.ts", "GossipNode"]],
+  },
+  {
     title: "Virtual cluster",
     intro: "`new VirtualCluster()` of `hearsay/sim`. See [testing](testing.md).",
     from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualCluster"]],

@@ -2,7 +2,12 @@
  * What a tenant has asked for, compared with what the contract lets it ask for.
  * @module
  */
-import { assertNever, encode, NO_PEER } from "../../../hearsay/src/core/kernel/index.ts";
+import {
+  assertNever,
+  DecodeError,
+  encode,
+  NO_PEER,
+} from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   ExchangeId,
   Message,
@@ -143,8 +148,10 @@ function roundTrip(wire: MessageType, message: Message): { bytes: Uint8Array; re
     const bytes = encode(wire, message);
     return { bytes, read: wire.decode(bytes, wire.prefix.length, bytes.length) };
   } catch (error) {
+    const field =
+      error instanceof DecodeError && error.field !== undefined ? `${error.field}: ` : "";
     throw new Diagnosis(
-      `${writePlain(message)} cannot be encoded and decoded: ${messageOf(error)}`,
+      `${writePlain(message)} cannot be encoded and decoded: ${field}${messageOf(error)}`,
       "a value is missing, has the wrong type, or exceeds the limit of its field",
       { cause: error },
     );

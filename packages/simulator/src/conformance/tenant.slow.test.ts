@@ -383,6 +383,11 @@ describe("a case that a mistake does not concern passes, or names that mistake",
     expect(failure({ note }, "restored")).toMatch(/a variable that all nodes share\.$/u);
   });
 
+  test("a fraction in an integer field is not blamed on a changed message", () => {
+    const note = (): Note => ({ type: "note", from: "a", count: 1.5, payload: undefined });
+    expect(failure({ note }, "are not changed")).toMatch(/Usual mistake: .* a fraction/u);
+  });
+
   test("a missing `save`", () => {
     expect(failure({ save: undefined as never }, "restored")).toMatch(/`isSavable: false`$/u);
   });
@@ -401,6 +406,11 @@ describe("a case that a mistake does not concern passes, or names that mistake",
       /Date\.now/u,
     ],
     ["an unlisted message", { note: () => ({ type: "x" }) as never }, /not in wire\.messages/u],
+    [
+      "a long value",
+      { note: () => ({ type: "note", from: "a".repeat(65), count: 1, payload: undefined }) },
+      /from: 65 bytes, the limit is 64/u,
+    ],
     ["a missing value", { note: () => ({ type: "note" }) as never }, /a value is missing/u],
     [
       "an empty sample",

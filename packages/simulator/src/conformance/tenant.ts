@@ -34,6 +34,8 @@ export interface TenantCase {
 const MAX_STATE_BYTES = 1 << 18;
 
 const UNBOUNDED = "each name from the network gets an entry";
+const MISREAD =
+  "an integer field gets a value outside its range or a fraction (`now` has fractions), or a field is missing in the list of fields";
 const TRUSTING = "a value from the network is trusted";
 const NOT_DETERMINISTIC = "`Date.now()`, `Math.random()`, or a variable that all nodes share";
 
@@ -55,11 +57,7 @@ export function tenantConformance<C extends Command>(
       "the letter is not free, or `wire.channel` and `channelMessage` have different letters",
       () => checks.checkChannelId(),
     ],
-    [
-      "a message is read as it was sent",
-      "a field is missing in the list of fields",
-      () => checks.expectNone("messages"),
-    ],
+    ["a message is read as it was sent", MISREAD, () => checks.expectNone("messages")],
     [
       "a message for a datagram fits into one",
       "a list grows with the cluster; send it in parts, or on a stream",
@@ -163,6 +161,8 @@ class TenantChecks {
     } catch (error) {
       // The difficulty is only to blame if two runs without it are equal.
       withHint(NOT_DETERMINISTIC, () => this.checkDeterminism());
+      // Objects keep the values that the codec changes.
+      if (options.wire === "objects") withHint(MISREAD, () => this.expectNone("messages"));
       throw error;
     }
   }

@@ -355,7 +355,7 @@ export class VirtualCluster {
     throw new HearsayError("ERR_STATE", message);
   }
 
-  /** All running nodes. */
+  /** All running nodes, except those of `createGossip`. */
   get nodes(): HearsayNode[] {
     const running = [...this.#hosted.values()].filter(({ host }) => host.alive);
     return running.flatMap(({ latest }) => latest?.node ?? []);

@@ -151,7 +151,7 @@ export function makeGossipMachine(
   const own = options.tenants({
     ...self,
     peers,
-    sampler: view,
+    sampler: options.protocol === "plumtree" ? view : withUnknownChannels(view),
     epoch: clock.epochSeconds(),
     now: clock.now(),
     datagramBytes,
@@ -161,6 +161,7 @@ export function makeGossipMachine(
     ...self,
     peers,
     tenants: [overlay, broadcast, inquiries, ...own],
+    own,
     envelopeBytes: wire.envelope.overheadBytes,
     hasHandshake: hasHandshake(wire.sealing),
     config: composition,
@@ -174,6 +175,17 @@ export function makeGossipMachine(
     ownTenants: own.map(({ name }) => name),
     warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
     peers: () => view.members.map((peer) => entryOf(peer, peers)),
+  };
+}
+
+/** Peer sampling exchanges only names and addresses, whereas links also announce channels. */
+function withUnknownChannels(view: PeerSampler): PeerSampler {
+  return {
+    hasUnknownChannels: true,
+    get size() {
+      return view.size;
+    },
+    sample: (count, except, rng) => view.sample(count, except, rng),
   };
 }
 

@@ -214,8 +214,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Waits until a peer has the messages that this node has published, and closes the sockets. After
-   * `closeTimeoutMs`, the node emits `trouble` and closes anyway.
+   * Waits until a peer has the messages that this node has published on topics, and closes the
+   * sockets. After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
     return this.#calls.run(() => (this.#closing ??= this.#calls.detached(() => this.#close())));

@@ -205,6 +205,7 @@ export function makeNode(
     address,
     peers,
     tenants: all,
+    own,
     envelopeBytes,
     hasHandshake,
     config,

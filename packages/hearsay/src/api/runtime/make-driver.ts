@@ -3,6 +3,7 @@
  * @module
  */
 import { StreamEnvelope } from "../../core/codec/index.ts";
+import type { OwnMessageDropped } from "../../core/composition/index.ts";
 import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { AddressGuard } from "../discovery/address-guard.ts";
 import type { Troubles } from "../events/troubles.ts";
@@ -11,7 +12,7 @@ import type { Ports } from "../host/clock.ts";
 import { Driver } from "../host/driver.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import type { NodeWire } from "../machine/node-wire.ts";
-import { reportRefusal } from "./reports.ts";
+import { reportDropped, reportRefusal } from "./reports.ts";
 
 export function makeDriver(
   {
@@ -34,7 +35,10 @@ export function makeDriver(
     envelope,
     streams: new StreamEnvelope(wire.label, sealing),
     allows: wire.allows,
-    onEvent,
+    onEvent: (event) => {
+      if (event.type === "ownMessageDropped") reportDropped(troubles, event as OwnMessageDropped);
+      else onEvent(event);
+    },
     onTrouble: (error) => detached(clock, () => troubles.report(error)),
     onRefused: (reason, from) => reportRefusal(troubles, reason, from),
   });

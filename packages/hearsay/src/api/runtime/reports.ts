@@ -3,6 +3,7 @@
  * @module
  */
 import { describeRefusal } from "../../protocols/membership/diagnosis/index.ts";
+import type { OwnMessageDropped } from "../../core/composition/index.ts";
 import { HearsayError, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import type { ConflictEvent } from "../../protocols/membership/swim/index.ts";
@@ -50,6 +51,19 @@ export function reportRefusal(troubles: Troubles, reason: string, from: Address)
     const message = `rejected traffic from ${host}: ${described.why}. ${described.cure}`;
     return new HearsayError("ERR_STRANGER", message, { received: host });
   });
+}
+
+/** @internal */
+export function reportDropped(
+  troubles: Troubles,
+  { tenant, from, path, why }: OwnMessageDropped,
+): void {
+  const describe = (): HearsayError => {
+    const message = `the protocol "${tenant}" dropped a message from ${from}: ${path}: ${why}. Validate the value before you send it, or change the field on every node`;
+    return new HearsayError("ERR_DECODE", message);
+  };
+  troubles.reportThrottled(`dropped ${tenant}`, describe);
+  troubles.warnIfUnheard(describe, `dropped ${tenant}`);
 }
 
 /** @internal */

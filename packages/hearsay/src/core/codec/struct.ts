@@ -148,7 +148,14 @@ abstract class SlotField<T extends object> implements Field<T> {
     if (this.#type !== undefined) values["type"] = this.#type;
     for (let i = 0; i < declared.length; i++) {
       const { property, field } = declared[i] as Slot;
-      values[property] = i < known ? field.read(reader) : field.zero;
+      try {
+        values[property] = i < known ? field.read(reader) : field.zero;
+      } catch (error) {
+        if (error instanceof DecodeError) {
+          error.field = error.field === undefined ? property : `${property}.${error.field}`;
+        }
+        throw error;
+      }
     }
     for (let i = known; i < count; i++) read.skipValue(reader);
     return (1 << known) - 1;

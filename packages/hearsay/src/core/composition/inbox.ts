@@ -18,7 +18,17 @@ import type { Outgoing, Packet } from "./packet.ts";
 import type { PeerTable } from "./peer-table.ts";
 import { PACKET_FRAME } from "./tcp-fallback.ts";
 import type { TcpFallback } from "./tcp-fallback.ts";
-import type { WireRegistry } from "./wire-registry.ts";
+import type { Claim, WireRegistry } from "./wire-registry.ts";
+
+/** A message for one of the application's protocols could not be decoded. */
+export interface OwnMessageDropped {
+  readonly type: "ownMessageDropped";
+  readonly tenant: string;
+  readonly from: Address;
+  /** The message's type, followed by the path of the field if it is known. */
+  readonly path: string;
+  readonly why: string;
+}
 
 export class Inbox {
   packetsReceived = 0;
@@ -94,7 +104,7 @@ export class Inbox {
     try {
       const claim = this.#registry.claim(bytes, 0, bytes.length);
       tenant = claim.tenant;
-      message = claim.type.decode(bytes, claim.type.prefix.length, bytes.length);
+      message = this.#decode(claim, this.#peers.addressOf(peer), bytes, 0, bytes.length);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return void this.#call.drop(error.reason);
@@ -115,12 +125,33 @@ export class Inbox {
     try {
       const claim = this.#registry.claim(bytes, start, end);
       tenant = claim.tenant;
-      message = claim.type.decode(bytes, start + claim.type.prefix.length, end);
+      message = this.#decode(claim, this.#from, bytes, start, end);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       return this.#call.drop(error.reason);
     }
     this.#deliver(tenant, message, this.#from);
+  }
+
+  /** @throws DecodeError, which is also reported if the protocol is the application's */
+  #decode(claim: Claim, from: Address, bytes: Uint8Array, start: number, end: number): Message {
+    const { type } = claim;
+    try {
+      return type.decode(bytes, start + type.prefix.length, end);
+    } catch (error) {
+      const tenant = this.#tenants[claim.tenant] as Tenant;
+      if (error instanceof DecodeError && this.#call.own?.includes(tenant) === true) {
+        const event: OwnMessageDropped = {
+          type: "ownMessageDropped",
+          tenant: tenant.name,
+          from,
+          path: error.field === undefined ? type.type : `${type.type}.${error.field}`,
+          why: error.message,
+        };
+        this.#call.host.notify(event);
+      }
+      throw error;
+    }
   }
 
   #takePart({ wire, message }: Outgoing, from: Address): void {
@@ -131,13 +162,14 @@ export class Inbox {
 
   /** A message on a link, outside a packet. Only tenants with a channel send those. */
   #readLinked(peer: PeerId, bytes: Uint8Array): void {
-    const { tenant, type } = this.#registry.claim(bytes, 0, bytes.length);
+    const claim = this.#registry.claim(bytes, 0, bytes.length);
+    const { tenant, type } = claim;
     const wire = this.#tenants[tenant]?.wire;
     if (wire?.channel === undefined && wire?.watchesProcesses !== true) {
       throw new DecodeError("misplacedType", `${type.type} is not allowed on links`);
     }
-    const message = type.decode(bytes, type.prefix.length, bytes.length);
     const from = this.#peers.addressOf(peer);
+    const message = this.#decode(claim, from, bytes, 0, bytes.length);
     this.messagesReceived++;
     this.#call.deliver(tenant, { type: "message", message, from, peer, carrier: "link" });
   }

@@ -13,3 +13,4 @@ export type { BrokenLink, LinkBrokenEvent } from "./sessions/routes.ts";
 export type { NodeStats, QueueStats } from "./stats.ts";
 export { borrowedLetter } from "./tenant-conflicts.ts";
 export { EXCHANGE_OPENER, LINK_OPENER } from "./streams.ts";
+export type { OwnMessageDropped } from "./inbox.ts";

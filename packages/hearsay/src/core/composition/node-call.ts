@@ -8,7 +8,7 @@
  * No tenant is ever re-entered, and the queue is empty before `handle` returns.
  * @module
  */
-import { invariant, NEVER } from "../kernel/index.ts";
+import { describeThrown, HearsayError, invariant, NEVER } from "../kernel/index.ts";
 import type { DirectoryEffects, DirectoryInput, Instant, PeerId, Rng } from "../kernel/index.ts";
 import type { SessionInput, Tenant, TenantInput } from "../kernel/index.ts";
 import type { Command, NodeEvent, UpperEffects, UpperTenant } from "../kernel/index.ts";
@@ -42,6 +42,8 @@ export class NodeCall {
   deadline: Instant;
   /** Index: tenant. */
   readonly effects: (DirectoryEffects & UpperEffects)[] = [];
+  /** The tenants of the application, whose mistakes are reported with their names. */
+  readonly own: readonly Tenant[] | undefined;
   readonly #drops: Drops;
   readonly #tenants: readonly Tenant[];
   readonly #upper: UpperTenant | undefined;
@@ -54,7 +56,8 @@ export class NodeCall {
   #hasPending = false;
   #draining = false;
 
-  constructor(tenants: readonly Tenant[], drops: Drops) {
+  constructor(tenants: readonly Tenant[], drops: Drops, own?: readonly Tenant[]) {
+    this.own = own;
     this.#drops = drops;
     this.#tenants = tenants;
     this.#upper = tenants.find((tenant): tenant is UpperTenant => "interestIn" in tenant);
@@ -173,6 +176,11 @@ export class NodeCall {
       else if (input.type === "event") this.#upper?.handleEvent(input.event, now, effects);
       else if (input.type === "release") machine.releaseMessages?.(input.peer, now, effects);
       else machine.handle(input, now, rng, effects);
+    } catch (cause) {
+      // A `HearsayError` keeps its code. A `DecodeError`, for example, rejects a stream.
+      if (cause instanceof HearsayError || this.own?.includes(machine) !== true) throw cause;
+      const message = `the protocol "${machine.name}" threw on the input "${input.type}": ${describeThrown(cause).message}`;
+      throw new HearsayError("ERR_HANDLER", message, { cause });
     } finally {
       const { deadline } = machine;
       if (deadline !== this.#deadlines[tenant]) {

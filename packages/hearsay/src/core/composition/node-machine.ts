@@ -56,6 +56,8 @@ export interface NodeMachineOptions {
   readonly peers: PeerTable;
   /** Inputs for all tenants are delivered in this order. */
   readonly tenants: readonly Tenant[];
+  /** The members of `tenants` that the application has supplied. @internal */
+  readonly own?: readonly Tenant[];
   /** Bytes that the envelope adds to each datagram. @default 0 */
   readonly envelopeBytes?: number;
   /** Whether the host begins streams with a handshake. @internal */
@@ -98,7 +100,7 @@ export class NodeMachine {
     const packetBytes = config.packetBytes - (options.envelopeBytes ?? 0);
     const { streamsOnly, maxFrameBytes, maxLinks } = config;
     const channels = advertisedChannels(registry.channels, streamsOnly, hasHandshake);
-    const call = new NodeCall(tenants, this.drops);
+    const call = new NodeCall(tenants, this.drops, options.own);
     const streams = new Streams(config, registry, call, {
       expectedLinks: () => Math.min(this.sessions.routes.members.size, maxLinks),
       handshakeWith: (to, raw) =>

@@ -49,6 +49,8 @@ const canSkipStack = Object.getOwnPropertyDescriptor(Error, "stackTraceLimit")?.
 export class DecodeError extends HearsayError {
   override readonly name = "DecodeError";
   readonly reason: DecodeReason;
+  /** The path of the rejected field in a record, such as `scores.player`. @internal */
+  field: string | undefined;
 
   constructor(reason: DecodeReason, message: string) {
     const limit = traces.stackTraceLimit;

@@ -176,7 +176,7 @@ export type ErrorCode =
   | "ERR_INTERNAL"
   /** Deprecated: this code is no longer used. */
   | "ERR_FAULT"
-  /** One of your handlers threw an error, which is in `cause`. The node keeps running. */
+  /** One of your handlers or protocols threw the error in `cause`. The node keeps running. */
   | "ERR_HANDLER"
   /**
    * A process with a different key or label is sending to this node. Give both the same key and

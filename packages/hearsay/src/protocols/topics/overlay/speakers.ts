@@ -29,6 +29,7 @@ export class Speakers implements PeerSampler {
   }
 
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
+    if (this.#all.hasUnknownChannels === true) return this.#all.sample(count, except, rng);
     const drawn = Math.max(MIN_SAMPLE, OVERSAMPLING * count);
     const chosen = this.#draw(drawn, except, rng);
     const found =
