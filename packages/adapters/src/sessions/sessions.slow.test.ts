@@ -57,6 +57,22 @@ test("a request that began before a logout does not log in again", () =>
     expect(await b.get("id")).toEqual({ user: "written by the program" });
   }));
 
+test("a logout refuses late saves for an hour", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const store = open(await cluster.launch({ name: "a" }));
+  await cluster.run(async () => {
+    await store.set("id", new Session(cluster, "ann"));
+    await store.destroy("id");
+  });
+  const saveAfter = async (wait: string): Promise<unknown> => {
+    await cluster.sleep(wait);
+    await cluster.run(() => store.set("id", new Session(cluster, "ann")));
+    return cluster.run(() => store.get("id"));
+  };
+  expect(await saveAfter("59m")).toBeNull();
+  expect(await saveAfter("2m")).toMatchObject({ user: "ann" });
+});
+
 const GONE = { code: "ENOENT" };
 
 function generation(name: string, fields: object = {}): object {

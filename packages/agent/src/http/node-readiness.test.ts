@@ -16,3 +16,19 @@ test("a node stays ready during a partition and a database outage", async () => 
   await cluster.sleep("20s");
   expect([a.stats().maps.loading, whyNotReady()]).toEqual([1, undefined]);
 });
+
+test("a node is not ready until it has loaded its maps", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const database = new VirtualDatabase(cluster);
+  const [a] = await cluster.form(["a", "b"], { database }, (node) => {
+    node.on("trouble", () => {});
+  });
+  database.isDown = true;
+  const map = a.map("m", { durable: true });
+  const whyNotReady = readinessOf(a);
+  await cluster.sleep("5s");
+  expect(whyNotReady()).toBe("has not loaded 1 of its maps");
+  database.isDown = false;
+  await cluster.run(() => map.ready());
+  expect(whyNotReady()).toBeUndefined();
+});

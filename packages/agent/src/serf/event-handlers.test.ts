@@ -44,6 +44,22 @@ test("handlers are spelled as Serf spells them", () => {
   expect(() => parseEventHandler("member-join")).toThrow(/--event-handler/);
 });
 
+test("scripts beyond 1,024 queued scripts are skipped and logged", async () => {
+  node = createNode({ name: "a", bind: "127.0.0.1:0" });
+  await node.start();
+  const on = vi.fn<ClusterEvents["on"]>();
+  const warn = vi.fn<(facts: object, message: string) => void>();
+  const handlers = new EventHandlers(node, { on }, { debug: () => {}, warn }, LIMIT_MS);
+  handlers.use([parseEventHandler("member-join=exit 0")]);
+  const emit = (): void => on.mock.calls[0]![0]({ kind: "member-join", members: [] });
+  // The first script starts at once.
+  for (let i = 0; i < 1 + 1024; i++) emit();
+  const before = warn.mock.calls.length;
+  emit();
+  handlers.close();
+  expect([before, warn.mock.calls[0]?.[1]]).toEqual([0, expect.stringContaining("too many")]);
+});
+
 // These scripts are written for a POSIX shell.
 const isWindows = process.platform === "win32";
 

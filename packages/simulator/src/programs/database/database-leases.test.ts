@@ -110,3 +110,21 @@ test("a rollout from memory to a database runs one job at a time", async () => {
   await cluster.sleep("10s");
   expect([most, ...running]).toEqual([1, expect.stringContaining("new-")]);
 });
+
+test("a lock that an old instance holds excludes an instance with the database", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const database = new VirtualDatabase(cluster);
+  const discovery = "kubernetes";
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"], { discovery });
+    const held = await b.acquireLock("l", { policy: "majority" });
+    const c = await cluster.launch({ name: "c", discovery, database });
+    const take = () => c.lock("l", ({ token }) => token, { timeoutMs: 10_000 });
+    await expect(take()).rejects.toMatchObject({ code: "ERR_TIMEOUT" });
+    await a.close();
+    await expect(take()).rejects.toMatchObject({ code: "ERR_TIMEOUT" });
+    await held.release();
+    await b.close();
+    expect(await take()).toBeGreaterThan(held.token);
+  });
+});

@@ -54,3 +54,18 @@ test("a silent leader is replaced, and its calls reject as unanswered", async ()
     expect(cluster.now() - pausedAt).toBeLessThan(8000);
   });
 });
+
+test("a crash of the leader loses no update that is older than 0.1 s", async () => {
+  const { cluster, mapOf } = await start();
+  await cluster.run(async () => {
+    for (const name of "abc") await mapOf(name).add("n");
+    await cluster.sleep("1s");
+    for (let i = 0; i < 55; i++) {
+      await mapOf("a").add("n");
+      await cluster.sleep(10);
+    }
+    await cluster.kill("a"); // the leader
+    await cluster.sleep("10s");
+    expect(await mapOf("b").latest("n")).toBeGreaterThanOrEqual(3 + 55 - 10);
+  });
+});

@@ -40,7 +40,7 @@ test.for(TESTED)("%s: a member's keys move away, stay away, and return", async (
       if (second >= 120) expect(await servers()).toEqual(new Set(["b"]));
     }
     cure();
-    await cluster.sleep("200s");
+    await cluster.sleep("3m");
     expect(await servers()).toEqual(new Set(["sick"]));
     expect(Math.max(moves.all, moves.majority)).toBeLessThanOrEqual(4);
   });

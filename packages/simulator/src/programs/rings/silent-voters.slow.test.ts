@@ -194,3 +194,51 @@ describe("fencing tokens", () => {
 function locksOf(node: HearsayNode) {
   return node.ring("hearsay.locks", { policy: "majority" });
 }
+
+test.each(["partition", "crash"])(
+  "a job stops within 5 s and moves within 10 s of a %s",
+  async (fault) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const runs: { name: string; signal: AbortSignal }[] = [];
+    let most = 0;
+    const running = (): string[] =>
+      runs.filter((run) => !run.signal.aborted).map((run) => run.name);
+    await cluster.form(["a", "b", "c"], {}, (node) => {
+      node.on("trouble", () => {});
+      node.single(
+        "job",
+        ({ signal }) => {
+          runs.push({ name: node.name, signal });
+          most = Math.max(most, running().length);
+          return new Promise((resolve) => signal.addEventListener("abort", resolve));
+        },
+        { policy: "majority" },
+      );
+    });
+    await cluster.sleep("5s");
+    const runner = running()[0]!;
+    if (fault === "crash") await cluster.kill(runner);
+    else cluster.partition([runner], [..."abc".replace(runner, "")]);
+    await cluster.sleep("5s");
+    expect(running()).not.toContain(runner);
+    await cluster.sleep("5s");
+    expect([most, running().length]).toEqual([1, 1]);
+  },
+);
+
+test.each([2000, 4900])(
+  "a lock moves within 12 s if the leader fails %i ms after the holder",
+  async (ms) => {
+    const cluster = new VirtualCluster({ seed: 1 });
+    const [a, b, , , e] = await cluster.form(["a", "b", "c", "d", "e"], {}, locksOf);
+    await cluster.sleep("5s");
+    await cluster.run(() => e.acquireLock("l"));
+    expect(a.rings()[0]?.coordinator).toBe("c");
+    const from = cluster.now();
+    cluster.pause("e");
+    await cluster.sleep(ms);
+    cluster.pause("c");
+    await cluster.run(() => b.acquireLock("l"));
+    expect(cluster.now() - from).toBeLessThan(12_000);
+  },
+);

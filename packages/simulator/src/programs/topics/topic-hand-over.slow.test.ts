@@ -120,3 +120,23 @@ test("a script that joins more members than one write of a state has, publishes 
     expect(heard).toEqual([1]);
   });
 });
+
+test("close() gives up after 6 to 8 s on a subscriber that lacks a message, and reports it", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  await cluster.run(async () => {
+    const [a, b] = await cluster.form(["a", "b"]);
+    const troubles: string[] = [];
+    a.on("trouble", ({ error }) => void troubles.push(`${error.code} ${error.message}`));
+    listen(b);
+    await b.topic("t").ready();
+    await publish(a, [1]);
+    await cluster.sleep("1s");
+    cluster.links.block("tcp", way(["a"], ["b"]));
+    await publish(a, [2]);
+    const from = cluster.now();
+    await a.close();
+    expect(troubles).toEqual([expect.stringMatching(/^ERR_TIMEOUT .*messages to b/u)]);
+    expect(cluster.now() - from).toBeGreaterThanOrEqual(6000);
+    expect(cluster.now() - from).toBeLessThanOrEqual(8000);
+  });
+});

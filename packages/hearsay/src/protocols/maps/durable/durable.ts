@@ -53,7 +53,7 @@ type Effects = Step["effects"];
  */
 const MAX_DURABLE_BACKLOG_BYTES = 16 << 20;
 const TWO_32 = 0x1_0000_0000;
-const NO_ANSWER = `the database has not answered within ${CALL_TIMEOUT_MS} ms`;
+const NO_ANSWER = `the database has not answered within ${CALL_TIMEOUT_MS} ms, or this process was paused or overloaded`;
 
 export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
   readonly name: string = DURABLE;
