@@ -318,10 +318,12 @@ test.for([
     expect([
       step.eventsOf("ringMemoryLost").length,
       step.ring.ledger?.epoch?.adopts,
+      step.ring.ledger?.epoch?.mergedIn,
       step.ring.memory.since,
     ]).toEqual([
       Number(isLost),
       isLost ? "none" : "undecided",
+      isLost ? 0 : undefined,
       seats.length > 0 ? 6000 : -Infinity,
     ]);
   },

@@ -41,7 +41,7 @@ interface TermStart {
   readonly grantsAt?: Instant;
   /** Whether the ledger may lack commits of earlier leaders. */
   readonly mayLackCommits?: boolean;
-  /** Whether the stores of replicas may have rows that the ledger lacks. */
+  /** Whether the stores of replicas may have rows that the ledger lacks. `mayLackCommits` implies it. */
   readonly mayLackRows?: boolean;
   /** See `ElectionResult.predecessor`. */
   readonly predecessor?: StoredCopy | undefined;
@@ -128,7 +128,7 @@ export function winElection(step: RingStep, election: Election, result: Election
     lastToken,
     members: [...remaining, ...newcomers],
     mayLackCommits: loss !== undefined,
-    mayLackRows: mayLackRows || loss !== undefined,
+    mayLackRows,
     predecessor,
   });
 }
@@ -180,7 +180,8 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     // admitted.
     const lacksRecords = start.prior === undefined && lacksStore(ledger, ring.told);
     let epoch = epochOfTerm(step, start, position.id, lacksRecords);
-    if (start.mayLackRows === true) epoch &&= { ...epoch, mergedIn: 0 };
+    if (start.mayLackCommits === true || start.mayLackRows === true)
+      epoch &&= { ...epoch, mergedIn: 0 };
     if (lacksRecords) setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
     const { prior = members, lastToken = ledger.lastToken } = start;
     takeChange(step, {
