@@ -152,6 +152,16 @@ test("rows that only a reinstalled replica has do not change a value after the r
   expect(tally["majorityLost"]).toBe(1);
 });
 
+test("with an arbiter, the snapshot of a replaced leader restores a lost update", async () => {
+  const plan =
+    "cluster n1..n3 seed=770044;run 3s;stop n3;run 500ms;replace n3 x1;run 500ms;stop n2;run 500ms;" +
+    "replace n2 x2;run 500ms;stop n1;run 500ms;replace n1 x3;run 3ms;partition n2 x1 | n1 n3 x2 x3;" +
+    "run 2500ms;replace x2 x4;run 2500ms;cut n1 n2 x1 x3 -> n3 x2 x4;run 8600ms;stop x1;run 8500ms;" +
+    "calm;revive";
+  const trial = new AgreementTrial(setupOf(770_044, [3, 7]), {});
+  expect(await runTrial(trial, plan.replaceAll(";", "\n"))).not.toHaveProperty("error");
+});
+
 test("a voter that returns from its disk does not act beside a ring bootstrapped meanwhile", async () => {
   const faults =
     "cluster n1..n5 seed=332;run 1500ms;stop n2 n3 n4 n5;run 1500ms;coordinator kill;add x2;calm;revive";

@@ -233,3 +233,22 @@ test("tokens stay valid if only one instance opens the map again after a restart
     await cluster.sleep("2s");
     expect(await tokens("a").take("a")).toBe("ann");
   }));
+
+test("with an arbiter, a returning leader restores lost updates, but replaces no later write", () =>
+  run({ hasArbiter: true }, async (all) => {
+    await all.start("a", "b");
+    await all.issue("a", "old");
+    const old = all.cluster.node("a").rings()[0]!.coordinator!;
+    const next = old === "a" ? "b" : "a";
+    all.cluster.partition([old], [next]);
+    for (const key of ["x", "y"]) await all.at(old).update(key, () => "lost");
+    all.arbiter.cutOff.add(old);
+    await all.cluster.sleep("20s");
+    expect(await all.at(next).latest("x")).toBeUndefined();
+    await all.at(next).update("y", () => "new");
+    all.cluster.repair();
+    await all.cluster.until(() => all.at(next).has("x") && all.at(old).get("y") === "new");
+    expect(await all.at(next).latest("x")).toBe("lost");
+    expect(await all.at(next).latest("y")).toBe("new");
+    expect(await all.at(next).take("x")).toBeUndefined();
+  }));

@@ -25,6 +25,8 @@ export interface Loss {
   readonly cause: "majorityLost" | "allGone";
   readonly fromMs: number;
   toMs: number;
+  /** After a takeover through an arbiter: when a replica with the lost updates could first return. */
+  returnMs?: number;
   /** The instances that certainly had the ring's state, and have stayed in the ring since. */
   readonly survivors: Set<Counted>;
 }
@@ -52,6 +54,8 @@ export class Census {
   #disturbedAt: number | undefined;
   /** Losses whose moment the test cannot see: the end of a leave, or the meeting of two rings. */
   #open: Loss[] = [];
+  /** Takeovers through an arbiter, since which no replica has returned. */
+  readonly #takeovers: Loss[] = [];
   #quietAt = 0;
   #steadyAt = Infinity;
   /** Crashed instances that may still count as voters, because no instance has taken their place. */
@@ -112,9 +116,15 @@ export class Census {
   }
 
   /** An arbiter stores no data, so during a fault it can pass the ring to an instance that lacks updates. */
-  lossReported(): void {
+  lossReported(isTakeover = false): void {
     if (this.#setup.policy !== "arbiter" || this.#disturbedAt === undefined) return;
-    this.#lose("majorityLost", this.#disturbedAt);
+    const loss = this.#lose("majorityLost", this.#disturbedAt);
+    if (isTakeover) this.#takeovers.push(loss);
+  }
+
+  /** A fault has ended, or an instance has started with a snapshot. */
+  replicaReturned(): void {
+    for (const loss of this.#takeovers.splice(0)) loss.returnMs = this.#now();
   }
 
   /** Starts a new count when every instance has served in a period without faults and changes. */

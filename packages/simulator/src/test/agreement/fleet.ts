@@ -28,6 +28,8 @@ interface FleetPorts {
   closing(process: Process): void;
   exited(process: Process, isCrash: boolean): void;
   roleChanged(process: Process): void;
+  /** A fault has ended, or a process starts on a used disk. */
+  returned(): void;
   diskErased(memory: Memory): void;
 }
 
@@ -143,6 +145,7 @@ export class Fleet {
     this.wasLossy ||= verb === "loss";
     this.hasWrongClock ||= verb === "clock";
     this.hasSkew ||= verb === "clock" || verb === "drift" || verb === "skew";
+    if ((verb === "calm" || verb === "repair") && this.isDisturbed) this.#ports.returned();
     if (verb === "calm") this.#isPartitioned = this.#hasLastingFault = false;
     if (ORDERLY.test(line)) return;
     this.isOrderly = false;
@@ -237,6 +240,7 @@ export class Fleet {
     this.retired.delete(name);
     const launched = this.cluster.launch({ ...this.options(), name }, this.#ports.program);
     if (files !== undefined) this.cluster.disk(name).replace(files);
+    if (this.cluster.disk(name).copy().size > 0) this.#ports.returned();
     await launched;
   }
 

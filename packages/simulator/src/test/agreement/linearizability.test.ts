@@ -54,6 +54,28 @@ test("a loss excuses only a later call that misses an earlier update", () => {
   expect(isRightWithLoss(3, ...twice, ["add", 1, 1, 6, 7])).toBe(false);
 });
 
+const read = (seen: number, atMs: number): Row => ["latest", 0, seen, atMs, atMs];
+
+test.for<[string, boolean, ...Row[]]>([
+  ["restores lost writes in their order", true, read(6, 11), read(7, 21), read(8, 22)],
+  ["restores nothing before its return", false, read(6, 11), read(8, 19)],
+  ["restores no write from before the fault", false, read(0, 11), read(6, 21)],
+  ["replaces no later row", false, read(8, 11), read(7, 21)],
+  ["replaces no restored row", false, read(6, 11), read(8, 21), read(7, 22)],
+  ["undoes no new update", false, read(6, 11), ["update", 9, 6, 12, 13], read(8, 21)],
+  ["undoes no new take", false, read(6, 11), ["take", 0, 6, 12, 13], read(8, 21)],
+])("a returning replica %s", ([, isLegal, ...rows]) => {
+  const calls = history(
+    ["update", 6, 0, 0, 1],
+    ["update", 7, 6, 3, 4],
+    ["update", 8, 7, 5, 6],
+    ...rows,
+  );
+  const loss = { fromMs: 2, toMs: 10 };
+  expect(firstIllegalCall(calls, [{ ...loss, returnMs: 20 }]) === undefined).toBe(isLegal);
+  expect(firstIllegalCall(calls, [loss])).toBeDefined();
+});
+
 test("a loss invents no value", () => {
   expect(isRightWithLoss(3, ["update", 7, 0, 1, 2], ["latest", 0, 8, 4, 5])).toBe(false);
   expect(isRightWithLoss(3, ["add", 1, 1, 1, 2], ["add", 1, 3, 4, 5])).toBe(false);

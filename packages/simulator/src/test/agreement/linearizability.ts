@@ -25,6 +25,14 @@ export interface Call {
 interface Rollback {
   readonly fromMs: number;
   readonly toMs: number;
+  /** When a replica has returned that may have the writes of this period. */
+  readonly returnMs?: number;
+}
+
+interface State {
+  readonly value: number;
+  /** A lost write that had ended before this time is older than the key's row. */
+  readonly rowMs: number;
 }
 
 /** The state after a rollback, until a call shows the value. */
@@ -64,6 +72,44 @@ function modelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
   };
 }
 
+/** The value that a call has written, if that is known. */
+function writtenBy({ f, value, seen }: Call): number | undefined {
+  if (seen === null) return undefined;
+  if (f === "take") return seen === 0 ? undefined : 0;
+  return f === "add" ? seen : f === "update" ? value : undefined;
+}
+
+/**
+ * The possible states after a call. The rows of a returning replica merge like writes of `set`, so a lost write
+ * takes effect again unless its key has a later row.
+ * @see docs/protocols/recovery.md#merging-the-rows
+ */
+function mergingModelOf(calls: readonly Call[], rollbacks: readonly Rollback[]) {
+  const model = modelOf(calls, rollbacks);
+  const rows = rollbacks.flatMap(({ fromMs, toMs, returnMs }) => {
+    if (returnMs === undefined) return [];
+    return calls.flatMap((call) => {
+      const [value, endMs] = [writtenBy(call), call.returnedMs ?? toMs];
+      if (value === undefined || endMs < fromMs || call.calledMs > toMs) return [];
+      return { value, rowMs: call.calledMs, endMs, returnMs };
+    });
+  });
+  const firstWriteMs = (value: number): number =>
+    calls.find((call) => value !== 0 && writtenBy(call) === value)?.calledMs ?? -Infinity;
+  return (state: State, step: Call): State[] => {
+    const later = rows.filter(
+      ({ endMs, returnMs }) => endMs >= state.rowMs && returnMs <= (step.returnedMs ?? Infinity),
+    );
+    return [state, ...later].flatMap((before) => {
+      const value = model(before.value, step);
+      if (value === undefined) return [];
+      if (value === before.value) return { value, rowMs: before.rowMs };
+      // A read changes the state only when it shows the result of a rollback.
+      return { value, rowMs: step.f === "latest" ? firstWriteMs(value) : Infinity };
+    });
+  };
+}
+
 /** The call at which the search got no further; `undefined` if the history is linearizable. */
 export function firstIllegalCall(
   history: readonly Call[],
@@ -83,7 +129,7 @@ export function firstIllegalCall(
   for (const key of new Set(history.map((call) => call.key))) {
     const own = history.filter((call) => call.key === key);
     const steps = [...own, ...extra].toSorted((a, b) => a.calledMs - b.calledMs);
-    const stuck = search(steps, modelOf(own, rollbacks));
+    const stuck = search(steps, mergingModelOf(own, rollbacks));
     if (stuck !== undefined) return stuck;
   }
   return undefined;
@@ -99,9 +145,12 @@ export function jsonLinesOf(history: readonly Call[]): string {
   return history.map((call) => `${JSON.stringify(call)}\n`).join("");
 }
 
-function search(calls: readonly Call[], model: ReturnType<typeof modelOf>): Call | undefined {
+function search(
+  calls: readonly Call[],
+  model: ReturnType<typeof mergingModelOf>,
+): Call | undefined {
   const seen = new Set<string>();
-  const stack = [{ state: 0, open: calls.map((_, i) => i) }];
+  const stack = [{ state: { value: 0, rowMs: Infinity }, open: calls.map((_, i) => i) }];
   let furthest: Call | undefined;
   for (let top = stack.pop(); top !== undefined; top = stack.pop()) {
     const { state, open } = top;
@@ -109,7 +158,7 @@ function search(calls: readonly Call[], model: ReturnType<typeof modelOf>): Call
     if (due === undefined) return undefined;
     if ((due.returnedMs ?? 0) >= (furthest?.returnedMs ?? 0)) furthest = due;
     // The calls after the front are all open, so the front names the whole set.
-    const name = `${state} ${open.length} ${next.join()}`;
+    const name = `${state.value} ${state.rowMs} ${open.length} ${next.join()}`;
     if (seen.has(name)) continue;
     seen.add(name);
     // Equal calls without an outcome can stand in for each other.
@@ -123,9 +172,10 @@ function search(calls: readonly Call[], model: ReturnType<typeof modelOf>): Call
       const call = calls[index] as Call;
       if (call.f === "rollback" && call !== rollback) continue;
       const kind = call.returnedMs === null ? `${call.f} ${call.value} ${call.seen}` : `${index}`;
-      const then = tried.has(kind) ? undefined : model(state, call);
+      if (tried.has(kind)) continue;
       tried.add(kind);
-      if (then !== undefined) stack.push({ state: then, open: open.filter((i) => i !== index) });
+      for (const then of model(state, call))
+        stack.push({ state: then, open: open.filter((i) => i !== index) });
     }
   }
   return furthest;

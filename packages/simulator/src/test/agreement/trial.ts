@@ -88,6 +88,7 @@ export class AgreementTrial implements Trial, Workplace {
           if (hasTags) census[process.isWorker ? "started" : "leaving"](process);
         }
       },
+      returned: () => this.#watched.get(MAP_GROUP)?.census.replicaReturned(),
       diskErased: (memory) => {
         for (const { census } of this.#watched.values()) census.diskErased(memory);
       },
@@ -124,7 +125,7 @@ export class AgreementTrial implements Trial, Workplace {
       for (const [ring, watched] of this.#watched) {
         if (!error.message.includes(`ring ${ring} `)) continue;
         watched.isReported = true;
-        watched.census.lossReported();
+        watched.census.lossReported(error.received === "restarted");
       }
     });
     for (const { census } of this.#watched.values()) census.started(process);
