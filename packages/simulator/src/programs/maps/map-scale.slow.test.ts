@@ -1,14 +1,12 @@
 /** What maps cost in larger clusters, on the wire. */
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { Network } from "../../network/network.ts";
+import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NODES = sized(30, 150);
 const ZONES = 3;
-
-afterEach(() => void vi.restoreAllMocks());
 
 /** Counts all datagrams and segments. Nodes have their numbers in the order of their start, and their zones in turn. */
 class Meter {
@@ -22,16 +20,8 @@ class Meter {
       this.bytes += bytes;
       if (from % ZONES !== to % ZONES) this.crossingBytes += bytes;
     };
-    for (const way of ["datagram", "segment"] as const) {
-      const send = Network.prototype[way];
-      vi.spyOn(Network.prototype, way).mockImplementation(function (
-        this: Network,
-        ...args: [number, number, number, boolean?]
-      ) {
-        count(args[0], args[1], args[2]);
-        return Reflect.apply(send, this, args);
-      });
-    }
+    watchTraffic("datagram", count);
+    watchTraffic("segment", count);
   }
 
   async during(
@@ -135,7 +125,9 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
     for (const node of nodes) await node.map("m").set(node.name, "x".repeat(100));
     await cluster.sleep("40s");
     cluster.repair();
-    const repair = await busiestSecond(hasAll);
+    // Each link across the partition delivers its stale frames at once, and each frame gets a
+    // reset. The links of a node grow with log n.
+    expect(await busiestSecond(hasAll)).toBeLessThan(90 + 12 * Math.log2(NODES));
 
     let isDeployed = false;
     const rate = busiestSecond(() => isDeployed);
@@ -151,7 +143,10 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
       await Promise.all([...batch, cluster.sleep("1s")]);
     }
     isDeployed = true;
-    expect([repair, await rate].filter((packets) => packets > 150)).toEqual([]);
+    // The directory's waves of each new process reach every node. With their echoes and
+    // acknowledgements and with gossip, a replacement costs each node about seven packets.
+    const replacedPerSecond = NODES / 10;
+    expect(await rate).toBeLessThan(55 + 8 * replacedPerSecond);
   }));
 
 test("writes and waves go round a holder that has failed", () =>

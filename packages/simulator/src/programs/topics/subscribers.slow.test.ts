@@ -1,11 +1,9 @@
 /** Where the messages of a topic go, what they cost, and what a subscriber learns of those that it misses. */
-import { afterEach, describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
 import type { Delivery, HearsayNode, TopicOptions } from "../../../../hearsay/src/api/index.ts";
-import { Network } from "../../network/network.ts";
+import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
-
-afterEach(() => void vi.restoreAllMocks());
 
 const named = (count: number) => Array.from({ length: count }, (_, i) => `n${i}`);
 const upTo = (count: number) => Array.from({ length: count }, (_, i) => i);
@@ -24,9 +22,14 @@ const allReady = (nodes: readonly HearsayNode[], topic: string) =>
 
 /** Bytes on all connections from now on, by the indexes of their two machines. */
 function meter() {
-  const spy = vi.spyOn(Network.prototype, "segment");
+  const sent: number[][] = [];
+  watchTraffic("segment", (from, to, bytes) => {
+    const row = (sent[from] ??= []);
+    row[to] = (row[to] ?? 0) + bytes;
+  });
   return (counts: (from: number, to: number) => boolean = () => true) => {
-    return spy.mock.calls.reduce((sum, [from, to, size]) => sum + (counts(from, to) ? size : 0), 0);
+    const chosen = sent.flatMap((row, from) => row.filter((_, to) => counts(from, to)));
+    return chosen.reduce((sum, bytes) => sum + bytes, 0);
   };
 }
 
@@ -207,7 +210,6 @@ test("a relay that pauses for a second at 4,000 messages a second costs nobody a
     expect(worst).toBeGreaterThan(200);
     expect(worst).toBeLessThan(500);
     // The detour has ended.
-    vi.restoreAllMocks();
     const later = meter();
     await publisher!.topic("t").publish("x".repeat(100_000) as never);
     await cluster.sleep(100);
