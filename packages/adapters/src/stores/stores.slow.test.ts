@@ -1,5 +1,6 @@
 /** Stores that are full, have large values, or lose instances. */
 import type { HearsayNode } from "hearsay";
+import type { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { createDriver } from "../entry/unstorage.ts";
@@ -146,18 +147,21 @@ test("a process that writes and closes its node before it has met the others is 
 });
 
 test("tombstones stay within the size of a store, on every replica", async () => {
-  await inVirtualTime(async (cluster) => {
+  const [writes, pauseMs] = [sized(150, 5000), 500];
+  const program = async (cluster: VirtualCluster): Promise<void> => {
     const nodes = await cluster.form(["a", "agent"], { maps: { holdAll: true } });
     const driver = createDriver(nodes[0], { maxBytes: 20_000 });
-    for (let i = 0; i < sized(150, 5000); i++) {
+    for (let i = 0; i < writes; i++) {
       await driver.setItem(`page ${i}`, VALUE);
-      await cluster.sleep(500);
+      await cluster.sleep(pauseMs);
     }
     for (const node of nodes) {
       expect(mapOf(node).size).toBe(12);
       expect(mapOf(node).view().bytes).toBeLessThan(25_000);
     }
-  });
+  };
+  // At night, the pauses alone exceed the default limit of ten minutes.
+  await inVirtualTime(program, undefined, { within: writes * pauseMs + 60_000 });
 });
 
 test("a deleted value does not return from a partition after its tombstone is forgotten", async () => {

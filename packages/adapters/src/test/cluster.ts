@@ -2,7 +2,7 @@
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
-import type { NetworkOptions } from "hearsay/sim";
+import type { NetworkOptions, WaitOptions } from "hearsay/sim";
 import { SEED } from "../../../../scripts/gate.mjs";
 import type { Platform } from "../node/platform.ts";
 import { programNode } from "../node/program-node.ts";
@@ -12,9 +12,10 @@ import type { ProgramNode } from "../node/program-node.ts";
 export function inVirtualTime<T>(
   program: (cluster: VirtualCluster) => Promise<T>,
   network: NetworkOptions = { latencyMs: 1 },
+  wait: WaitOptions = {},
 ): Promise<T> {
   const cluster = new VirtualCluster({ seed: SEED, network });
-  return cluster.run(() => program(cluster));
+  return cluster.run(() => program(cluster), wait);
 }
 
 /** The same with three nodes that know each other. */
