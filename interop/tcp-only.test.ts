@@ -102,7 +102,10 @@ describe("nodes without UDP beside Serf agents", () => {
       // Long enough for every member to be probed by every other, several times.
       await probing(ours, 8000);
       for (const member of [...serfs, ...ours]) await allSee(together, member);
-      if (isNightly) expect(accused).toEqual([]);
+      // Serf gives its TCP ping 800 ms. If this process gets no CPU for that long, Serf suspects
+      // one of our nodes, and the other node adopts the suspicion. Serf's log shows that case.
+      const missed = serfs.flatMap(({ log }) => log.match(/.*(?:fallback ping|Suspect).*/gu) ?? []);
+      if (isNightly) expect(accused, `Serf's failed probes: [${missed.join("\n")}]`).toEqual([]);
       await b.leave();
       // A leave reaches all at once, without a suspicion.
       const after = (state: string): string[] => ["a alive", `b ${state}`, "s1 alive", "s2 alive"];
