@@ -25,8 +25,13 @@ const NIGHTLY = process.env["HEARSAY_NIGHTLY"] || undefined;
 /** How many changed inputs follow the seeds of a target. */
 const MUTATIONS = NIGHTLY === undefined ? 64 : 768;
 
+/** Of the preset `lan`. An input that blocks a node for longer fails a probe. */
+const PROBE_TIMEOUT_MS = 500;
+
 /** A busy machine makes the same input several times as slow, so the gate looks only for inputs that take seconds. */
-const TRIED = NIGHTLY === undefined ? TARGETS.map((one) => ({ ...one, maxMs: 5000 })) : TARGETS;
+const TRIED = TARGETS.map((one) => {
+  return { ...one, maxMs: NIGHTLY === undefined ? 5000 : (one.maxMs ?? PROBE_TIMEOUT_MS) };
+});
 
 /**
  * These targets play a whole story for each input. The gate gives them one seed in so many, and the first of each type of message.

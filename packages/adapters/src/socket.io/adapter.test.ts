@@ -8,7 +8,7 @@ import { Server } from "socket.io";
 import type { Socket as ServerSocket } from "socket.io";
 import { io as connect } from "socket.io-client";
 import type { Socket } from "socket.io-client";
-import { promptly } from "../../../../scripts/gate.mjs";
+import { PATIENCE_MS, promptly } from "../../../../scripts/gate.mjs";
 import { createAdapter } from "../entry/socket.io.ts";
 import { startOnLoopback } from "../test/cluster.ts";
 
@@ -144,7 +144,7 @@ test("fetchSockets, acknowledgements and serverSideEmit ask all servers", async 
   for (const [i, { client }] of places.entries()) {
     client.once("ask", (answer: (value: number) => void) => answer(i));
   }
-  const answers = (await three.io.timeout(promptly(2000)).emitWithAck("ask")) as number[];
+  const answers = (await three.io.timeout(PATIENCE_MS).emitWithAck("ask")) as number[];
   expect(answers.toSorted()).toEqual([0, 1, 2]);
   for (const { io, node } of places) {
     io.once("who", (answer: (name: string) => void) => answer(node.name));

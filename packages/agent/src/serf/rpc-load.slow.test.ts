@@ -18,6 +18,10 @@ import { MAX_STEPS_PER_TURN } from "../turns.ts";
 
 const MEMBERS = 1000;
 const HOUR_MS = 3_600_000;
+/** Of the preset `lan`. An iteration that computes for longer fails a probe. */
+const PROBE_TIMEOUT_MS = 500;
+/** The clients' share of an iteration, as in `turns.ts`. */
+const MAX_SLICE_MS = 2;
 
 /** Nearly the largest expression that is accepted for a text of 128 letters. It never matches. */
 const COSTLY = "(?:a*a*){50}[bc]";
@@ -36,6 +40,8 @@ const sockets: Socket[] = [];
 let server: RpcServer;
 /** Records of members, comparisons with expressions, and lists of members so far. */
 let work = 0;
+/** The least time that each unit of `work` takes. */
+let workMs = 0;
 
 beforeAll(async () => {
   await once(peers.bind(0, "127.0.0.1"), "listening");
@@ -59,6 +65,7 @@ beforeAll(async () => {
 });
 
 afterEach(async () => {
+  workMs = 0;
   for (const socket of sockets.splice(0)) socket.destroy();
   await vi.waitUntil(() => listeners.size === 0);
 });
@@ -85,6 +92,7 @@ function countCalls<T extends object>(target: T, method: keyof T): void {
   const original = target[method] as (...given: unknown[]) => unknown;
   target[method] = function counted(this: unknown, ...given: unknown[]) {
     work++;
+    for (const end = performance.now() + workMs; performance.now() < end;);
     return original.apply(this, given);
   } as T[keyof T];
 }
@@ -109,15 +117,20 @@ async function inShortTurns(busy: () => Promise<unknown>): Promise<number> {
   const state = { isOver: false, mostWork: 0, longestMs: 0 };
   const [workBefore, done] = [work, busy().finally(() => (state.isOver = true))];
   for (let seen = workBefore; !state.isOver; seen = work) {
-    const start = performance.now();
+    const [start, used] = [performance.now(), process.cpuUsage()];
     await nextTurn();
     state.mostWork = Math.max(state.mostWork, work - seen);
-    state.longestMs = Math.max(state.longestMs, performance.now() - start);
+    // A busy machine adds to the elapsed time, and other threads add to the CPU time.
+    const { user, system } = process.cpuUsage(used);
+    const ms = Math.min(performance.now() - start, (user + system) / 1000);
+    state.longestMs = Math.max(state.longestMs, ms);
   }
   await done;
   expect(logger.error).not.toHaveBeenCalled();
-  expect(state.mostWork).toBeLessThanOrEqual(MAX_STEPS_PER_TURN);
-  expect(state.longestMs).toBeLessThan(promptly(20));
+  // At most two slices lie between two checks. A slower processor only fits less work into them.
+  const fitting = 2 * Math.ceil(MAX_SLICE_MS / workMs);
+  expect(state.mostWork).toBeLessThanOrEqual(Math.min(MAX_STEPS_PER_TURN, fitting));
+  expect(state.longestMs).toBeLessThan(promptly(PROBE_TIMEOUT_MS));
   return work - workBefore;
 }
 
@@ -183,6 +196,13 @@ test("thousands of commands in one chunk are spread over turns, and all are answ
   const request = [{ Command: "get-coordinate", Seq: 1 }, null];
   const [answers, done] = await ask(Array.from({ length: count }, () => request).flat());
   expect([answers.length, done]).toEqual([2 * count, count]);
+});
+
+test("slow commands end a slice long before its limit of steps", async () => {
+  workMs = 1;
+  const request = [{ Command: "get-coordinate", Seq: 1 }, null];
+  const [, done] = await ask(Array.from({ length: 100 }, () => request).flat());
+  expect(done).toBe(100);
 });
 
 const NAMES = Array.from({ length: 4096 }, (_, i) => `${i}`);
