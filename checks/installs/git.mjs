@@ -1,5 +1,5 @@
 /**
- * Promise: `npm install` of a git address, without a name, installs the library with all its subpaths and types, in under a minute.
+ * Promise: `npm install` of a git address, without a name, installs the library with all its subpaths and types.
  * `ways.mjs` tests the commands that also install the adapters and the agent.
  * @module
  */
