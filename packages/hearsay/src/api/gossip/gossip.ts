@@ -174,7 +174,12 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   /** Calls `listener` for every event of a type, until you call the returned function. */
   on<Type extends GossipEvent<Tenants>["type"]>(
     type: Type,
-    listener: (event: GossipEvent<Tenants> & { readonly type: Type }) => void,
+    // A protocol that declares no events must not widen the types of the node's own events.
+    listener: (
+      event: (Type extends GossipEvent["type"] ? GossipEvent : GossipEvent<Tenants>) & {
+        readonly type: Type;
+      },
+    ) => void,
   ): Unsubscribe {
     return this.#emitter.on<string>(type, listener as (event: NodeEvent) => void);
   }

@@ -1,5 +1,5 @@
 /** How nodes run an application's protocol, and report its mistakes. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, expectTypeOf, test } from "vitest";
 import type { TenantContext } from "../../../../hearsay/src/api/index.ts";
 import { channelMessage, list, record, text } from "../../../../hearsay/src/core/codec/index.ts";
 import {
@@ -104,4 +104,13 @@ describe.each(["createNode", "plumtree"] as const)("%s", (kind) => {
 test("a message that is dropped on a link is reported, too", async () => {
   const result = await play("plumtree", { type: "sendLinked", word: "too long" });
   expect(result).toMatchObject({ got: [], troubles: [DROPPED] });
+});
+
+test("the node's events keep their types if a protocol declares no events", async () => {
+  const gossip = new VirtualCluster({ seed: 1 }).createGossip({
+    name: "a",
+    tenants: (context): [Tenant<Note, Order>] => [notes(context, [])],
+  });
+  gossip.on("trouble", ({ error }) => void expectTypeOf(error).toEqualTypeOf<HearsayError>());
+  await gossip.stop();
 });
