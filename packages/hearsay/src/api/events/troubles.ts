@@ -61,6 +61,13 @@ export class Troubles {
     this.#emitter.emit({ type: "trouble", error });
   }
 
+  /** Reports an error of the driver. An exception in the application's protocol counts like that of a handler. */
+  reportFromDriver(error: Error): void {
+    const isHandler = error instanceof HearsayError && error.code === "ERR_HANDLER";
+    if (isHandler && !this.#hasListener) this.#giveToHost(error);
+    else this.report(error);
+  }
+
   /** For a program that neither listens nor has a logger. `key` identifies the trouble. */
   warnIfUnheard(describe: () => HearsayError, key: string): void {
     if (this.#hasListener || !this.#throttle.passes(`warning ${key}`, this.#ports.clock.now()))

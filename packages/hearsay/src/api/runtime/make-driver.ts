@@ -39,7 +39,7 @@ export function makeDriver(
       if (event.type === "ownMessageDropped") reportDropped(troubles, event as OwnMessageDropped);
       else onEvent(event);
     },
-    onTrouble: (error) => detached(clock, () => troubles.report(error)),
+    onTrouble: (error) => detached(clock, () => troubles.reportFromDriver(error)),
     onRefused: (reason, from) => reportRefusal(troubles, reason, from),
   });
 }

@@ -101,6 +101,17 @@ describe.each(["createNode", "plumtree"] as const)("%s", (kind) => {
   });
 });
 
+test("an exception that nobody listens for fails the simulation", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const run = cluster.run(async () => {
+    const gossip = cluster.createGossip({ name: "a", tenants: (context) => [notes(context, [])] });
+    await gossip.start();
+    gossip.command("notes", { type: "throw", error: new Error("invalid") });
+    await cluster.sleep("1s");
+  });
+  await expect(run).rejects.toThrow("invalid");
+});
+
 test("a message that is dropped on a link is reported, too", async () => {
   const result = await play("plumtree", { type: "sendLinked", word: "too long" });
   expect(result).toMatchObject({ got: [], troubles: [DROPPED] });
