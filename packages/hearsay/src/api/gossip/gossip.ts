@@ -171,10 +171,10 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     return this.#stopped.signal.aborted ? [] : (this.#running?.peers() ?? []);
   }
 
+  // A protocol that declares no events must not widen the types of the node's own events.
   /** Calls `listener` for every event of a type, until you call the returned function. */
   on<Type extends GossipEvent<Tenants>["type"]>(
     type: Type,
-    // A protocol that declares no events must not widen the types of the node's own events.
     listener: (
       event: (Type extends GossipEvent["type"] ? GossipEvent : GossipEvent<Tenants>) & {
         readonly type: Type;
