@@ -35,7 +35,9 @@ function views(cluster: VirtualCluster): string[] {
 }
 
 const cases = Object.entries(FAULTS).flatMap(([name, fault]) => {
-  return Array.from({ length: sized(1, 2) }, (_, at) => [name, at + 1, fault] as const);
+  // With some seeds, a slow node misses so many acks that it seems isolated.
+  const length = fault.cause === "slow" ? sized(2, 20) : sized(1, 2);
+  return Array.from({ length }, (_, at) => [name, at + 1, fault] as const);
 });
 
 test.each(cases)("%s, seed %i: every agent is right, soon and later", async (_, seed, fault) => {

@@ -23,6 +23,12 @@ export class LoopSampler {
   private samples = 0;
   private lateSamples = 0;
   private isMeasuring = false;
+  private wasBlocked = false;
+
+  /** Whether the loop was blocked in the previous window, or is in the current one so far. */
+  get isBlocked(): boolean {
+    return this.wasBlocked || this.#hasManyLateSamples();
+  }
 
   start(now: Instant): void {
     if (this.deadline === NEVER) this.deadline = later(now, IDLE_SAMPLE_MS);
@@ -50,9 +56,13 @@ export class LoopSampler {
     this.samples += due;
     this.deadline = later(this.deadline, due * WINDOW_SAMPLE_MS);
     if (this.samples < WINDOW_SAMPLES) return false;
-    const isBlocked = this.lateSamples >= BLOCKED_SHARE * this.samples;
+    this.wasBlocked = this.#hasManyLateSamples();
     this.isMeasuring = this.lateSamples > 1;
     this.samples = this.lateSamples = 0;
-    return isBlocked;
+    return this.wasBlocked;
+  }
+
+  #hasManyLateSamples(): boolean {
+    return this.lateSamples > 1 && this.lateSamples >= BLOCKED_SHARE * this.samples;
   }
 }

@@ -126,11 +126,12 @@ export class Symptoms {
   /** This node has refuted that it is suspect or dead. */
   handleRefutation(now: Instant): void {
     this.handleHeard(now);
-    const { evidence } = this;
-    if (evidence === undefined || now - this.incidentAt < INCIDENT_GAP_MS) return;
-    this.damping.penalize(INCIDENT_PENALTIES[evidence], evidence, now);
+    if (this.evidence === undefined || now - this.incidentAt < INCIDENT_GAP_MS) return;
+    // A blocked node reads its acks too late, which looks like isolation.
+    const reason = this.loop.isBlocked ? "eventLoop" : this.evidence;
+    this.damping.penalize(INCIDENT_PENALTIES[reason], reason, now);
     this.incidentAt = now;
-    if (evidence === "network") this.isolatedAt = now;
+    if (reason === "network") this.isolatedAt = now;
     this.evidence = undefined;
     this.#endSilence();
   }
