@@ -13,7 +13,7 @@ const TESTED = AILMENTS.slice(0, sized(2, AILMENTS.length));
 
 test.for(TESTED)("%s: a member's keys move away, stay away, and return", async (ailment) => {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.5, 2] } });
-  await cluster.run(async () => {
+  const program = async (): Promise<void> => {
     const nodes = await cluster.form(["a", "b", "c", "d", "sick"], {}, (node) => {
       node.on("trouble", () => {});
       for (const policy of POLICIES) {
@@ -43,7 +43,9 @@ test.for(TESTED)("%s: a member's keys move away, stay away, and return", async (
     await cluster.sleep("3m");
     expect(await servers()).toEqual(new Set(["sick"]));
     expect(Math.max(moves.all, moves.majority)).toBeLessThanOrEqual(4);
-  });
+  };
+  // At night, the program itself sleeps for 13 minutes.
+  await cluster.run(program, { within: "15m" });
 });
 
 test("a degraded member keeps its vote, jobs, locks and sole rings, and gets no new job or tick", async () => {
