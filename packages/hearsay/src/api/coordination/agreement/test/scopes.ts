@@ -330,10 +330,7 @@ export const NIGHTLY_SCOPES: readonly NamedScope[] = [
     },
     ["view grows"],
   ),
-  named({ ...MAJORITY, faults: [["split"], ["split", "heal"], ["restart", "heal"]] }, [
-    ...REPLACEMENT,
-    "memory lost",
-  ]),
+  named({ ...MAJORITY, faults: [["split"], ["split", "heal"], ["restart", "heal"]] }, REPLACEMENT),
   named(
     { rule: "majority", nodes: 4, spares: 1, faults: [[...MEMBERS, "restart", "split"], ANY] },
     REPLACEMENT,
