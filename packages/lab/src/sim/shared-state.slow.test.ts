@@ -12,3 +12,9 @@ test("hearsay's own maps keep their word, under each load", async () => {
     expect(report.error, `seed ${seed}: ${plan}`).toBeUndefined();
   }
 });
+
+test("a node that leaves before its map is ready is no finding", async () => {
+  const plan = "cluster n1..n5 seed=770020\nleave n3\nrun 15s\ncalm";
+  const report = await runTrial(sharedState(770_020, ["maps"]), plan);
+  expect(report.error).toBeUndefined();
+});

@@ -151,7 +151,12 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
       const map = mapOf(node);
       if (isOver) return;
       const draw = (below: number): number => Math.floor(platform.random() * below);
-      await map.ready();
+      try {
+        await map.ready();
+      } catch (error) {
+        // The node has left. If it still runs, the check of unfinished writes fails.
+        return expectRefusal(error);
+      }
       const run = `${node.name}.${draw(1e9)}`;
       for (let i = 0; i < load.writes; i++) {
         // Of an earlier process of this node, if this one has its last write.
