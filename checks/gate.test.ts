@@ -21,6 +21,13 @@ test("the gate has a few fixed seeds and patience; the nightly run has its own s
   expect(evaluate(all, { HEARSAY_NIGHTLY: "yes" }).stderr).toContain("must be a seed");
 });
 
+test("the seed of a complete nightly run selects one group of the expensive tests", () => {
+  const turns = "[0, 1, 2, 8].filter(gate.hasTurn)";
+  expect(evaluate(turns).value).toEqual([]);
+  expect(evaluate(turns, { HEARSAY_NIGHTLY: "71" }).value).toEqual([0, 1, 2, 8]);
+  expect(evaluate(turns, { HEARSAY_NIGHTLY: "71", HEARSAY_TURNS: "one" }).value).toEqual([1, 8]);
+});
+
 test("a missing program skips its tests, and fails them in CI", () => {
   const both = '[gate.lacksProgram("node"), gate.lacksProgram("no-such-program")]';
   expect(evaluate(both)).toEqual({

@@ -33,6 +33,19 @@ export function sized(gate, nightly) {
   return isNightly ? nightly : gate;
 }
 
+/** The number of groups into which the most expensive nightly tests are divided. */
+const TURNS = 7;
+
+/**
+ * Whether to run a case or a size that takes minutes. A complete nightly run has time for only one
+ * group of them, which its seed selects. A step or a file that runs alone has all groups.
+ * @param {number} turn The group. Any index will do, because it wraps around.
+ * @returns {boolean}
+ */
+export function hasTurn(turn) {
+  return isNightly && (process.env["HEARSAY_TURNS"] !== "one" || turn % TURNS === SEED % TURNS);
+}
+
 /**
  * Seeds for a claim that must hold with every seed. `HEARSAY_SEEDS` overrides their number.
  * @param {number} gate How many the gate runs.

@@ -4,12 +4,12 @@
  *
  * Runs each `programs/*.mjs` in each set of versions; a program passes if it ends by itself with 0. Needs a build.
  * Run it: `node checks/frameworks/check.mjs [--latest] [SET…] [PROGRAM…]`. Without arguments, it runs the gate's pairs.
- * `--latest` ignores the lock files, and installs the latest releases. The nightly run has all pairs, with and without `--latest`.
+ * `--latest` ignores the lock files, and installs the latest releases. At night, all sets take turns, with and without `--latest`.
  * @module
  */
 import { readdirSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
-import { isNightly } from "../../scripts/gate.mjs";
+import { hasTurn } from "../../scripts/gate.mjs";
 import { describe, each, run } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
@@ -85,13 +85,14 @@ async function reportNewMajors(folder) {
   reportFigure("major versions of frameworks that no set has", majors.join(" ") || "none");
 }
 
-const isFull = isNightly || asked.length > 0;
+const isAsked = asked.length > 0;
 const isLatestOnly = asked.includes("--latest");
 const assertions = new Assertions();
-for (const set of isFull ? chosen(SETS) : [GATE_SET]) {
+for (const [i, set] of chosen(SETS).entries()) {
   const programs = chosen(PROGRAMS);
-  if (!isLatestOnly) await runPrograms(set, programs);
-  if (!isLatestOnly && !isNightly) continue;
+  const runsLocked = isAsked ? !isLatestOnly : set === GATE_SET || hasTurn(SETS.length + i);
+  if (runsLocked) await runPrograms(set, programs);
+  if (!isLatestOnly && !hasTurn(i)) continue;
   const latest = await installLatest(set);
   try {
     printVersions(set, latest);

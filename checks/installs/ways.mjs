@@ -9,7 +9,7 @@
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { isNightly } from "../../scripts/gate.mjs";
+import { hasTurn, isNightly } from "../../scripts/gate.mjs";
 import { manifestOf } from "../packages.mjs";
 import { each } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
@@ -20,7 +20,7 @@ import { Service } from "./service.mjs";
 
 const PNPM = isNightly ? "pnpm@latest" : "pnpm@12.31.0";
 /** The gate covers each package manager and each source once. */
-const WAYS = ["npm-git", "pnpm-packs", ...(isNightly ? ["npm-packs", "pnpm-git"] : [])];
+const WAYS = ["npm-git", "pnpm-packs", ...(hasTurn(6) ? ["npm-packs", "pnpm-git"] : [])];
 /** One package of each workspace that the build does not need. */
 const TEST_TOOLS = /\b(?:vitest|playwright-core|express|moleculer|socket\.io-client|fast-check)\b/u;
 
@@ -111,7 +111,7 @@ async function checkWay(way, commands) {
     ...(isGit && { npm_config_cache: join(home, "cache") }),
   };
   const script =
-    way === "npm-git" && !isNightly && asked.length === 0 ? buildingOnce(commands) : commands;
+    way === "npm-git" && !hasTurn(5) && asked.length === 0 ? buildingOnce(commands) : commands;
   if (!(await project.runs(`${way}: the commands succeed`, ["sh", "-ec", script]))) return;
   if (isGit) checkNoTestTools(way, (await project.run(["npm", "cache", "ls"])).stdout);
 
@@ -133,7 +133,7 @@ try {
     "the README has the commands of docs/install.md",
   );
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
-  // No other way runs beside the clone, because the nightly run limits its time.
+  // No other way runs beside the clone, because its time is reported.
   const isReady =
     (!needsPacks || (await checkFreshClone())) &&
     (await new Project(join(work, "tools"), assertions).install([PNPM]));

@@ -1,7 +1,7 @@
 /** The papers' cases, computed again: clusters in virtual time, so they need CPU time and no clock. */
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../index.ts";
 import { PAPERS, runPaper } from "./papers.ts";
 import { QUICK_RUN, recordFile, recordText } from "./test/paper-record.ts";
@@ -21,7 +21,7 @@ test("SWIM's load does not depend on the size, and suspicion keeps a group toget
 /** The other papers take minutes together. */
 const SHORT = new Set(["laws", "aggregation"]);
 
-test.for(Object.entries(PAPERS).filter(([name]) => sized(SHORT.has(name), true)))(
+test.for(Object.entries(PAPERS).filter(([name], i) => SHORT.has(name) || hasTurn(i)))(
   "the quick cases of %s pass, with the values of docs/results/papers.md",
   async ([name, paper]) => {
     const outcomes = await runPaper(paper, paper.cases, QUICK_RUN);

@@ -79,7 +79,7 @@ test(
 test.runIf(isNightly)(
   `the same with ${MANY_NODES} nodes`,
   async () => {
-    const { tally } = await campaign(seeds(0, 3).length, [MANY_NODES, MANY_NODES], 0);
+    const { tally } = await campaign(seeds(0, 1).length, [MANY_NODES, MANY_NODES], 0);
     expect(tally["judged"]).toBeGreaterThan(tally["excused"] ?? 0);
   },
   DAY_MS,

@@ -1,11 +1,11 @@
 /** The default protocols of `createGossip` in a large crowd that starts at once from one seed. */
 import { expect, test } from "vitest";
-import { sized } from "../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../scripts/gate.mjs";
 import type { PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 import { partialViewTenants } from "../test/partial-views.ts";
 import { Crowd } from "./crowd.ts";
 
-const SIZE = sized(150, 10_000);
+const SIZE = hasTurn(0) ? 10_000 : 150;
 const PUBLISHERS = 20;
 
 test(`every message of 20 publishers reaches ${SIZE} nodes, also after a third have crashed`, () => {

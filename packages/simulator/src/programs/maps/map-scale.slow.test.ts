@@ -1,11 +1,11 @@
 /** What maps cost in larger clusters, on the wire. */
 import { describe, expect, test } from "vitest";
-import { sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn, sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-const NODES = sized(30, 150);
+const NODES = hasTurn(6) ? 150 : 30;
 const ZONES = 3;
 
 /** Counts all datagrams and segments. Nodes have their numbers in the order of their start, and their zones in turn. */
@@ -64,7 +64,7 @@ async function open(nodes: readonly HearsayNode[], name = "m"): Promise<void> {
 }
 
 test("three holders among many work as three among three", () =>
-  story(sized(30, 300), false, async ({ cluster, nodes }) => {
+  story(hasTurn(4) ? 300 : 30, false, async ({ cluster, nodes }) => {
     const holders = nodes.slice(5, 8);
     await open(holders);
     for (const [i, writer] of holders.entries()) {

@@ -1,6 +1,6 @@
 /** With one half-broken member, the calls of the healthy members still succeed, and stay fast. */
 import { describe, expect, test } from "vitest";
-import { isNightly, sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn, isNightly, sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { afflict, AILMENTS } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
@@ -80,11 +80,15 @@ function followKey(cluster: VirtualCluster, policy: (typeof POLICIES)[number]): 
   return owners;
 }
 
-describe.each(sized([5], [5, 100]))("among %i members", (size) => {
-  test.each(AILMENTS.slice(0, sized(1, AILMENTS.length)))(
-    "%s",
-    { timeout: sized(120_000, 1_200_000) },
-    async (ailment) => {
+const CASES = [
+  [5, AILMENTS.slice(0, sized(1, AILMENTS.length))],
+  [100, AILMENTS.filter((_, i) => hasTurn(i))],
+] as const;
+
+describe.each(CASES.filter(([, { length }]) => length > 0))(
+  "among %i members",
+  (size, ailments) => {
+    test.each(ailments)("%s", async (ailment) => {
       const cluster = new VirtualCluster({
         seed: 1,
         network: { latencyMs: [0.5, 2] },
@@ -114,6 +118,6 @@ describe.each(sized([5], [5, 100]))("among %i members", (size) => {
         expect(owners.length - 1, owners.join()).toBeLessThanOrEqual(4);
         expect(owners.at(-1)).toBe("sick");
       }
-    },
-  );
-});
+    });
+  },
+);

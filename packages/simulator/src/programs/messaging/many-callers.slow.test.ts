@@ -1,10 +1,10 @@
 /** More callers than a node has places for joins, with default options. */
 import { expect, test } from "vitest";
-import { sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../../scripts/gate.mjs";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-test("all nodes of a large cluster add to one key at once", { timeout: 1_800_000 }, async () => {
-  const names = Array.from({ length: sized(135, 500) }, (_, i) => `n${i}`);
+test("all nodes of a large cluster add to one key at once", async () => {
+  const names = Array.from({ length: hasTurn(5) ? 500 : 135 }, (_, i) => `n${i}`);
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.5, 1.5] } });
   await cluster.run(async () => {
     for (const name of names) {

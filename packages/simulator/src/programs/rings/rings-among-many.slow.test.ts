@@ -1,12 +1,12 @@
 /** A ring of a few members in a large cluster: all members learn of it, and no node sends to all of them. */
 import { afterEach, expect, test, vi } from "vitest";
-import { sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../../scripts/gate.mjs";
 import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
 import { Notices } from "../../../../hearsay/src/protocols/locks/agreement/consensus/notices.ts";
 import type { HearsayNode, SingleRun } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-const OTHERS = Array.from({ length: sized(60, 200) }, (_, i) => `n${i}`);
+const OTHERS = Array.from({ length: hasTurn(1) ? 200 : 60 }, (_, i) => `n${i}`);
 const WORKERS = ["a", "b", "c"];
 
 afterEach(() => void vi.restoreAllMocks());

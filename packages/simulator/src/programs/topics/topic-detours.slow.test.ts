@@ -1,6 +1,6 @@
 /** A topic's tree with relays that have crashed, are paused, are degraded or have slow links. */
 import { expect, test } from "vitest";
-import { seeds, sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn, seeds } from "../../../../../scripts/gate.mjs";
 import { ringPlaceOf } from "../../../../hearsay/src/core/multicast/index.ts";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { afflict } from "../../test/half-broken.ts";
@@ -34,7 +34,7 @@ test.each(seeds(1, 4))(
   (seed) => {
     const cluster = new VirtualCluster({ seed });
     return cluster.run(async () => {
-      const size = sized(32, 200);
+      const size = hasTurn(2) ? 200 : 32;
       const { nodes, publish } = await subscribed(cluster, size, `n${seed}-`);
       for (const node of nodes.slice(0.75 * size)) await cluster.kill(node);
       expect(await publish(nodes.slice(0, 12), 1, 3000)).toBe(12 * 0.75 * size);

@@ -1,6 +1,6 @@
 /** "Every message once, or you are told" holds among very many topics. */
 import { expect, test } from "vitest";
-import { sized } from "../../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -90,7 +90,7 @@ test("a topic that is opened again after its stream was forgotten gets only new 
 });
 
 test("each of many open topics gets the messages of several publishers once", async () => {
-  const [count, publishers] = [sized(6000, 131_072), sized(3, 4)];
+  const [count, publishers] = hasTurn(3) ? [131_072, 4] : [6000, 3];
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const names = Array.from({ length: publishers }, (_, i) => `p${i}`);

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { sized } from "../../../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../../../scripts/gate.mjs";
 import * as machine from "./test/machine.ts";
 import { GATE_SCOPES, NIGHTLY_SCOPES } from "./test/scopes.ts";
 import { search } from "./test/search.ts";
 
-const scopes = sized(GATE_SCOPES, [...GATE_SCOPES, ...NIGHTLY_SCOPES]);
+const scopes = [...GATE_SCOPES, ...NIGHTLY_SCOPES.filter((_, i) => hasTurn(i))];
 
 test.for(scopes.map((scope) => [scope.name, scope] as const))(
   "all properties hold in all states of %s",
