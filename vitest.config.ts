@@ -27,6 +27,7 @@ const native = process.argv.includes("--coverage")
         "--enable-source-maps",
         `--import=${new URL("./scripts/register-sources.mjs", import.meta.url).href}`,
       ],
+      setupFiles: ["./scripts/record-calls.mjs"],
       server: {
         deps: { external: [/\/packages\/(?:hearsay|simulator)\/src\/.+(?<!\.test)\.ts$/] },
       },
@@ -88,7 +89,11 @@ const METERED = ["maps/map-scale", "topics/subscribers"].map((name) => {
 });
 
 /** CI runs them at a low priority, so they must not wait for anything in real time. */
-const computing = { testTimeout: 900_000, hookTimeout: 900_000, sequence: { groupOrder: 1 } };
+const computing = {
+  testTimeout: sized(900_000, 1_800_000),
+  hookTimeout: 900_000,
+  sequence: { groupOrder: 1 },
+};
 
 /**
  * They wait most of the time, each for a cluster with ports or a network of its own. With more
@@ -141,7 +146,7 @@ const slow: TestProjectInlineConfiguration[] = [
   {
     extends: true,
     resolve: { alias: sources },
-    test: { ...waiting, name: "processes", include: PROCESSES, exclude },
+    test: { ...waiting, ...native, name: "processes", include: PROCESSES, exclude },
   },
 ];
 

@@ -81,19 +81,22 @@ const sources = [
   check("tarballs", "checks/tarballs.mjs"),
 ];
 
+const nightlyTests = tests("nightly tests", "nightly");
+
 /**
- * Only in the nightly run: matters of probability, and steps that fetch tools from registries.
+ * Only in the nightly run, because they fetch tools from registries.
  * @type {readonly Step[]}
  */
-const nightly = [
-  tests("nightly tests", "nightly"),
+const otherTools = [
   check("installs", "checks/installs/check.mjs"),
   check("agent installs", "checks/installs/agent.mjs"),
   check("release", "checks/installs/release.mjs"),
   check("windows", "checks/windows.mjs"),
   check("site", "checks/site.mjs"),
-  check("coverage", "checks/coverage.mjs"),
 ];
+
+/** It reads what the tests have recorded, so it runs last. */
+const uncalled = check("uncalled functions", "checks/uncalled.mjs");
 
 /** Runs its arguments, and writes the processor's time of all that they started to descriptor 3. */
 const TIMED = '"$@" 3>&-; status=$?; times >&3; exit $status';
@@ -173,6 +176,15 @@ function yielding(step) {
 }
 
 /**
+ * Gives all later steps a temporary folder.
+ * @param {string} variable The environment variable that names it.
+ */
+function shareFolder(variable) {
+  const folder = (process.env[variable] = mkdtempSync(join(tmpdir(), "hearsay-ci-")));
+  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
+}
+
+/**
  * Real clusters and browsers have timeouts, so they must never wait for the processor. Only a few run at a time, and the steps that
  * only compute use the time that they leave.
  *
@@ -183,8 +195,7 @@ function yielding(step) {
 async function runGate() {
   const results = await alone([first]);
   // For `pack` of packages.mjs. The build does not change from here on.
-  const packs = (process.env["GATE_PACKS"] = mkdtempSync(join(tmpdir(), "hearsay-packs-")));
-  process.once("exit", () => rmSync(packs, { recursive: true, force: true }));
+  shareFolder("GATE_PACKS");
   const waiting = async () => {
     const installed = await Promise.all(installs.map((step) => beside([step])));
     // With this variable, Node needs three times as long to start. No later step asks a registry.
@@ -200,14 +211,36 @@ async function runGate() {
 const GATE = [first, ...installs, busy, realTime, ...clusters, slow, ...sources];
 
 /**
- * One step at a time, because tests have bounds on time.
- * @param {readonly Step[]} steps
+ * At night, the tests in real time have bounds on time, so nothing runs beside them.
+ *
+ *     first ── tests in real time ── nightly tests ─┬─ installs, busy tests, clusters, other tools ─┬─ uncalled
+ *                                                   └─ at a low priority: sources, slow tests ──────┘
  */
-async function runNightly(steps) {
+async function runNightly() {
+  // For `hasTurn` of gate.mjs.
+  process.env["HEARSAY_TURNS"] ||= "one";
+  shareFolder("HEARSAY_CALLS");
+  const built = await alone([first]);
+  shareFolder("GATE_PACKS");
+  const timed = await alone([realTime, nightlyTests]);
+  const lanes = await Promise.all([
+    beside([...installs, busy, ...clusters, ...otherTools]),
+    beside([...sources, slow].map(yielding)),
+  ]);
+  return [...built, ...timed, ...lanes.flat(), ...(await alone([uncalled]))];
+}
+
+const NIGHTLY = [...GATE, nightlyTests, ...otherTools, uncalled];
+
+/**
+ * Draws the seed of a nightly run, unless one is given, and prints it before and after the run.
+ * @param {() => Promise<Result[]>} run
+ */
+async function withSeed(run) {
   const seed = (process.env["HEARSAY_NIGHTLY"] ||= String(randomInt(1, 1e9)));
   const again = `The seed of this run: HEARSAY_NIGHTLY=${seed}\n`;
   print(again);
-  const results = await alone(steps);
+  const results = await run();
   print(`\n${again}`);
   return results;
 }
@@ -217,16 +250,17 @@ async function main() {
     options: { nightly: { type: "boolean" }, list: { type: "boolean" } },
     allowPositionals: true,
   });
-  const all = values.nightly ? [...GATE, ...nightly] : GATE;
+  const all = values.nightly ? NIGHTLY : GATE;
   const names = all.map(({ name }) => name);
   if (values.list) return print(`${names.join("\n")}\n`);
   const unknown = asked.find((name) => !names.includes(name));
   if (unknown !== undefined) {
     throw new Error(`there is no step "${unknown}"; --list prints the names of the steps`);
   }
-  const steps = all.filter(({ name }) => asked.length === 0 || asked.includes(name));
-  const run = values.nightly ? runNightly : asked.length === 0 ? runGate : alone;
-  const results = await run(steps);
+  const steps = all.filter(({ name }) => asked.includes(name));
+  const runAll = values.nightly ? runNightly : runGate;
+  const run = asked.length === 0 ? runAll : () => alone(steps);
+  const results = await (values.nightly ? withSeed(run) : run());
   print(`\n${conclusion(results).join("\n")}\n`);
   process.exitCode = sum(results.map(tally)).failed === 0 ? 0 : 1;
 }

@@ -1,0 +1,12 @@
+/**
+ * A setup file: if `HEARSAY_CALLS` names a folder, the calls of each test file are saved there.
+ * @module
+ */
+import { afterAll } from "vitest";
+
+const folder = process.env["HEARSAY_CALLS"];
+if (folder) {
+  // This file runs again for each test file, but the recorder starts once in each process.
+  const { saveCalls } = await import("./call-recorder.mjs");
+  afterAll(() => saveCalls(folder));
+}
