@@ -20,7 +20,7 @@ import { checkPaths } from "./paths.mjs";
 import { checkTypeScript } from "./typescript.mjs";
 import { checkVitest } from "./vitest.mjs";
 
-/** The first has a bound on time, and runs alone. The others run two at a time, the longest first. */
+/** The first runs alone, because its time is reported. The others run two at a time, the longest first. */
 const parts = {
   git: checkGit,
   servers: checkDevServers,

@@ -3,7 +3,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { isNightly } from "../../../../../scripts/gate.mjs";
+import { hasTurn } from "../../../../../scripts/gate.mjs";
 import { MAX_KEPT_SUMS } from "../../../../hearsay/src/protocols/maps/replication/counter/folding-counter.ts";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
@@ -19,7 +19,7 @@ function snapshotBytes(cluster: VirtualCluster, name: string): number {
 }
 
 // It takes a minute and a half, and fewer processes would not be folded.
-test.runIf(isNightly)(
+test.runIf(hasTurn(2))(
   "1,800 killed processes leave little behind, and those that were away count once",
   async () => {
     const cluster = new VirtualCluster({ seed: 1 });
