@@ -48,7 +48,8 @@ export function uncalledIn(url, text, records) {
     records.map(([, offset, name]) => [`${offset} ${name}`, { offset, name }]),
   );
   for (const [, offset, name, isCalled] of records) {
-    if (isCalled) uncalled.delete(`${offset} ${name}`);
+    // V8 also lists the field initializers of a class, as `<instance_members_initializer>`.
+    if (isCalled || name.startsWith("<")) uncalled.delete(`${offset} ${name}`);
   }
   return Array.from(uncalled.values(), ({ offset, name }) => ({
     line: sourceLine(compile(url, text), offset),
