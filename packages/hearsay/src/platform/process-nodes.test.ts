@@ -1,11 +1,15 @@
 /** The nodes of a process that choose their own options, on loopback. */
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import os, { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import * as entry from "../entry/index.ts";
-import type { HearsayNode } from "../api/index.ts";
+import { DEFAULT_PORT } from "../api/index.ts";
+import type { HearsayNode, Ports } from "../api/index.ts";
+import { addressPort } from "../core/kernel/index.ts";
+import { nodePorts } from "./ports.ts";
+import { newNode } from "./process-nodes.ts";
 import { followFakeTime } from "./test/fake-time.ts";
 
 let top: string;
@@ -163,4 +167,28 @@ test("a trouble of a node with discovery is a warning of the process if nothing 
       expect.stringContaining("discovery by a list has failed: it is gone"),
       { type: "HearsayWarning", code: "ERR_DISCOVERY" },
     ]);
+});
+
+test("a node that has not asked for a port takes a free one if the usual one is in use", async () => {
+  const first = kept(entry.createNode({ ...LOOPBACK, name: "first" }));
+  await first.start();
+  // The machine has only loopback, and the first node's port stands for the default port.
+  vi.spyOn(os, "networkInterfaces").mockReturnValue({});
+  const ports = nodePorts();
+  const tried: number[] = [];
+  const transport: Ports["transport"] = (_host, port, tcpOnly) => {
+    tried.push(port);
+    const actual = port === DEFAULT_PORT ? addressPort(first.address) : port;
+    return ports.transport("127.0.0.1", actual, tcpOnly);
+  };
+  const { preset, membership } = LOOPBACK;
+  const options = { name: "second", discovery: [first.address], preset, membership };
+  const second = kept(newNode({ ...options, secret: false }, { ...ports, transport }));
+  await second.start();
+  expect(tried).toEqual([DEFAULT_PORT, 0]);
+  const heard: string[] = [];
+  first.on("message", ({ from }) => heard.push(from));
+  await second.join(first.address);
+  await second.send("first", Uint8Array.of(1));
+  await expect.poll(() => heard).toEqual(["second"]);
 });

@@ -91,8 +91,15 @@ function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
   return node;
 }
 
-/** @param replaced a node that is about to close, and whose successor becomes the default node in its place */
-function newNode(given: Partial<NodeOptions>, ports: Ports, replaced?: HearsayNode): HearsayNode {
+/**
+ * @param replaced a node that is about to close, and whose successor becomes the default node in its place
+ * @internal
+ */
+export function newNode(
+  given: Partial<NodeOptions>,
+  ports: Ports,
+  replaced?: HearsayNode,
+): HearsayNode {
   const named = given as NodeOptions;
   const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
   if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
