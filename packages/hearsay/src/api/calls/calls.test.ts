@@ -219,3 +219,25 @@ test("calls are pending until they settle; subscriptions and background work nev
     expect(counts).toEqual([1, 0]);
   });
 });
+
+test.each(["throw", "dispose"])("%s cancels the handler of a response stream", (way) =>
+  withNode(async (node, cluster) => {
+    let hasEnded = false;
+    node.handle("count", async function* () {
+      try {
+        for (let i = 0; ; i++) yield await cluster.sleep(100).then(() => i);
+      } finally {
+        hasEnded = true;
+      }
+    });
+    const parts = node.streamFrom("a", "count");
+    expect(await parts.next()).toEqual({ done: false, value: 0 });
+    const error = new Error("the consumer failed");
+    const outcome = await (way === "throw"
+      ? parts.throw?.(error).catch((thrown: unknown) => thrown)
+      : Reflect.get(parts, Symbol.asyncDispose)());
+    expect(outcome).toBe(way === "throw" ? error : undefined);
+    await cluster.until(() => hasEnded, { within: "1s" });
+    expect(await parts.next()).toMatchObject({ done: true });
+  }),
+);

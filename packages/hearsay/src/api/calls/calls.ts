@@ -69,7 +69,7 @@ export class Calls {
   }
 
   /** Makes each step of a response stream a call. */
-  stream<T>(parts: AsyncIterableIterator<T>, options: AbortOptions): AsyncIterableIterator<T> {
+  stream<T>(parts: AsyncIterator<T>, options: AbortOptions): AsyncIterableIterator<T> {
     const end = (value?: unknown): Promise<IteratorResult<T>> =>
       this.run(async () => (await parts.return?.(value)) ?? { done: true, value });
     const stream = {

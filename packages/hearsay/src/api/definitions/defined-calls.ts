@@ -77,10 +77,10 @@ export class DefinedCalls {
     given: string | RequestDefinition<Value, Part>,
     value: unknown,
     options: AbortOptions,
-    send: Send<AsyncIterableIterator<unknown>>,
-  ): AsyncIterableIterator<Part> {
-    if (!isDefinition(given, "request")) return send(given, value) as AsyncIterableIterator<Part>;
-    let parts: AsyncIterableIterator<unknown> | undefined;
+    send: Send<AsyncIterator<unknown>>,
+  ): AsyncIterator<Part> {
+    if (!isDefinition(given, "request")) return send(given, value) as AsyncIterator<Part>;
+    let parts: AsyncIterator<unknown> | undefined;
     let isCancelled = false;
     const sent = this.#send(given, value, (name, valid) => {
       if (!isCancelled) parts = send(name, valid);
@@ -106,9 +106,6 @@ export class DefinedCalls {
         }
       },
       return: cancel,
-      [Symbol.asyncIterator]() {
-        return this;
-      },
     };
   }
 

@@ -1,6 +1,12 @@
 /** Nodes on hosts that get their address late, or lose it. */
 import { expect, test } from "vitest";
+import type { Address } from "../../core/kernel/index.ts";
+import { MemoryNetwork } from "../host/memory-network.ts";
+import { DEAF_LISTENER } from "../host/transport.ts";
+import { noop } from "../noop.ts";
 import { fakeHosts, pass } from "../test/fake-hosts.ts";
+import { SteppedClock } from "../test/stepped-clock.ts";
+import { AddressGuard } from "./address-guard.ts";
 
 test.each([
   { seeds: ["10.0.0.1"] },
@@ -65,4 +71,43 @@ test("a node is unhealthy while its address is gone, but not after a brief gap",
   expect(await codeAfter("10.0.0.9", 10_000)).toBe("ERR_ADDRESS_UNAVAILABLE");
   expect(await codeAfter("10.0.0.1", 5000)).toBeUndefined();
   expect(troubles).toEqual([expect.stringContaining("no longer has the address 10.0.0.1")]);
+});
+
+test("a program without a listener gets one warning while start() waits for an address", async () => {
+  const hosts: string[] = [];
+  const warnings: string[] = [];
+  await fakeHosts().launch(hosts, { seeds: ["10.0.0.9"] }, ({ message }) => warnings.push(message));
+  await pass(10_000);
+  expect(warnings).toEqual([expect.stringContaining("has only a loopback address")]);
+  hosts.push("10.0.0.1");
+  await pass(600);
+});
+
+test("a program without a listener gets one warning when its address is gone", async () => {
+  const hosts = ["10.0.0.1"];
+  const warnings: string[] = [];
+  await fakeHosts().launch(hosts, {}, ({ message }) => warnings.push(message));
+  hosts.pop();
+  await pass(20_000);
+  expect(warnings).toEqual([expect.stringContaining("no longer has the address 10.0.0.1")]);
+});
+
+test("a guarded transport still reports its errors", async () => {
+  const clock = new SteppedClock();
+  const guard = new AddressGuard(
+    { clock, ownHosts: () => ["10.0.0.1"] },
+    { reportThrottled: noop, warnIfUnheard: noop },
+  );
+  const network = new MemoryNetwork({ defer: (task) => queueMicrotask(task) });
+  const transport = guard.protect(network.transport("10.0.0.1:7946"));
+  const errors: Error[] = [];
+  await transport.bind({
+    datagram: noop,
+    accept: () => DEAF_LISTENER,
+    trouble: (error) => errors.push(error),
+  });
+  transport.send("10.0.0.2:7946" as Address, new Uint8Array(70_000));
+  await clock.advance();
+  await transport.close();
+  expect(errors).toMatchObject([{ message: expect.stringContaining("70000") }]);
 });

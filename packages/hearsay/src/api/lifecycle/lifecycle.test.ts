@@ -5,6 +5,7 @@ import { HearsayError } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import type { Ports } from "../host/clock.ts";
 import type { ManagedNode } from "../host/managed-node.ts";
+import { HearsayNode } from "../node.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { resolveNodeOptions } from "./engine.ts";
 import { Lifecycle } from "./lifecycle.ts";
@@ -349,4 +350,17 @@ describe("an unreferenced node", () => {
     await cluster.sleep(8000);
     expect([...platform.open]).toEqual([]);
   });
+});
+
+test("node.unref() releases the process, and returns the node", async () => {
+  const platform = new Platform();
+  const cluster = new VirtualCluster({
+    makeNode: (options, ports) =>
+      new HearsayNode(resolveNodeOptions(options), { ...ports, ...platform.ports }),
+  });
+  const node = await cluster.launch({ name: "a" });
+  expect(platform.isHeld).toBeUndefined();
+  expect(node.unref()).toBe(node);
+  expect(platform.isHeld).toBe(false);
+  await cluster.run(() => node.stop());
 });

@@ -147,6 +147,16 @@ test("close waits for the drain, and then fails only its own map's writes", asyn
   expect([sent("close").length, onClosed.mock.calls.length]).toEqual([1, 1]);
 });
 
+test("a close that is cut short during the drain resolves, and fails the writes", async () => {
+  const { clock, backend, write, close, onClosed } = setUp();
+  const [written, closed] = [write(), close()];
+  await clock.advance();
+  backend.finishClosing();
+  await clock.advance();
+  expect(written()).toMatchObject({ code: "ERR_STATE", mayHaveRun: true });
+  expect([closed(), onClosed.mock.calls.length]).toEqual([undefined, 1]);
+});
+
 test.for([false, true])(
   "opening a map cancels its close, even if another close follows: %s",
   async (closesAgain) => {

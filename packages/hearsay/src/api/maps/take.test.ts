@@ -193,3 +193,16 @@ test.each(SAFE)("with %s, no token is taken twice when any node crashes", async 
     }, seed);
   }
 });
+
+test("a node without requests refuses take and update, and keeps the value", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const node = await cluster.launch({ name: "a", requests: false });
+  await cluster.run(async () => {
+    const map = node.map<string>("tokens");
+    await map.set("k", "v");
+    const refusal = { code: "ERR_STATE", message: expect.stringContaining("`requests: false`") };
+    await expect(map.take("k")).rejects.toMatchObject(refusal);
+    await expect(map.update("k", () => "w")).rejects.toMatchObject(refusal);
+    expect(map.get("k")).toBe("v");
+  });
+});

@@ -2,7 +2,7 @@
 import { onTestFinished, vi } from "vitest";
 import { parseIp, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
-import type { Clock, Resolver } from "../host/clock.ts";
+import type { Clock, Ports, Resolver } from "../host/clock.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
 import { resolveNodeOptions } from "../lifecycle/engine.ts";
 import { HearsayNode } from "../node.ts";
@@ -24,10 +24,14 @@ export async function pass(ms: number): Promise<void> {
   await vi.advanceTimersByTimeAsync(ms);
 }
 
-/** The nth node is reached at 10.0.0.n. `hosts` are the addresses that its system lists, and may change. */
+/**
+ * The nth node is reached at 10.0.0.n. `hosts` are the addresses that its system lists, and may change.
+ * With `warn`, which gets the process warnings, the node has no listener of `trouble`.
+ */
 type Launch = (
   hosts: string[],
   options?: Partial<NodeOptions>,
+  warn?: Ports["warn"],
 ) => Promise<{ node: HearsayNode; troubles: string[] }>;
 
 export function fakeHosts(
@@ -40,7 +44,7 @@ export function fakeHosts(
     await Promise.all([...nodes.map((node) => node.stop()), pass(1000)]);
     vi.useRealTimers();
   });
-  const launch: Launch = async (hosts, options) => {
+  const launch: Launch = async (hosts, options, warn) => {
     const n = nodes.length + 1;
     const node = new HearsayNode(resolveNodeOptions({ name: `n${n}`, ...options }), {
       clock,
@@ -52,9 +56,10 @@ export function fakeHosts(
       advertisable: () => `${hosts[0] ?? "127.0.0.1"}:7946` as Address,
       ownHosts: () => ["127.0.0.1", ...hosts],
       transport: () => network.transport(`10.0.0.${n}:7946`),
+      ...(warn && { warn }),
     });
     nodes.push(node);
-    const troubles = troublesOf(node);
+    const troubles = warn ? [] : troublesOf(node);
     void node.start();
     await pass(10);
     return { node, troubles };
