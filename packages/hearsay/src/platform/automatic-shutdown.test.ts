@@ -41,6 +41,10 @@ class MockProcess extends EventEmitter {
   /** Delivers a signal, and runs the ticks that follow. */
   receive(signal: string): void {
     this.emit(signal, signal);
+    this.runTicks();
+  }
+
+  runTicks(): void {
     for (const tick of this.#ticks.splice(0)) tick();
   }
 
@@ -178,8 +182,23 @@ test(
   }),
 );
 
-/** Sends a signal that the program handles to a shared node with these traits. */
-function signalShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): void {
+test.each([
+  ["terminates the process", ["closes a", "closes b", "closes by default"]],
+  ["the program handles", ["closes a", "closes b"]],
+])("a node that starts after a signal that %s reacts as earlier nodes do", (kind, expected) => {
+  mocked((mock) => {
+    mock.node("a");
+    if (kind === "the program handles") mock.on("SIGTERM", () => {});
+    mock.receive("SIGTERM");
+    mock.node("b");
+    mock.node("by default", true);
+    expect(mock.acts).toEqual(["closes a"]);
+    mock.runTicks();
+    expect(mock.acts).toEqual(expected);
+  })();
+});
+
+function addShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): void {
   const node: ManagedNode = {
     closeTimeoutMs: 8000,
     hasDatabase: false,
@@ -193,6 +212,11 @@ function signalShared(mock: MockProcess, traits: Partial<ManagedNode> = {}): voi
     ...traits,
   };
   closeOnSignals(() => {}, false, node, true);
+}
+
+/** Sends a signal that the program handles to a shared node with these traits. */
+function signalShared(mock: MockProcess, traits: Partial<ManagedNode>): void {
+  addShared(mock, traits);
   mock.on("SIGTERM", () => {}).receive("SIGTERM");
 }
 
@@ -247,5 +271,38 @@ test(
     unfinished = undefined;
     expect(() => vi.advanceTimersByTime(10)).toThrow(EXITED);
     expect(mock.acts).toEqual(["closes at 0 within 8000", "exits 0"]);
+  }),
+);
+
+test("at an unhandled signal, a node drains while requests finish, and closes in the remaining time", async () => {
+  vi.spyOn(HttpServers.prototype, "isBusy", "get").mockReturnValue(true);
+  const stopped = Promise.resolve();
+  const stop = vi.spyOn(HttpServers.prototype, "stop").mockReturnValue(stopped);
+  const [drain, close] = [vi.fn<() => void>(), vi.fn<ManagedNode["close"]>()];
+  mocked((mock) => {
+    addShared(mock, { drain, close });
+    mock.receive("SIGTERM");
+  })();
+  expect(stop.mock.calls).toEqual([[3000, true]]);
+  expect(drain).toHaveBeenCalledOnce();
+  expect(close).not.toHaveBeenCalled();
+  const now = vi.spyOn(performance, "now").mockReturnValue(1200);
+  await stopped;
+  now.mockRestore();
+  expect(close.mock.calls).toEqual([[6800, undefined]]);
+});
+
+test(
+  "at an unhandled signal, the program's hooks run before the HTTP servers are stopped",
+  mocked((mock) => {
+    vi.spyOn(HttpServers.prototype, "isBusy", "get").mockReturnValue(true);
+    const stop = vi.spyOn(HttpServers.prototype, "stop").mockResolvedValue();
+    const close = vi.fn<ManagedNode["close"]>();
+    addShared(mock, { hasProgramHooks: () => true, close });
+    mock.receive("SIGTERM");
+    expect(stop).not.toHaveBeenCalled();
+    const [timeoutMs, beforeAdapters] = close.mock.lastCall ?? [];
+    void beforeAdapters?.();
+    expect([timeoutMs, stop.mock.calls]).toEqual([8000, [[3000, false]]]);
   }),
 );

@@ -45,18 +45,18 @@ const FRAMEWORK_EXITS = Symbol.for("hearsay.framework-exits");
 /** `@hearsay/adapters` keeps a set under this name: the frameworks whose signal handlers finish running requests, and then exit. */
 const DRAINING_FRAMEWORKS = Symbol.for("hearsay.draining-frameworks");
 
-/** What a node does at a signal that the program handles. */
-type Reaction = "stay" | "close" | "drain";
+/** A node without the members that only the review of a draining node uses. */
+type ClosableNode = Omit<ManagedNode, "hasDatabase" | "runProgramHooks" | "endPeriod" | "unref">;
 
-interface Registration {
-  readonly reaction: Reaction;
-  readonly node: ManagedNode;
-}
+/** `reaction` is what the node does at a signal that the program handles. */
+type Registration =
+  | { readonly reaction: "stay" | "close"; readonly node: ClosableNode }
+  | { readonly reaction: "drain"; readonly node: ManagedNode };
 
-interface ListeningNode extends Registration {
+type ListeningNode = Registration & {
   phase: "open" | "draining" | "closing";
   timer?: NodeJS.Timeout;
-}
+};
 
 /** A signal that would have terminated the process, and that is raised again when all nodes have closed. */
 interface Termination {
@@ -140,12 +140,12 @@ class AutomaticShutdown {
   #react(listening: ListeningNode): void {
     const { reaction, phase, node } = listening;
     if (phase !== "open" || reaction === "stay") return;
-    if (reaction === "close") return closeOnce(listening);
+    if (reaction !== "drain") return closeOnce(listening);
     // A program that only uses adapters does not know its node, and exits without closing it.
     this.#replaceExit();
     this.#servers.expectClose();
     listening.phase = "draining";
-    const review = this.#reviewOf(listening);
+    const review = this.#reviewOf(listening, node);
     listening.timer = setInterval(review, REVIEW_MS).unref();
     review();
     if (listening.phase === "draining") node.drain();
@@ -155,8 +155,8 @@ class AutomaticShutdown {
    * A draining node closes at `beforeExit`. That event never comes if the program releases its own resources only when the node
    * closes, so the returned function looks for such programs.
    */
-  #reviewOf(listening: ListeningNode): () => void {
-    const [{ node }, servers, signalledAt] = [listening, this.#servers, performance.now()];
+  #reviewOf(listening: ListeningNode, node: ManagedNode): () => void {
+    const [servers, signalledAt] = [this.#servers, performance.now()];
     const periodMs = PERIOD_SHARE * node.closeTimeoutMs;
     let [periodAt, requests, idlePeriods, hasHooks] = [signalledAt, servers.requests, 0, false];
     node.endPeriod();
@@ -348,16 +348,12 @@ function closeOnce(
 }
 
 /** A node of an earlier version can only be closed. */
-function opaque(close: () => void): ManagedNode {
+function opaque(close: () => void): ClosableNode {
   return {
     closeTimeoutMs: DEFAULT_CLOSE_TIMEOUT_MS,
-    hasDatabase: false,
     hasProgramHooks: () => true,
-    runProgramHooks: noop,
     drain: noop,
     unfinished: () => "its shutdown",
-    endPeriod: () => ({ hasNewWait: false, hasLastingWait: false }),
-    unref: noop,
     close: () => close(),
   };
 }

@@ -10,10 +10,11 @@ import {
   renameSync,
   utimesSync,
 } from "node:fs";
+import disk from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { DirectoryLock } from "./directory-lock.ts";
 import { PipeLock } from "./pipe-lock.ts";
 
@@ -75,6 +76,7 @@ test.skipIf(isWindows).each([
   ["is running", "taken"],
   ["has exited", "held"],
   ["ran before the last boot", "held"],
+  ["removes the socket meanwhile", "held"],
 ])("on macOS, if a socket refuses and its process %s, the lock is %s", async (state, outcome) => {
   const [first, second] = [
     new DirectoryLock(directory, false),
@@ -90,6 +92,14 @@ test.skipIf(isWindows).each([
   const socket = join(directory, name.replace(`p${process.pid}`, `p${pid}`));
   renameSync(join(directory, "kept"), socket);
   if (state === "ran before the last boot") utimesSync(socket, 1, 1);
+  if (state === "removes the socket meanwhile") {
+    const { stat } = disk;
+    const spy = vi.spyOn(disk, "stat").mockImplementation((path) => {
+      if (path === socket) rmSync(socket);
+      return stat(path);
+    });
+    onTestFinished(() => spy.mockRestore());
+  }
   expect(await second.acquire()).toBe(outcome);
 });
 

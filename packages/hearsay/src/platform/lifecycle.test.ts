@@ -4,7 +4,7 @@
  */
 import { once } from "node:events";
 import { setImmediate } from "node:timers/promises";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { createNode } from "../entry/index.ts";
 import type { HearsayNode, NodeOptions } from "../entry/index.ts";
@@ -115,3 +115,23 @@ test("events.once of Node.js waits for an event of a node, and can give up", asy
   const never = once(node, "conflict", { signal });
   await expect(never).rejects.toMatchObject({ name: "AbortError" });
 });
+
+test("after unref(), a node keeps the process alive only while it closes at `beforeExit`", async () => {
+  const node = make();
+  onTestFinished(() => node.stop());
+  await node.start();
+  const [sockets, timers] = [listening().length, referencedTimers()];
+  const listeners = process.listeners("beforeExit");
+  node.unref();
+  expect(listening()).toHaveLength(sockets - 2);
+  const otherTimers = referencedTimers();
+  expect(otherTimers).toBeLessThan(timers);
+  process.listeners("beforeExit").at(-1)?.(0);
+  expect(referencedTimers()).toBe(otherTimers + 1);
+  await expect.poll(() => process.listeners("beforeExit")).toEqual(listeners);
+  await expect(node.ping("n")).rejects.toThrow("stopped by the automatic shutdown");
+});
+
+function referencedTimers(): number {
+  return process.getActiveResourcesInfo().filter((kind) => kind === "Timeout").length;
+}

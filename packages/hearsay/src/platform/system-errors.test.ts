@@ -56,6 +56,15 @@ describe("sockets", () => {
     await expect.poll(() => troubles[0]).toMatchObject(socketTrouble("4194304 bytes was refused"));
   });
 
+  test("a send buffer that is refused is reported with a remedy", async () => {
+    vi.spyOn(UdpSocket.prototype, "getSendBufferSize").mockReturnValue(9216);
+    vi.spyOn(UdpSocket.prototype, "setSendBufferSize").mockImplementation(() => {
+      throw systemError("ENOBUFS");
+    });
+    const { troubles } = await bound(new UdpDatagrams({ bind, receiveBufferBytes: 1 << 16 }));
+    await expect.poll(() => troubles).toMatchObject([socketTrouble("lower packetBytes")]);
+  });
+
   test("an error of the TCP listener is counted and reported", async () => {
     const made = vi.spyOn(net, "createServer");
     const tcp = new TcpStreams({ bind });

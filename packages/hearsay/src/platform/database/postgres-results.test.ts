@@ -121,3 +121,71 @@ test("the SQL for migrations encloses the body of each function in dollar quotes
     "adopt_row",
   ]);
 });
+
+test("the SQL for a role grants the functions that nodes call, by their signatures", () => {
+  const sql = postgresSchema({ schema: "app", role: "web" });
+  const defined = sql.match(/(?<=CREATE OR REPLACE FUNCTION )"app"\.(?!adopt_row)[^)]+\)/gu);
+  expect(defined).toHaveLength(8);
+  expect(sql).toContain(`GRANT EXECUTE ON FUNCTION\n  ${defined?.join(",\n  ")}\n  TO "web";`);
+});
+
+const WRITTEN = { map: "m", key: "k", writer: "w", value: Uint8Array.of(1) };
+
+test.each([
+  ["succeeds", "15\t1500", true, { ...WRITTEN, stamp: 15, expiresAt: 1500 }],
+  ["finds another row", "m\tk\t14\tx\t\t=AQ==", false, { ...WRITTEN, stamp: 14, writer: "x" }],
+  ["finds no row", "", false, undefined],
+])("the outcome of a single write that %s", async (_, record, isWritten, row) => {
+  const { rows } = postgres(async () => [{ result: `1000\u001E${record}` }]).connect("shop");
+  const answer = await rows.write([{ ...WRITTEN, ttlMs: 500, ifStamp: 13 }]);
+  expect(answer).toEqual({ nowMs: 1000, items: [{ isWritten, row }] });
+});
+
+test("changed keys come with their stamps and sizes, and with the next cursor", async () => {
+  const result = ["1000\tfalse\ttrue\tnext\tcursor", "m%00e4p\tk%0009ey\t11\t40", "m\tk\t12\t9"];
+  const sent: string[][] = [];
+  const { rows } = postgres(async (_, values) => {
+    sent.push(values);
+    return [{ result: result.join("\u001E") }];
+  }).connect("shop");
+  expect(await rows.changedKeys?.("cursor", 2)).toEqual({
+    nowMs: 1000,
+    isRestored: false,
+    hasMore: true,
+    cursor: "next\tcursor",
+    items: [
+      { map: "mäp", key: "k\tey", stamp: 11, bytes: 40 },
+      { map: "m", key: "k", stamp: 12, bytes: 9 },
+    ],
+  });
+  expect(sent[0]).toEqual(["shop", "cursor", "2"]);
+});
+
+test("leases in another schema are a mistake, unless the option arbiter is set", async () => {
+  const findWith = (options: object): Promise<unknown> | undefined =>
+    postgres(async (_, [schema]) => (schema === "app" ? [{ other: "blog" }] : []), options)
+      .connect("shop")
+      .findMistake?.({});
+  expect(await findWith({ schema: "app" })).toMatchObject({
+    code: "ERR_OPTION",
+    expected: "app",
+    received: "blog",
+  });
+  expect(await findWith({ schema: "blog" })).toBeUndefined();
+  expect(await findWith({ schema: "app", arbiter: { table: "leases" } })).toBeUndefined();
+});
+
+test("the report of views that outsiders can write names each role and view once", async () => {
+  const grants = [
+    { grantee: "guest", view: "hearsay_nodes", schema: "hearsay" },
+    { grantee: "anon", view: "hearsay_nodes", schema: "hearsay" },
+    { grantee: "anon", view: "hearsay_arbiter", schema: "hearsay" },
+  ];
+  const database = postgres(async (text) => (text.startsWith("SELECT DISTINCT") ? grants : []));
+  expect(await database.connect("shop").findMistake?.({})).toMatchObject({
+    code: "ERR_DATABASE",
+    message: expect.stringContaining(
+      "REVOKE ALL ON hearsay_arbiter, hearsay_nodes FROM anon, guest.",
+    ),
+  });
+});

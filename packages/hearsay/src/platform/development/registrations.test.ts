@@ -173,6 +173,19 @@ test("a channel stays open, and its new listener learns of the members that are 
     expect(await logged()).toEqual([]);
   }));
 
+test("a new listener that throws when it learns of a member causes a warning", () =>
+  develop(async ({ peer, load, warnings }) => {
+    peer.channel("orders");
+    await load(channel("v1"));
+    await load(`node.channel("orders", { up(member) { throw new Error("no " + member); } });`);
+    expect(warnings).toEqual([
+      [
+        "the listener of channel orders threw: no peer",
+        { type: "HearsayWarning", code: "ERR_HANDLER" },
+      ],
+    ]);
+  }));
+
 test("a deleted channel calls its listener no more, and closes later", () =>
   develop(async ({ cluster, peer, load, logged }) => {
     const orders = peer.channel("orders");
