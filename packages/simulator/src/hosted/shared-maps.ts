@@ -37,6 +37,7 @@ import type { PartChecker } from "../checkers/checker.ts";
 import { Convergence } from "../checkers/convergence.ts";
 import { Counts } from "../checkers/counts.ts";
 import { KeptValues } from "../checkers/kept-values.ts";
+import { cancellable } from "../time/timeline.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 import type { World } from "../world/world.ts";
 
@@ -162,12 +163,11 @@ export class SharedMaps {
     if (world === undefined) throw new Error("BUG: no world yet");
     const send: MapNode["send"] = (command) => world.command(node, "antiEntropy", command);
     const after: MapNode["after"] = (ms, callback) => {
-      let isDue = true;
-      world.after(ms, () => {
-        if (isDue && this.#runs.get(node) === run && world.isAlive(node)) callback();
+      const timer = cancellable(() => {
+        if (this.#runs.get(node) === run && world.isAlive(node)) callback();
       });
-      /* v8 ignore next -- maps of scenarios neither search nor end, so they cancel no timer */
-      return () => void (isDue = false);
+      world.after(ms, timer.due);
+      return timer.cancel;
     };
     return {
       now: () => world.clockOf(node),

@@ -12,6 +12,17 @@ export interface Due {
   due(): void;
 }
 
+/** An event that does nothing after `cancel`, because a timeline cannot remove events. */
+export function cancellable(callback: () => void): { due: () => void; cancel: () => void } {
+  let isCancelled = false;
+  return {
+    due: () => {
+      if (!isCancelled) callback();
+    },
+    cancel: () => void (isCancelled = true),
+  };
+}
+
 export class Timeline {
   #now = 0 as Instant;
   readonly #queue = new EventQueue<Due>();

@@ -15,6 +15,7 @@ import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import { noop } from "../../../hearsay/src/api/index.ts";
 import type { Clock } from "../../../hearsay/src/api/index.ts";
+import { cancellable } from "../time/timeline.ts";
 import type { Due, Timeline } from "../time/timeline.ts";
 import type { HostClock } from "./host-clock.ts";
 import type { NodeCounters } from "./node-counts.ts";
@@ -222,13 +223,9 @@ export class EventLoop implements Clock {
    * settles them, and may need a timer for that.
    */
   #wakeAfterEnd(at: Instant, callback: () => void): () => void {
-    let isDue = true;
-    this.#around.timeline.after(Math.max(0, at - this.now()), {
-      due: () => {
-        if (isDue) this.#call(callback);
-      },
-    });
-    return () => void (isDue = false);
+    const timer = cancellable(() => this.#call(callback));
+    this.#around.timeline.after(Math.max(0, at - this.now()), timer);
+    return timer.cancel;
   }
 
   #shown(at: Instant): Instant {

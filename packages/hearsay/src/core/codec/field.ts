@@ -35,6 +35,9 @@ export interface Field<T> {
   isEmpty(value: T): boolean;
 }
 
+/** The common part of fields that are always written, although a reader accepts their absence. @internal */
+export const NEVER_EMPTY = { mandatory: false, isEmpty: (): boolean => false };
+
 /** An integer in `[min, max]`. `beyond` is the drop reason for values outside that range. */
 export function int<T extends number = number>(
   min: number = Number.MIN_SAFE_INTEGER,

@@ -189,14 +189,6 @@ export class LinkWatchdog implements StreamOwner {
     this.#streams.finish(stream);
   }
 
-  chunk(): void {
-    // A node sends nothing before it has read a hello.
-  }
-
-  writable(): void {
-    // Everything is written when the connection opens.
-  }
-
   ended(): void {
     // This side has finished already, so `closed` follows.
   }

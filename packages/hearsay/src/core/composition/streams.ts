@@ -39,10 +39,11 @@ export const LINK_OPENER: number = STREAM_OPENER.link;
 /** The owner of a stream, which gets its events. */
 export interface StreamOwner {
   opened(stream: StreamId): void;
-  chunk(stream: StreamId, bytes: Uint8Array): void;
+  /** Without this method, received bytes are discarded. */
+  chunk?(stream: StreamId, bytes: Uint8Array): void;
   /** In place of `chunk`, for owners that read parts. */
   part?(stream: StreamId, part: StreamPart): void;
-  writable(stream: StreamId): void;
+  writable?(stream: StreamId): void;
   ended(stream: StreamId): void;
   /** Both sides have finished; the stream is gone. */
   closed(stream: StreamId): void;
@@ -208,7 +209,7 @@ export class Streams {
         if (input.part !== undefined && this.#routePart(stream, input.part)) return;
         return this.#onChunk(stream, input.bytes);
       case "writable":
-        return stream.owner?.writable(stream.id);
+        return stream.owner?.writable?.(stream.id);
       case "opened":
         stream.openedAt = this.#call.now;
         this.#measureDial(stream);
@@ -294,7 +295,7 @@ export class Streams {
 
   #onChunk(stream: Stream, bytes: Uint8Array): void {
     if (bytes.length === 0) {
-      if (stream.owner === this.acceptors.links) stream.owner.chunk(stream.id, bytes);
+      if (stream.owner === this.acceptors.links) stream.owner.chunk?.(stream.id, bytes);
       return;
     }
     try {
@@ -371,7 +372,7 @@ export class Streams {
   /** Routes decompressed bytes. */
   #onPlain(stream: Stream, bytes: Uint8Array): void {
     if (bytes.length === 0 || stream.isGone) return;
-    if (stream.owner !== undefined) return stream.owner.chunk(stream.id, bytes);
+    if (stream.owner !== undefined) return stream.owner.chunk?.(stream.id, bytes);
     const first = stream.head[0] ?? (bytes[0] as number);
     if (first === LINK_OPENER && stream.inflater === undefined) {
       this.#admit(stream, this.acceptors.links);

@@ -50,6 +50,9 @@ export interface Branch extends Place {
 
 const NO_BRANCHES: readonly Branch[] = [];
 
+/** Without relays, the places of the members on the ring do not matter. */
+const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
+
 export class MulticastTree {
   readonly #zone: string;
   readonly #isDegraded: (peer: PeerId) => boolean;
@@ -58,7 +61,7 @@ export class MulticastTree {
   #fromOrigin: readonly Branch[] | undefined;
 
   /** @param members the group, without this node */
-  constructor(members: Iterable<PeerId>, places: MemberPlaces) {
+  constructor(members: Iterable<PeerId>, places: MemberPlaces = NO_PLACES) {
     const ring = Array.from(members, (peer) => {
       return { peer, zone: places.zoneOf(peer), distance: places.distanceTo(peer) };
     });

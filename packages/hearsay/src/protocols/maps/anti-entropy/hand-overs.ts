@@ -83,8 +83,6 @@ interface Question {
 
 /** The longest wait for a wave. Five waves reach 256 replicas within the 250 ms of `stop`. */
 const WAVE_MS = 50;
-/** Without relays, the places of the replicas on the ring do not matter. */
-const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 /**
  * Replicas that a closing replica asks whether they already have its contents: the partner of its
  * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
@@ -122,7 +120,7 @@ export class HandOvers {
     this.waves = new Waves(
       parts.peers,
       {
-        treeOf: ({ replicas }) => new MulticastTree(replicas, NO_PLACES),
+        treeOf: ({ replicas }) => new MulticastTree(replicas),
         send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
         echo: (_origin, ticket, _findings, { now }) => this.#onWaveEnded(ticket, now),
       },

@@ -9,8 +9,6 @@ import type { InputContext } from "./input-context.ts";
 import { ANTI_ENTROPY_CHANNEL } from "./wire.ts";
 
 const NONE: readonly PeerId[] = [];
-/* v8 ignore next -- without a directory, a tree has no member whose place it could ask for */
-const NO_PLACES = { zone: "", zoneOf: (): string => "", distanceTo: (): number => 0 };
 
 type ByZone = readonly [near: readonly PeerId[], far: readonly PeerId[]];
 
@@ -56,7 +54,7 @@ export class ListedReplicas {
     const replicas = this.of(store);
     let tree = this.#trees.get(replicas);
     if (tree === undefined) {
-      tree = new MulticastTree(replicas, this.#directory ?? NO_PLACES);
+      tree = new MulticastTree(replicas, this.#directory);
       this.#trees.set(replicas, tree);
     }
     return tree;

@@ -11,7 +11,16 @@
  *
  * @module
  */
-import { bool, bytes, int, list, Reader, record, uint32 } from "../../../core/codec/index.ts";
+import {
+  bool,
+  bytes,
+  int,
+  list,
+  NEVER_EMPTY,
+  Reader,
+  record,
+  uint32,
+} from "../../../core/codec/index.ts";
 import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError } from "../../../core/kernel/index.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
@@ -69,8 +78,8 @@ const RAW = bytes(MAX_BYTES);
 
 /** Sums side by side: the largest part of most messages. */
 const SUMS: Field<readonly RangeSum[]> = {
+  ...NEVER_EMPTY,
   zero: [],
-  mandatory: false,
   read: (reader) => {
     const raw = RAW.read(reader) ?? new Uint8Array(0);
     if (raw.length % SUM_BYTES !== 0) throw new DecodeError("malformed", "incomplete checksum");
@@ -94,8 +103,6 @@ const SUMS: Field<readonly RangeSum[]> = {
     RAW.write(writer, raw);
   },
   sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
-  /* v8 ignore next -- `Field` demands it, but a record asks only its added fields */
-  isEmpty: (sums) => sums.length === 0,
 };
 export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
   return record<RangeMessage<E>>({

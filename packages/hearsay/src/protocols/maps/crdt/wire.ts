@@ -18,6 +18,7 @@ import {
   int,
   list,
   MAX_STRUCT_ENTRIES,
+  NEVER_EMPTY,
   optional,
   readArrayHeader,
   skipValue,
@@ -179,8 +180,6 @@ function placeOrName({ replica }: Row<unknown>, places: Map<string, number>): st
   if (place === undefined && places.size <= LAST_FIXINT) places.set(replica, places.size);
   return place ?? replica;
 }
-
-const NEVER_EMPTY = { mandatory: false, isEmpty: (): boolean => false };
 
 function placesIn(context: DotRuns): ReadonlyMap<string, number> | undefined {
   return context.length === 1
