@@ -117,6 +117,15 @@ const broken: readonly [
     },
   ],
   [
+    "of 1400 bytes arrives",
+    /timed out after[^]*trouble \(send EMSGSIZE\)/,
+    class extends Sound {
+      override send(): void {
+        queueMicrotask(() => this.listener?.trouble(new Error("send EMSGSIZE")));
+      }
+    },
+  ],
+  [
     "many sizes arrive neither cut nor joined",
     /which were not sent/,
     class extends Sound {

@@ -133,3 +133,13 @@ test("a node that starts during a long outage finds the nodes whose entries have
     ).toEqual(["a", "b"]);
   });
 });
+
+test(
+  "the row count covers all clusters, and includes deletions",
+  scene(async ({ database, rows }) => {
+    await rows.write([...put("kept"), ...put("deleted")]);
+    await rows.write([{ ...put("deleted")[0]!, writer: "later", value: undefined }]);
+    await database.connect("other").rows.write(put("kept"));
+    expect(database.rowCount).toBe(3);
+  }),
+);

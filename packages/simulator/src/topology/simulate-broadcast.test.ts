@@ -1,4 +1,7 @@
 import { expect, test } from "vitest";
+import { channelMessage } from "../../../hearsay/src/core/codec/index.ts";
+import { channel, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
+import type { SessionEffects } from "../../../hearsay/src/core/kernel/index.ts";
 import {
   DirectMail,
   Flood,
@@ -116,4 +119,25 @@ test.each<[string, object]>([
   expect(() => simulateBroadcast({ topology: 2, protocol: rumor, ...wrong })).toThrow(
     expect.objectContaining({ code: "ERR_OPTION", option }),
   );
+});
+
+test("a protocol can use sessions, and gets their events", () => {
+  const letter = channel("q");
+  const messages = [channelMessage<{ type: "note" }>(letter, 1, "note", {})];
+  // The origin posts to the third node only after the second node has acknowledged.
+  const protocol: Protocol = ({ peerOf }) => ({
+    name: "notes",
+    wire: { channel: letter, messages, sessions: { fullBytes: 1024 } },
+    deadline: NEVER,
+    handle({ type }, _now, _rng, effects: SessionEffects) {
+      if (type === "command" || type === "message") effects.notify({ type: "delivered" });
+      if (type !== "command") return;
+      effects.post(peerOf(1), { type: "note" });
+      effects.flush(peerOf(1), 1);
+    },
+    handleSession({ type }, _now, _rng, effects) {
+      if (type === "flushed") effects.post(peerOf(2), { type: "note" });
+    },
+  });
+  expect(simulateBroadcast({ topology: 3, protocol })).toMatchObject({ reach: 3, messages: 2 });
 });

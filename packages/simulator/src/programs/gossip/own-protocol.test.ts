@@ -125,3 +125,14 @@ test("the node's events keep their types if a protocol declares no events", asyn
   gossip.on("trouble", ({ error }) => void expectTypeOf(error).toEqualTypeOf<HearsayError>());
   await gossip.stop();
 });
+
+test("`node` and `restart` refuse a gossip node, and say what to do", () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const message = expect.stringMatching(/^a runs a gossip node: .* call kill\(\)/u);
+  const refusal = expect.objectContaining({ code: "ERR_STATE", message });
+  return cluster.run(async () => {
+    await cluster.createGossip({ name: "a" }).start();
+    expect(() => cluster.node("a")).toThrow(refusal);
+    await expect(cluster.restart("a")).rejects.toThrow(refusal);
+  });
+});

@@ -140,6 +140,16 @@ test("a node with `degradation: false` never declares itself, but avoids others"
   expect(cluster.node("n0").degraded()).toMatchObject([{ isAvoided: true }]);
 });
 
+test("degraded members are listed by name, whichever was degraded first", async () => {
+  const { cluster, others } = await start(3);
+  const observer = cluster.node("n0");
+  afflict(cluster, "blocked", "sick", others);
+  await cluster.until(() => observer.degraded().length === 1, { within: "3m" });
+  afflict(cluster, "blocked", "n1", others);
+  await cluster.until(() => observer.degraded().length === 2, { within: "3m" });
+  expect(observer.degraded().map(({ name }) => name)).toEqual(["n1", "sick"]);
+});
+
 test("recordings replay, also from a degraded state", async () => {
   const { cluster, others, everDegraded } = await start(3);
   const files: string[] = [];

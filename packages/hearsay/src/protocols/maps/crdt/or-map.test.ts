@@ -149,3 +149,16 @@ test("forgets nothing that matters, if it forgets what all have seen while the s
     { numRuns: sized(50, 150) },
   );
 });
+
+test("a map without room for tombstones accepts only the deletions of keys that it has", () => {
+  const [ann, bob] = [100, 1].map((maxEntries, i) => {
+    const options = { replica: NAMES[i]!, clock: new HybridClock(), limits: { maxEntries } };
+    return new ORMap<string>({ ...options, value: () => text(8) });
+  }) as [ORMap<string>, ORMap<string>];
+  bob.merge(ann.set("known", "1", START_MS), START_MS);
+  for (const key of KEYS) ann.set(key, "1", START_MS);
+  const refused = [...KEYS, "known"].map(
+    (key) => bob.merge(ann.delete(key, START_MS), START_MS).refused,
+  );
+  expect([refused, bob.has("known")]).toEqual([[0, 0, 1, 0], false]);
+});

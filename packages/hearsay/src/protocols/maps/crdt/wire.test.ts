@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { bool, Reader, Writer } from "../../../core/codec/index.ts";
 import { resolveCrdtLimits } from "./limits.ts";
-import { deltaField } from "./wire.ts";
+import { compactRowsField, deltaField } from "./wire.ts";
 
 const FIELD = deltaField(bool, resolveCrdtLimits(undefined));
 const DELTA = {
@@ -39,4 +39,15 @@ test("fields of later versions are skipped, and missing ones are read as zero", 
   expect(read(0x91, 0x91, 0x91, 0xa1, 0x61)).toEqual({ ...FIELD.zero, context: [["a", []]] });
   expect(read(0xc0)).toEqual(FIELD.zero);
   expect(FIELD.isEmpty(FIELD.zero)).toBe(false);
+});
+
+test.for([1, 200])("compact rows of %i replicas take exactly their announced size", (count) => {
+  const field = compactRowsField(bool, resolveCrdtLimits(undefined));
+  const rows = Array.from({ length: 2 * count }, (_, i) => {
+    return { key: `${i}`, replica: `replica ${i % count}`, number: i + 1, order: 4, value: true };
+  });
+  const writer = new Writer(new Uint8Array(field.sizeOf(rows)));
+  field.write(writer, rows);
+  const reader = new Reader(writer.bytes);
+  expect([field.read(reader), reader.left]).toEqual([rows, 0]);
 });

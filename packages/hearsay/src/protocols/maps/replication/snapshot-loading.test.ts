@@ -76,12 +76,15 @@ test("a map that is closed while it merges its snapshot finishes first, and keep
   map.open();
   store.mutate({ type: "takeUp" }, scene.turn);
 
+  const loadedSizes: number[] = [];
+  map.afterLoad(() => loadedSizes.push(store.size));
   map.close(false, () => log.push("done"));
   // A step merges one of the five pages.
   for (let page = 2; page < 5; page++) map.loadMore();
   expect(log).toEqual([]);
   map.loadMore();
   expect(log).toEqual(["store closed", "1100 keys written", "done"]);
+  expect(loadedSizes).toEqual([1100]);
 });
 
 const NEXT_STEP = { type: "takeUp", isNextStep: true } as const;

@@ -394,6 +394,27 @@ describe.for(MAPS)("a %s map", (label) => {
       expect(store.map.tombstones).toBeLessThan(8);
     },
   );
+
+  test("as a cache, drops a value that is older than a forgotten deletion, unless its key has a value", () => {
+    const { scene, store, peer, turn, mutate, written, receive, set, remove, tendAt, keys } = setUp(
+      {},
+      label,
+    );
+    mutate({ type: "cache", maxBytes: 1 });
+    receive("updated");
+    scene.write(peer, "updated", 7);
+    const delayed = written("unseen");
+    for (const key of ["unseen", "later"]) {
+      scene.now += 100;
+      set(key);
+      remove(key);
+    }
+    // The older half of the tombstones is forgotten.
+    tendAt(11_000);
+    expect(store.map.rowsAt("unseen")).toEqual([]);
+    store.take(delayed, turn());
+    expect([keys(), store.values("updated")]).toEqual([["updated"], [new Uint8Array(7).fill(1)]]);
+  });
 });
 
 test("a wrong clock is reported once, and so is its recovery", () => {
@@ -401,8 +422,10 @@ test("a wrong clock is reported once, and so is its recovery", () => {
   const time = new ClusterTime(60_000, () => new Set(["peer"]));
   const { wallMs, now } = turn();
   time.advance(wallMs, now);
-  for (const offMs of [0, 100_000, 200_000, 0, 0])
+  for (const offMs of [0, 100_000, 200_000, 0, 0]) {
     store.tend({ ...turn(), time, wallMs: wallMs + offMs });
+    expect(store.clusterMsAt(wallMs + offMs, now)).toBe(wallMs);
+  }
   expect(events("mapClockOff")).toMatchObject([{ offMs: 100_000 }, { offMs: 0 }]);
 });
 

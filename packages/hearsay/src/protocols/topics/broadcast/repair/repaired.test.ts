@@ -27,6 +27,8 @@ class Side {
   readonly #effects: TenantEffects;
   now = 0;
   hasLink = true;
+  /** Whether the test itself reports the outcome of a dial. */
+  dialsSlowly = false;
 
   constructor(name: string, isOrdered = false) {
     const sampler = { size: 1, sample: () => [OTHER] };
@@ -43,6 +45,7 @@ class Side {
       sendLinked: send,
       awaitLink: (peer: PeerId) => this.#inputs.push({ type: "linkFree", peer }),
       link: (peer: PeerId) => {
+        if (this.dialsSlowly) return;
         const down = { type: "linkDown", peer, reason: "refused" } as const;
         this.#inputs.push(this.hasLink ? { type: "linkUp", peer } : down);
       },
@@ -144,4 +147,16 @@ test("unknown origins are repaired although no digest can list all origins", () 
   }
   for (let i = 0; i < 4; i++) ann.compareWith(bob);
   expect(bob.delivered).toHaveLength(100);
+});
+
+test("a repair that waits for its link omits the publications that have arrived meanwhile", () => {
+  const [ann, bob] = [new Side("ann"), new Side("bob")];
+  ann.dialsSlowly = true;
+  ann.publish(4, 10_000);
+  for (const number of [4, 2]) {
+    bob.receive(gossip(number));
+    bob.compareWith(ann);
+  }
+  ann.handle({ type: "linkUp", peer: OTHER });
+  expect(ann.sent).toMatchObject([1, 3].map((number) => ({ publications: [{ number }] })));
 });
