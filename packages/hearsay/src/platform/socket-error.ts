@@ -10,7 +10,8 @@ export type SocketProtocol = "UDP" | "TCP";
 
 /** The system's code, such as `EADDRINUSE`. */
 export function systemCode(error: unknown): string {
-  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  // In the `vm` context of a test runner, Node's own errors are not instances of `Error`.
+  const code = (error as { readonly code?: unknown } | null | undefined)?.code;
   return typeof code === "string" ? code : "unknown";
 }
 

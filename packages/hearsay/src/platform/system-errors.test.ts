@@ -7,9 +7,11 @@ import net, { connect, createServer, Socket } from "node:net";
 import type { Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { runInNewContext } from "node:vm";
 import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { DEAF_LISTENER } from "../api/index.ts";
 import { DirectoryLock } from "./directory-lock.ts";
+import { hasExited } from "./host-process.ts";
 import { PipeLock } from "./pipe-lock.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import { TcpStreams } from "./tcp.ts";
@@ -36,6 +38,13 @@ function newDirectory(): string {
   onTestFinished(() => rmSync(directory, { recursive: true }));
   return directory;
 }
+
+test("an error from another `vm` context, as under a test runner, proves an exit too", () => {
+  vi.spyOn(process, "kill").mockImplementation(() => {
+    throw Object.assign(runInNewContext("new Error()"), { code: "ESRCH" });
+  });
+  expect(hasExited(process.pid)).toBe(true);
+});
 
 describe("sockets", () => {
   test("an error of the UDP socket is counted and reported", async () => {
