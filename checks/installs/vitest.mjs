@@ -1,8 +1,9 @@
 /**
  * Promise: tests of vitest use the library. Test files that leave their nodes open do not affect each other, also in a CI pod,
- * and vitest exits.
+ * and vitest exits. For the thread pools, that needs Node.js 22 (docs/protocols/exits.md).
  * @module
  */
+import { nodeFor } from "../frameworks/sets.mjs";
 import { describe } from "../programs.mjs";
 import { IN_A_POD, writeCarelessTests } from "./careless-tests.mjs";
 import { IMPORTED } from "./meeting.mjs";
@@ -27,17 +28,16 @@ test("two members meet", async () => { expect(await meet()).toBe("hello"); });
   const imports =
     'import { expect, test, vi } from "vitest";\nimport { createNode, sharedNode } from "hearsay";';
   writeCarelessTests(project, "mjs", imports, "vi");
-  // On Node.js 20, vitest 5 cannot run a second file in a `vm` context.
-  const inContexts = process.versions.node.startsWith("20.") ? [] : ["vmThreads"];
-  for (const pool of ["forks", "threads", ...inContexts]) {
-    const line = project.tool(
+  for (const pool of ["forks", "threads", "vmThreads"]) {
+    const node = pool === "forks" ? process.execPath : nodeFor("newest");
+    const [, ...args] = project.tool(
       "vitest/vitest.mjs",
       "run",
       "careless",
       `--pool=${pool}`,
       "--maxWorkers=1",
     );
-    const outcome = await project.run([...IN_A_POD, ...line]);
+    const outcome = await project.run([...IN_A_POD, node, ...args]);
     const complains = /HearsayWarning|prevents/u.test(outcome.stdout + outcome.stderr);
     const claim = `vitest's pool ${pool} keeps careless test files apart, and exits`;
     assertions.that(outcome.code === 0 && !complains, claim, describe(outcome));
