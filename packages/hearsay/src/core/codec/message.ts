@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { invariant } from "../kernel/index.ts";
+import { invariant, wiring } from "../kernel/index.ts";
 import type { Channel, Message, MessageType } from "../kernel/index.ts";
 import { NO_BYTES } from "./field.ts";
 import type { Field } from "./field.ts";
@@ -106,6 +106,8 @@ class TableMessage<M extends Message> implements WireMessage<M> {
     this.prefix = prefix;
     this.sizeOf = sizeOf;
     this.#body = body;
+    // All nodes of a process share it, so restoring one of them must not write to it.
+    wiring(this);
   }
 
   encodeInto(message: M, target: Uint8Array, offset: number): number {

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { applicationMessage } from "../codec/index.ts";
 import { readPlain, writePlain } from "../recording/index.ts";
 import { Deadlines } from "./deadlines.ts";
 import { Fifo } from "./fifo.ts";
@@ -118,6 +119,19 @@ test("state that the machine cannot hold is refused", () => {
     machine.anything = value;
     expect(() => copyOf(machine)).toThrow(refusal);
   }
+});
+
+test.for([
+  ["a message type", applicationMessage(1, "note", {})],
+  ["an object", { prefix: [8, 1] }],
+] as const)("a damaged state cannot change %s that machines share", ([, shared]) => {
+  const damaged = { shared: { "@": "part", prefix: [9] } };
+  const refusal = expect.objectContaining({ code: "ERR_STATE" });
+  expect(() => restoreState({ shared }, damaged)).toThrow(refusal);
+  expect(shared.prefix).toEqual([8, 1]);
+  const machine = { shared };
+  restoreState(machine, saveState({ shared }));
+  expect(machine.shared).toEqual(shared);
 });
 
 test("an object literal with save and restore keeps the state of its closure", () => {

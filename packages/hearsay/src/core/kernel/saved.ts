@@ -167,7 +167,11 @@ export function restoreState(machine: object, saved: Saved): void {
     }
     keep(counterpart);
     if (tag === "plug-in") (counterpart as PlugIn).restore(fields["state"]);
-    else if (tag !== "wiring") overwrite(fields, counterpart as Fields);
+    else if (tag !== "wiring") {
+      // Plain data may be a constant that other machines share.
+      if (isPlainData(counterpart)) throw mismatch(`this machine has data in place of a ${tag}`);
+      overwrite(fields, counterpart as Fields);
+    }
     return counterpart;
   }
 
@@ -244,6 +248,10 @@ function findCounterparts(
 
 function isObject(value: unknown): value is object {
   return (typeof value === "object" && value !== null) || typeof value === "function";
+}
+
+function isPlainData(value: object): boolean {
+  return [Object.prototype, Array.prototype, null].includes(Object.getPrototypeOf(value));
 }
 
 function isMap(value: object): value is Map<unknown, unknown> {
