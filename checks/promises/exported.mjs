@@ -89,6 +89,8 @@ function codeOf(conditions) {
  * @returns {[string, string][]}
  */
 function membersOf(path, type, checker, ts) {
+  // The members of a conditional type depend on its arguments.
+  if ((type.flags & ts.TypeFlags.Conditional) !== 0) return [];
   const isPublic = (/** @type {any} */ node) =>
     OURS.test(node.getSourceFile().fileName) &&
     (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.NonPublicAccessibilityModifier) === 0;
