@@ -65,8 +65,11 @@ export async function pack(folder, destination, assertions) {
   return { ...packed, tarball };
 }
 
-/** @type {typeof pack} */
-async function packWithNpm(folder, destination, assertions) {
+/**
+ * Like `pack`, but never reuses a pack, which may be from another checkout or version.
+ * @type {typeof pack}
+ */
+export async function packWithNpm(folder, destination, assertions) {
   const cwd = join(root, folder);
   const args = ["pack", "--json", "--ignore-scripts", "--pack-destination", destination];
   const outcome = await run("npm", args, { cwd, timeoutMs: 5 * minute });

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { asJavaScript, checkGuide, guideBlocks } from "../guides.mjs";
-import { pack, publishedFolders } from "../packages.mjs";
+import { packWithNpm, publishedFolders } from "../packages.mjs";
 import { Assertions } from "../report.mjs";
 import { root } from "../sources.mjs";
 import { checkAgent } from "./agent.mjs";
@@ -21,7 +21,7 @@ import { Project } from "./project.mjs";
 async function tryPacks(project, destination, assertions) {
   const packs = [];
   for (const folder of publishedFolders()) {
-    const packed = await pack(folder, destination, assertions);
+    const packed = await packWithNpm(folder, destination, assertions);
     if (packed === null) return;
     packs.push(packed);
   }
