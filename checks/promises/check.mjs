@@ -47,8 +47,8 @@ const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"])
 /** @type {(part: string, version: string) => boolean} */
 const applies = (part, version) => {
   if (BASELINES.indexOf(version) < BASELINES.indexOf(PREVIOUS)) return !COOPERATION.has(part);
-  // The gate has time for the mixed clusters of the last version, and for an upgrade from the one before.
-  const inGate = BASELINES.slice(part === "rolling" ? -2 : -1);
+  // The gate has time for the mixed clusters of one version, and for an upgrade from each version since 0.4.
+  const inGate = part === "rolling" ? BASELINES.slice(BASELINES.indexOf("0.4")) : ["0.4.1"];
   if (COOPERATION.has(part)) return isNightly || inGate.includes(version);
   return part !== "members";
 };
