@@ -141,9 +141,14 @@ export class SerfAgent {
     return this.#log;
   }
 
-  /** Lines of the log that would alarm an operator. */
+  /**
+   * Lines of the log that would alarm an operator, up to the end of the agent's leave. After that,
+   * memberlist's `Shutdown` closes the sockets before it stops probing and answering, so each send
+   * in progress logs an error, whatever the peers do.
+   */
   get complaints(): string[] {
-    return this.#log.split("\n").filter((line) => /\[(ERR|WARN)\]|panic/.test(line));
+    const [running = ""] = this.#log.split("[INFO] agent: requesting serf shutdown");
+    return running.split("\n").filter((line) => /\[(ERR|WARN)\]|panic/.test(line));
   }
 
   /** The complaints that fail a test. In the gate, those about a late answer do not. */

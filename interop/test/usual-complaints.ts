@@ -13,8 +13,6 @@ const USUAL = [
   /Failed to push local state: .*reset by peer/u,
   // A member returns at another address, and gossip has not brought its leave to this agent.
   /Conflicting address for NAME|Name conflict for 'NAME'/u,
-  // After `serf leave`.
-  /Serf shutdown detected/u,
 ];
 
 /**
