@@ -11,6 +11,11 @@ const PAUSE_MS = 40;
 /** A load balancer: it calls `send` with an endpoint of its choice. */
 export type Balancer = <T>(send: (door: Door) => Promise<T>) => Promise<T>;
 
+/** The message on an error page of Express, or else the whole body. */
+function reasonIn(body: string): string {
+  return /<pre>([^<]*)/u.exec(body)?.[1] ?? body;
+}
+
 /**
  * Logs users in, and runs `deploy` while they visit and others log in. No request may fail, nobody
  * may be logged out, no tick may run twice, and no node may complain about its platform.
@@ -28,13 +33,14 @@ export async function underLoad(
     const { status, cookie, body } = await balance((door) =>
       ask({ door }, "POST /login", "", { name }),
     );
-    if (status !== 204) throw new Error(`the login of ${name} got ${status} ${body}`);
+    if (status !== 204) throw new Error(`the login of ${name} got ${status} ${reasonIn(body)}`);
     users.push({ name, cookie });
   };
   const visit = async (i: number): Promise<void> => {
     const { name, cookie } = users[i % users.length]!;
     const { status, body } = await balance((door) => ask({ door }, "GET /me", cookie));
-    if (body !== `"${name}"`) throw new Error(`the visit of ${name} got ${status} ${body}`);
+    if (body !== `"${name}"`)
+      throw new Error(`the visit of ${name} got ${status} ${reasonIn(body)}`);
   };
   const fail = (error: unknown): void => void failures.push(`${new Date().toISOString()} ${error}`);
   for (let i = 0; i < USERS; i++) await logIn();
