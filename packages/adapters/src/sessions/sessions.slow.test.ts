@@ -1,4 +1,4 @@
-import type { HearsayNode } from "hearsay";
+import type { HearsayError, HearsayNode } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { programNode } from "../node/program-node.ts";
@@ -254,3 +254,54 @@ test.each(["kill", "pause"] as const)(
       expect(cluster.now() - began).toBeLessThan(7000);
     }),
 );
+
+/** Starts a write on a follower, and pauses two leaders in a row before either can answer it. */
+async function writeWhileLeadersPause(
+  cluster: VirtualCluster,
+  write: (store: Sessions) => Promise<void>,
+  options?: SessionOptions,
+) {
+  const nodes = await cluster.form(["a", "b", "c", "d", "e"]);
+  // The writer joins the ring last, so it wins no election.
+  for (const node of nodes.slice(0, -1)) await open(node).ready();
+  const store = open(nodes[4], options);
+  await store.ready();
+  await store.set("id", { user: "ann" });
+  await cluster.sleep("2s");
+  const leader = () => nodes[4].rings()[0]!.coordinator;
+  const first = leader()!;
+  cluster.pause(first);
+  const began = cluster.now();
+  const outcome = write(store)
+    .catch((error: HearsayError) => error.code)
+    .then((code) => ({ store, code, tookMs: cluster.now() - began }));
+  while ((leader() ?? first) === first) await cluster.sleep(10);
+  expect(leader()).not.toBe("e");
+  cluster.pause(leader()!);
+  return outcome;
+}
+
+test.each([
+  ["set", (store: Sessions) => store.set("id", { user: "bob" }), { user: "bob" }],
+  ["destroy", (store: Sessions) => store.destroy("id"), null],
+  [
+    "compareAndSet",
+    (store: Sessions) => store.compareAndSet("id", "id", generation("second")),
+    generation("second"),
+  ],
+])("%s survives the loss of two leaders in a row", (_name, write, expected) =>
+  inVirtualTime(async (cluster) => {
+    const { store, code } = await writeWhileLeadersPause(cluster, write);
+    expect(code).toBeUndefined();
+    expect(await store.get("id")).toEqual(expected);
+  }),
+);
+
+test("one timeout covers all attempts of a write", () =>
+  inVirtualTime(async (cluster) => {
+    const { code, tookMs } = await writeWhileLeadersPause(cluster, (store) => store.destroy("id"), {
+      timeoutMs: 3500,
+    });
+    expect(code).toBe("ERR_TIMEOUT");
+    expect(tookMs).toBeCloseTo(3500, -1);
+  }));

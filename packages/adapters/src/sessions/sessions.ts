@@ -5,7 +5,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
-import type { ReadyOptions, ReplicatedMap, RequestError, RingPolicy } from "hearsay";
+import type { ReadyOptions, ReplicatedMap, RingPolicy } from "hearsay";
 import { abortable, DAY_MS, HOUR_MS, option, optionTable } from "hearsay/kernel";
 import type { OptionTable } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
@@ -285,14 +285,21 @@ export class Sessions {
     };
     const { platform } = this.#program;
     const endsAt = platform.now() + this.#timeoutMs;
-    const update = (): Promise<unknown> => {
-      const timeoutMs = Math.max(1, Math.round(endsAt - platform.now()));
-      return this.#map.update(key, changeOrAbort, { ttlMs, timeoutMs, optimistic: true });
-    };
-    // If the owner is lost on the way, the next one is asked. Each change may be made twice.
-    await update()
-      .catch((error: RequestError) => (isOwnerLost(error) ? update() : Promise.reject(error)))
-      .catch((error: HearsayError) => error === NO_WRITE || unconfirmed(error));
+    let timeoutMs = this.#timeoutMs;
+    while (timeoutMs > 0) {
+      try {
+        await this.#map.update(key, changeOrAbort, { ttlMs, timeoutMs, optimistic: true });
+        return;
+      } catch (thrown) {
+        if (thrown === NO_WRITE) return;
+        const error = thrown as HearsayError;
+        // A lost leader may have committed the write, but every change is safe to repeat.
+        if (error.code !== "ERR_UNANSWERED") unconfirmed(error);
+      }
+      timeoutMs = Math.round(endsAt - platform.now());
+    }
+    const message = `no leader has answered within ${this.#timeoutMs} ms`;
+    unconfirmed(new HearsayError("ERR_TIMEOUT", message));
   }
 }
 
@@ -302,10 +309,6 @@ class SessionGoneError extends Error {
   constructor() {
     super("the session has expired, or was destroyed or regenerated");
   }
-}
-
-function isOwnerLost({ code, mayHaveRun }: RequestError): boolean {
-  return mayHaveRun && !["ERR_TIMEOUT", "ERR_HANDLER", "ERR_DATABASE"].includes(code);
 }
 
 function unconfirmed(cause: HearsayError): never {
