@@ -1,5 +1,5 @@
 import type { HearsayError, HearsayNode } from "hearsay";
-import { VirtualCluster } from "hearsay/sim";
+import { VirtualCluster, way } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { programNode } from "../node/program-node.ts";
 import { inVirtualTime, withThreeNodes } from "../test/cluster.ts";
@@ -305,3 +305,29 @@ test("one timeout covers all attempts of a write", () =>
     expect(code).toBe("ERR_TIMEOUT");
     expect(tookMs).toBeCloseTo(3500, -1);
   }));
+
+test("a retried regeneration keeps a later change of the new generation", () =>
+  inVirtualTime(
+    async (cluster) => {
+      const nodes = await cluster.form(["a", "b", "c", "d", "e"]);
+      const stores = nodes.map((node) => ({ name: node.name, store: open(node) }));
+      await Promise.all(stores.map(({ store }) => store.ready()));
+      await stores[0]!.store.set("id", {});
+      await cluster.sleep("3s");
+      const leader = nodes[0].rings()[0]!.coordinator!;
+      const [first, second] = stores.filter(({ name }) => name !== leader);
+      let isSettled = false;
+      const retried = first!.store
+        .compareAndSet("id", "id", generation("new", { user: "ann" }))
+        .finally(() => (isSettled = true));
+      // The request arrives and commits, but its answer is lost.
+      await cluster.sleep(25);
+      cluster.links.setLoss(1, way([leader], [first!.name]));
+      await second!.store.compareAndSet("id", "new", generation("new", { user: "bob" }));
+      expect(isSettled).toBe(false);
+      await cluster.kill(leader);
+      await retried;
+      expect(await second!.store.get("id")).toMatchObject({ user: "bob" });
+    },
+    { latencyMs: 10 },
+  ));

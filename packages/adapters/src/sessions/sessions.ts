@@ -137,10 +137,9 @@ export class Sessions {
   async compareAndSet(id: string, expected: string, session: object): Promise<void> {
     const key = keyOf(id);
     const next = this.#storedOf(id, session);
-    const accepted = new Set([expected]);
-    const matches = (stored?: StoredSession): boolean => {
+    const matches = (stored?: StoredSession, generation: string = expected): boolean => {
       const current = sessionOf(stored, this.#nowMs);
-      return current !== null && accepted.has(generationOf(id, current));
+      return current !== null && generationOf(id, current) === generation;
     };
     const loaded = LoadedSession.of(id, session);
     if (loaded?.isReadOnly(next.session)) {
@@ -149,11 +148,15 @@ export class Sessions {
     }
     if (await this.#isStored(key, (old) => matches(old) && isAlike(old, next, this.#nowMs))) return;
     const written = next.until > this.#nowMs ? next : { until: this.#nowMs + LOGOUT_MS };
+    let wasSent = false;
     await this.#update(key, written.until, (stored) => {
-      if (!matches(stored)) throw new SessionGoneError();
-      // If the owner is lost after it has committed this write, the retry finds the new generation.
-      accepted.add(generationOf(id, next.session));
-      return written;
+      if (matches(stored)) {
+        wasSent = true;
+        return written;
+      }
+      // A retry that finds the new generation must not overwrite later changes of that generation.
+      if (wasSent && matches(stored, generationOf(id, next.session))) return undefined;
+      throw new SessionGoneError();
     });
   }
 
@@ -293,7 +296,7 @@ export class Sessions {
       } catch (thrown) {
         if (thrown === NO_WRITE) return;
         const error = thrown as HearsayError;
-        // A lost leader may have committed the write, but every change is safe to repeat.
+        // A lost leader may have committed the write, so `change` can meet its own result.
         if (error.code !== "ERR_UNANSWERED") unconfirmed(error);
       }
       timeoutMs = Math.round(endsAt - platform.now());
