@@ -50,8 +50,12 @@ export class JoinExchanges {
 
   #exchange(): void {
     const { self, host } = this.#rings;
-    const members = host.running?.membership.members() ?? [];
-    const others = members.filter((member) => member.name !== self && isLivingMember(member));
+    const membership = host.running?.membership;
+    // Counted first: this runs for each new member, and `members()` copies and sorts all members.
+    if (membership === undefined || membership.aliveCount - 1 > MAX_JOIN_EXCHANGES) return;
+    const others = membership
+      .members()
+      .filter((member) => member.name !== self && isLivingMember(member));
     if (others.length > MAX_JOIN_EXCHANGES) return;
     const uncontacted = others.filter(({ name }) => !this.#contacted.has(name));
     for (const { name } of uncontacted) this.#contacted.add(name);
