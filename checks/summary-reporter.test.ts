@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { TestModule } from "vitest/node";
-import { failures, line, slowest, tally } from "../scripts/summary-reporter.mjs";
+import { costs, failures, line, mostExpensive, tally } from "../scripts/summary-reporter.mjs";
 
 interface Shape {
   tests?: ("passed" | "failed" | "skipped" | "pending")[];
@@ -57,13 +57,18 @@ test("each failure has a name, and the first line of its error", () => {
   ]);
 });
 
-test("the slowest files are listed with their seconds, slowest first, and quick ones are not", () => {
-  const took = (relativeModuleId: string, collectDuration: number, duration: number) =>
-    ({ relativeModuleId, diagnostic: () => ({ collectDuration, duration }) }) as TestModule;
-  const files = [took("a.test.ts", 100, 4000), took("b.test.ts", 4000, 2000)];
-  expect(slowest([...files, took("c.test.ts", 0, 61_250)])).toEqual([
-    "  61.3 s  c.test.ts",
-    "   6.0 s  b.test.ts",
+test("the files with the most CPU time are listed first, and quick files are not listed", () => {
+  const took = (relativeModuleId: string, duration: number, cpuMs: number) =>
+    ({
+      relativeModuleId,
+      diagnostic: () => ({ collectDuration: 100, duration }),
+      meta: () => ({ cpuMs }),
+    }) as unknown as TestModule;
+  const files = [took("a.test.ts", 4000, 4000), took("b.test.ts", 69_900, 2000)];
+  expect(mostExpensive(costs([...files, took("c.test.ts", 5900, 61_250)]))).toEqual([
+    "   6.0 s, CPU   61.3 s  c.test.ts",
+    "  70.0 s, CPU    2.0 s  b.test.ts",
   ]);
-  expect(slowest(Array.from({ length: 9 }, () => took("d.test.ts", 0, 5000)))).toHaveLength(5);
+  const many = Array.from({ length: 9 }, () => took("d.test.ts", 0, 5000));
+  expect(mostExpensive(costs(many))).toHaveLength(5);
 });

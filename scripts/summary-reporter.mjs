@@ -1,17 +1,24 @@
 /**
  * Prints `N passed, N failed` (and `, N skipped`) as the very last line of a test run, for people
  * who look at the end of a log and for the CI script that adds such lines up. Above it are the names of
- * the tests that failed, and the slowest test files, so that a quick file that has become slow is noticed.
+ * the tests that failed, and the most expensive test files, so that a quick file that has become slow is noticed.
  *
  * A file that cannot be imported, a hook that throws and an error nobody caught each count as one
  * failure: a run that lost its tests must never look green.
  * @module
  */
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
 
 /**
  * @typedef {import("vitest/node").TestModule} TestModule
  * @typedef {{ passed: number, failed: number, skipped: number }} Tally
+ * @typedef {{ file: string, cpuMs: number, wallMs: number }} Cost
  */
+
+/** A row for each test file: its CPU time and wall time in milliseconds, and its path. */
+const COSTS_FILE = fileURLToPath(new URL("../build/test-times.tsv", import.meta.url));
 
 /** Files that take less are not listed as slow. */
 const SLOW_MS = 5000;
@@ -23,7 +30,7 @@ export default class SummaryReporter {
   /** @type {Tally | undefined} */
   #last;
   /** @type {string[]} */
-  #slowest = [];
+  #expensive = [];
   /** @type {string[]} */
   #failures = [];
 
@@ -31,8 +38,8 @@ export default class SummaryReporter {
     // Other reporters and vitest itself may still print after `onTestRunEnd`, but nothing prints
     // after exit. A run that never ended (a crash, a signal) has failed.
     process.once("exit", () => {
-      if (this.#slowest.length > 0) {
-        process.stdout.write(`Slowest test files:\n  ${this.#slowest.join("\n  ")}\n`);
+      if (this.#expensive.length > 0) {
+        process.stdout.write(`Most expensive test files:\n  ${this.#expensive.join("\n  ")}\n`);
       }
       for (const name of this.#failures.slice(0, MAX_NAMED_FAILURES)) {
         process.stdout.write(`FAILED  ${name}\n`);
@@ -47,7 +54,9 @@ export default class SummaryReporter {
    */
   onTestRunEnd(modules, unhandled) {
     this.#last = tally(modules, unhandled);
-    this.#slowest = slowest(modules);
+    const all = costs(modules);
+    record(all);
+    this.#expensive = mostExpensive(all);
     this.#failures = failures(modules, unhandled);
   }
 }
@@ -112,18 +121,44 @@ function firstLine(error) {
 }
 
 /**
- * The files that took longest, with the seconds that each took: imports, hooks and tests.
- * @param {readonly Pick<TestModule, "relativeModuleId" | "diagnostic">[]} modules
- * @returns {string[]}
+ * The CPU time of each file in its worker, without child processes, and its wall time. The most
+ * expensive file comes first.
+ * @param {readonly Pick<TestModule, "relativeModuleId" | "diagnostic" | "meta">[]} modules
+ * @returns {Cost[]}
  */
-export function slowest(modules) {
+export function costs(modules) {
   return modules
     .map((module) => {
       const { collectDuration, duration } = module.diagnostic();
-      return { file: module.relativeModuleId, ms: collectDuration + duration };
+      const { cpuMs = 0 } = /** @type {{ cpuMs?: number }} */ (module.meta());
+      return { file: module.relativeModuleId, cpuMs, wallMs: collectDuration + duration };
     })
-    .filter(({ ms }) => ms >= SLOW_MS)
-    .toSorted((a, b) => b.ms - a.ms)
+    .toSorted((a, b) => b.cpuMs - a.cpuMs);
+}
+
+/**
+ * @param {readonly Cost[]} all
+ * @returns {string[]}
+ */
+export function mostExpensive(all) {
+  const column = (/** @type {number} */ ms) => (ms / 1000).toFixed(1).padStart(6);
+  return all
+    .filter(({ cpuMs, wallMs }) => Math.max(cpuMs, wallMs) >= SLOW_MS)
     .slice(0, MAX_LISTED)
-    .map(({ file, ms }) => `${(ms / 1000).toFixed(1).padStart(6)} s  ${file}`);
+    .map(({ file, cpuMs, wallMs }) => `${column(wallMs)} s, CPU ${column(cpuMs)} s  ${file}`);
+}
+
+/**
+ * Updates the rows of these files in `COSTS_FILE`, and keeps the rows of other files.
+ * @param {readonly Cost[]} all
+ */
+function record(all) {
+  const earlier = existsSync(COSTS_FILE) ? readFileSync(COSTS_FILE, "utf8").split("\n") : [];
+  const rows = new Map(earlier.filter(Boolean).map((row) => [row.split("\t")[2], row]));
+  for (const { file, cpuMs, wallMs } of all) {
+    rows.set(file, [Math.round(cpuMs), Math.round(wallMs), file].join("\t"));
+  }
+  const sorted = [...rows.values()].toSorted((a, b) => parseInt(b, 10) - parseInt(a, 10));
+  mkdirSync(dirname(COSTS_FILE), { recursive: true });
+  writeFileSync(COSTS_FILE, `${sorted.join("\n")}\n`);
 }

@@ -1,6 +1,6 @@
 /**
- * Runs before each test file: one seed for all property tests, one patience for all polls, and no
- * simulation that outlives its file.
+ * Runs before each test file: one seed for all property tests, one patience for all polls, no
+ * simulation that outlives its file, and a record of the file's CPU time.
  * @module
  */
 import fc from "fast-check";
@@ -8,6 +8,14 @@ import { afterAll, vi } from "vitest";
 import { PATIENCE_MS, SEED } from "./gate.mjs";
 
 fc.configureGlobal({ seed: SEED });
+
+// For summary-reporter.mjs. Wall time says little, because the gate runs several steps at once.
+const cpuBefore = process.cpuUsage();
+// oxlint-disable-next-line no-empty-pattern -- vitest reads the fixtures from this pattern
+afterAll(({}, file) => {
+  const { user, system } = process.cpuUsage(cpuBefore);
+  Object.assign(file.meta, { cpuMs: (user + system) / 1000 });
+});
 
 // `expect.poll` takes its default from vitest.config.ts. These two have no such option.
 for (const name of /** @type {const} */ (["waitFor", "waitUntil"])) {
