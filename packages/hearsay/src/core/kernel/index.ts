@@ -17,6 +17,8 @@ export type { Discovery, DiscoveryQuery, InstanceListing } from "./discovery.ts"
 export * from "./durations.ts";
 export * from "./errors.ts";
 export { Fifo } from "./fifo.ts";
+export { fingerprintOf, HASHER, sameFingerprint } from "./fingerprint.ts";
+export type { Fingerprint } from "./fingerprint.ts";
 export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";
 export { LazyMap, LazySet } from "./lazy-collections.ts";

@@ -11,8 +11,8 @@
  */
 import { int, list, optional, record, text } from "../../../../hearsay/src/core/codec/index.ts";
 import type { Field } from "../../../../hearsay/src/core/codec/index.ts";
-import { HASHER } from "../../../../hearsay/src/protocols/maps/anti-entropy/fingerprint.ts";
-import type { Fingerprint } from "../../../../hearsay/src/protocols/maps/anti-entropy/fingerprint.ts";
+import { HASHER } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { Fingerprint } from "../../../../hearsay/src/core/kernel/index.ts";
 
 export interface Entry<V> {
   readonly key: string;

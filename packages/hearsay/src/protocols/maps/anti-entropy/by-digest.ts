@@ -16,7 +16,7 @@
  */
 import { bool, bytes, record, uint32 } from "../../../core/codec/index.ts";
 import { readField, writeField } from "./field-bytes.ts";
-import { fingerprintOf, sameFingerprint } from "./fingerprint.ts";
+import { fingerprintOf, sameFingerprint } from "../../../core/kernel/index.ts";
 import type { Comparison, DigestStore, Direction, StoreTurn } from "./store.ts";
 import { MAX_BYTES } from "./wire.ts";
 

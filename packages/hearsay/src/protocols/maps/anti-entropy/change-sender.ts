@@ -10,9 +10,8 @@
  * another one. The others have a different order at each node, so a change needs few hops.
  * @module
  */
-import { LazyMap, LazySet, NO_PEER, Sfc32 } from "../../../core/kernel/index.ts";
+import { HASHER, LazyMap, LazySet, NO_PEER, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionEnd, SessionInput } from "../../../core/kernel/index.ts";
-import { HASHER } from "./fingerprint.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Change, News, Offer } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";

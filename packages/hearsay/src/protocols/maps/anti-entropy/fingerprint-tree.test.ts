@@ -1,8 +1,7 @@
 /** The tree of fingerprints against the simplest thing that does the same. */
 import { describe, expect, test } from "vitest";
-import { Sfc32 } from "../../../core/kernel/index.ts";
+import { HASHER, Sfc32 } from "../../../core/kernel/index.ts";
 import { FingerprintTree, POSITIONS } from "./fingerprint-tree.ts";
-import { HASHER } from "./fingerprint.ts";
 
 describe("the tree", () => {
   test.each([0, 200_000])("sums any range as slots come and go, with %i reserved", (reserved) => {

@@ -11,9 +11,14 @@
  * @see hand-overs.ts
  * @module
  */
-import { Deadlines, later, LazyMap, MINUTE_MS } from "../../../core/kernel/index.ts";
+import {
+  Deadlines,
+  later,
+  LazyMap,
+  MINUTE_MS,
+  sameFingerprint,
+} from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
-import { sameFingerprint } from "./fingerprint.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";

@@ -8,7 +8,7 @@
 import type { Field } from "../../../core/codec/index.ts";
 import { NO_SLOT } from "./fingerprint-tree.ts";
 import type { FingerprintTree, Sum } from "./fingerprint-tree.ts";
-import type { Fingerprint } from "./fingerprint.ts";
+import type { Fingerprint } from "../../../core/kernel/index.ts";
 import {
   RANGE_BYTES,
   SUM_BYTES,

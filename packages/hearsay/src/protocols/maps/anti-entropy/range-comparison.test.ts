@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { list, uint32 } from "../../../core/codec/index.ts";
 import { FingerprintTree } from "./fingerprint-tree.ts";
-import { HASHER } from "./fingerprint.ts";
+import { HASHER } from "../../../core/kernel/index.ts";
 import { RangeComparison } from "./range-comparison.ts";
 import type { StoreTurn } from "./store.ts";
 

@@ -24,7 +24,7 @@ import {
 import type { Field } from "../../../core/codec/index.ts";
 import { DecodeError } from "../../../core/kernel/index.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
-import type { Fingerprint } from "./fingerprint.ts";
+import type { Fingerprint } from "../../../core/kernel/index.ts";
 import { MAX_BYTES } from "./wire.ts";
 
 export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;

@@ -18,6 +18,7 @@
  */
 import {
   Deadlines,
+  HASHER,
   later,
   LazyMap,
   LazySet,
@@ -27,7 +28,6 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../core/kernel/index.ts";
 import { clockReadingOf } from "./cluster-time.ts";
-import { HASHER } from "./fingerprint.ts";
 import { notifyApplication } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Seek, Sought } from "./messages.ts";

@@ -19,6 +19,7 @@
  */
 import type {
   ChannelSet,
+  Fingerprint,
   Instant,
   NodeEvent,
   PeerId,
@@ -26,7 +27,6 @@ import type {
   Saved,
 } from "../../../core/kernel/index.ts";
 import type { ClusterTime } from "./cluster-time.ts";
-import type { Fingerprint } from "./fingerprint.ts";
 
 /** What a store and a comparison are given with each call. Valid during the call. */
 export interface StoreTurn {

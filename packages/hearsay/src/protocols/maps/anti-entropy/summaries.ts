@@ -12,9 +12,8 @@
  * missing and send them again, so a busy store is compared less often.
  * @module
  */
-import { DecodeError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
+import { DecodeError, HASHER, LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { PeerId, Rng } from "../../../core/kernel/index.ts";
-import { HASHER } from "./fingerprint.ts";
 import type { StoreRow } from "./hosted-stores.ts";
 import { clockReadingOf } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
