@@ -2,7 +2,7 @@
  * Typed events: listeners by type, and async iterators with a bounded buffer.
  * @module
  */
-import { LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import { Fifo, LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
 import type { Calls } from "../calls/calls.ts";
@@ -42,6 +42,14 @@ export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventB
 export interface MissedEvents {
   readonly type: "missed";
   readonly count: number;
+}
+
+interface IteratorLimits<E> extends EventBuffer {
+  /**
+   * For events that arrive in bulk. An event of the history counts only toward `maxBytes`, and so
+   * does an event that arrives before a waiting reader has had its turn.
+   */
+  readonly isHistory?: (event: E) => boolean;
 }
 
 type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits">>;
@@ -178,7 +186,10 @@ export class Emitter<E extends Typed> {
   }
 
   /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
-  events(buffer: EventBuffer, onEnd: () => void = noop): AsyncIterableIterator<E | MissedEvents> {
+  events(
+    buffer: IteratorLimits<E>,
+    onEnd: () => void = noop,
+  ): AsyncIterableIterator<E | MissedEvents> {
     const period = this.#calls.waits?.begin() ?? 0;
     const ended = (): void => {
       this.#calls.waits?.end(period);
@@ -187,7 +198,7 @@ export class Emitter<E extends Typed> {
     return this.#iterate(buffer, ended);
   }
 
-  #iterate(buffer: EventBuffer, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
+  #iterate(buffer: IteratorLimits<E>, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
     const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
       if (this.#iterators.delete(iterator)) onEnd();
     });
@@ -223,15 +234,22 @@ const EVENT_BYTES = 256;
 type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
 
 class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
-  readonly #limits: EventBuffer;
+  readonly #limits: IteratorLimits<E>;
   readonly #onEnd: () => void;
-  readonly #buffer: { readonly event: E; readonly bytes: number }[] = [];
+  readonly #buffer = new Fifo<{
+    readonly event: E;
+    readonly bytes: number;
+    readonly count: 0 | 1;
+  }>();
   #bytes = 0;
+  #count = 0;
+  /** Whether a waiting reader has been given an event, and has not run since. */
+  #isWaking = false;
   readonly #waiting: Waiting<E>[] = [];
   #missed = 0;
   #ended = false;
 
-  constructor(limits: EventBuffer, onEnd: () => void) {
+  constructor(limits: IteratorLimits<E>, onEnd: () => void) {
     this.#limits = limits;
     this.#onEnd = onEnd;
   }
@@ -244,14 +262,20 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
   push(event: E, bytes: number): number {
     const reader = this.#waiting.shift();
     if (reader !== undefined) {
+      if (this.#limits.isHistory !== undefined && !this.#isWaking) {
+        this.#isWaking = true;
+        void Promise.resolve().then(() => (this.#isWaking = false));
+      }
       reader({ done: false, value: event });
       return 0;
     }
-    const { maxEvents, maxBytes } = this.#limits;
+    const { maxEvents, maxBytes, isHistory } = this.#limits;
     const before = this.#missed;
-    this.#buffer.push({ event, bytes });
+    const count = this.#isWaking || isHistory?.(event) === true ? 0 : 1;
+    this.#buffer.push({ event, bytes, count });
     this.#bytes += bytes;
-    while (this.#buffer.length > maxEvents || this.#bytes > maxBytes) {
+    this.#count += count;
+    while (this.#count > maxEvents || this.#bytes > maxBytes) {
       this.#shift();
       this.#missed++;
     }
@@ -261,6 +285,7 @@ class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
   #shift(): E | undefined {
     const first = this.#buffer.shift();
     this.#bytes -= first?.bytes ?? 0;
+    this.#count -= first?.count ?? 0;
     return first?.event;
   }
 

@@ -44,6 +44,11 @@ export interface MissedMessages extends MissedEvents {
   readonly topic: string;
   /** The name of the node that published the messages. */
   readonly origin: string;
+  /**
+   * Set by a gossip node that cannot tell which earlier messages it has lost, if any. Then `count` is 1,
+   * and `origin` may be empty.
+   */
+  readonly uncertain?: true;
 }
 
 /** Options of `topic.subscribe`. */
@@ -109,6 +114,9 @@ export interface TopicView {
 /** By message, because a message that a subscriber publishes is delivered later. */
 const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
 
+/** The messages that were published before their topic was opened. */
+const HISTORY = /* @__PURE__ */ new WeakSet<object>();
+
 /** The schema of a topic, and the messages that wait for it in each direction. */
 interface TopicSchema<T> {
   readonly encoding: SchemaEncoding<T>;
@@ -130,6 +138,7 @@ export class Topic<T = unknown, Input = any> {
   #waiting = 0;
   /** Earlier messages are not delivered. */
   #since: number = NEVER;
+  #openedAt: number = NEVER;
   /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
   #isUsed = false;
   /** The last result of `decide`. */
@@ -229,15 +238,16 @@ export class Topic<T = unknown, Input = any> {
   /**
    * Returns an async iterator over all future messages. If the reader is too slow and the buffer
    * overflows, the oldest messages are dropped, and a `missed` item reports their number. A
-   * `missed` item also reports messages that no node can retransmit.
+   * `missed` item also reports messages that no node can retransmit. The history, and a burst that
+   * reaches a waiting reader, count only toward `maxBytes`.
    */
   messages(
     buffer: Partial<EventBuffer> = {},
   ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
     this.#count(1);
-    return this.#emitter.events({ ...this.#owner.buffer, ...checkOptions(buffer) }, () =>
-      this.#count(-1),
-    );
+    const isHistory = (message: object): boolean => HISTORY.has(message);
+    const limits = { ...this.#owner.buffer, ...checkOptions(buffer), isHistory };
+    return this.#emitter.events(limits, () => this.#count(-1));
   }
 
   [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
@@ -273,12 +283,13 @@ export class Topic<T = unknown, Input = any> {
 
   /** @internal @deprecated Internal. */
   deliver({ origin, number, hops, payload, ageMs = 0, trace }: Delivered): void {
-    if (!this.#isTooOld(ageMs)) this.#emit(payload, origin, number, hops, trace);
+    if (!this.#isBefore(this.#since, ageMs))
+      this.#emit(payload, origin, number, hops, ageMs, trace);
   }
 
   /** @internal @deprecated Internal. */
   deliverRun({ origin, number, hops, payloads, ageMs, trace }: RunReceived): void {
-    if (this.#isTooOld(ageMs)) return;
+    if (this.#isBefore(this.#since, ageMs)) return;
     const { buffer, byteOffset } = payloads;
     unpackPayloads(payloads, (start, end, index) => {
       if (this.#ended !== undefined) return;
@@ -287,32 +298,36 @@ export class Topic<T = unknown, Input = any> {
         origin,
         number + index,
         hops,
+        ageMs,
         trace,
       );
     });
   }
 
-  /** @internal Messages of this publisher will not come. @deprecated Internal. */
-  miss(origin: string, count: number): void {
+  /** @internal Messages of this publisher will not come. Without a count, the loss is only possible. @deprecated Internal. */
+  miss(origin: string, count: number | undefined): void {
     if (this.#schema === undefined) this.#reportMissed(origin, count);
     else void this.#schema.incoming.add(NO_VALUE, () => this.#reportMissed(origin, count));
   }
 
-  #reportMissed(origin: string, count: number): void {
+  #reportMissed(origin: string, count: number | undefined): void {
     const { name: topic } = this;
-    this.#lost += count;
-    this.#emitter.emit({ type: "missed", count, topic, origin });
+    const missed = { type: "missed", count: count ?? 1, topic, origin } as const;
+    this.#lost += missed.count;
+    this.#emitter.emit(count === undefined ? { ...missed, uncertain: true } : missed);
     if (this.#withoutOnMissed === 0) return;
-    const message =
-      `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: ` +
-      "the node fell further behind than topics.repair allows, or the topic's delivery does not repair losses. " +
-      "Pass onMissed to subscribe() to recover from such losses";
+    const what =
+      count === undefined
+        ? `messages on topic ${JSON.stringify(topic)} may be lost for this node: a part of the cluster was cut off while more than repair.maxOrigins publishers came and went`
+        : `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses`;
+    const message = `${what}. Pass onMissed to subscribe() to recover from such losses`;
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
   /** @internal From now on messages can come. @deprecated Internal. */
   begin(): void {
-    this.#since = this.options.history ? -Infinity : this.#owner.clock.now();
+    this.#openedAt = this.#owner.clock.now();
+    this.#since = this.options.history ? -Infinity : this.#openedAt;
   }
 
   /** @internal Returns whether others are to send the topic's messages to this node. @deprecated Internal. */
@@ -327,19 +342,27 @@ export class Topic<T = unknown, Input = any> {
     this.#emitter.close();
   }
 
-  #isTooOld(ageMs: number): boolean {
-    return ageMs > 0 && this.#owner.clock.now() - ageMs < this.#since;
+  #isBefore(time: number, ageMs: number): boolean {
+    return ageMs > 0 && this.#owner.clock.now() - ageMs < time;
   }
 
-  #emit(payload: Uint8Array, origin: string, number: number, hops: number, trace?: string): void {
+  #emit(
+    payload: Uint8Array,
+    origin: string,
+    number: number,
+    hops: number,
+    ageMs: number,
+    trace?: string,
+  ): void {
     this.#delivered++;
     if (this.#subscribers === 0) return;
     const { length } = payload;
+    const isHistory = this.#isBefore(this.#openedAt, ageMs);
     if (this.#schema !== undefined) {
       return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
         if (this.#ended !== undefined) return;
         if (outcome.error !== undefined) this.#reportUndecodable(origin, outcome.error);
-        else this.#emitValue(outcome.value, length, origin, number, hops, trace);
+        else this.#emitValue(outcome.value, length, origin, number, hops, isHistory, trace);
       });
     }
     let value: T;
@@ -348,7 +371,7 @@ export class Topic<T = unknown, Input = any> {
     } catch (error) {
       return this.#reportUndecodable(origin, error);
     }
-    this.#emitValue(value, length, origin, number, hops, trace);
+    this.#emitValue(value, length, origin, number, hops, isHistory, trace);
   }
 
   #emitValue(
@@ -357,11 +380,13 @@ export class Topic<T = unknown, Input = any> {
     origin: string,
     number: number,
     hops: number,
+    isHistory: boolean,
     trace?: string,
   ): void {
     this.#bytes = bytes;
     const message = { type: "message", topic: this.name, value, origin, number, hops } as const;
     if (trace !== undefined) TRACES.set(message, trace);
+    if (isHistory) HISTORY.add(message);
     this.#emitter.emit(message);
   }
 
