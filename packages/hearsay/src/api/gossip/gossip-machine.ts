@@ -1,11 +1,11 @@
 /**
  * Assembles the protocols of a gossip node.
  *
- *     plumtree               Repaired(Plumtree)         over HyParView
- *     push, pull, pushpull   Repaired(LargeRumors)      over PeerSampling
+ *     plumtree               ReliableBroadcast(Plumtree)      over HyParView
+ *     push, pull, pushpull   ReliableBroadcast(LargeRumors)   over PeerSampling
  * @module
  */
-import { hasHandshake } from "../../core/codec/index.ts";
+import { hasHandshake, utf8Size } from "../../core/codec/index.ts";
 import {
   borrowedLetter,
   NodeMachine,
@@ -13,7 +13,12 @@ import {
   resolveCompositionConfig,
 } from "../../core/composition/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
-import { checkNames, optionError } from "../../core/kernel/index.ts";
+import {
+  checkNames,
+  MAX_NAME_BYTES,
+  nameWithoutRun,
+  optionError,
+} from "../../core/kernel/index.ts";
 import type {
   Address,
   HearsayError,
@@ -22,6 +27,8 @@ import type {
   Tenant,
 } from "../../core/kernel/index.ts";
 import {
+  Addressed,
+  ADDRESSEE_BYTES,
   GOSSIP_PLUMTREE,
   GOSSIP_RUMOR,
   LargeRumors,
@@ -29,21 +36,23 @@ import {
   NamedSenders,
   originOfRun,
   Plumtree,
-  Repaired,
+  ReliableBroadcast,
   resolvePlumtreeConfig,
   resolveRepairConfig,
   resolveRumorConfig,
+  RUN_EPOCH,
 } from "../../protocols/topics/broadcast/index.ts";
 import type {
   PlumtreeConfig,
-  RecentLog,
+  ReliableBroadcastOptions,
+  RepairConfig,
   RumorConfig,
 } from "../../protocols/topics/broadcast/index.ts";
 import {
-  entryOf,
   GOSSIP_HYPARVIEW,
   GOSSIP_SAMPLING,
   HyParView,
+  MemberNodes,
   PeerInquiries,
   PeerSampling,
   resolveHyParViewConfig,
@@ -57,10 +66,13 @@ import type {
 import type { Ports } from "../host/clock.ts";
 import { datagramBytesOf } from "../machine/node-wire.ts";
 import type { NodeWire } from "../machine/node-wire.ts";
+import { ApplicationPeers } from "./application-peers.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
-/** Each process has its own origin, so one epoch is enough. */
-const GOSSIP_EPOCH = 1;
+/** The header of `NamedSenders`, without the name. */
+const SENDER_BYTES = 4;
+/** An origin is at most this long if the node is named after its address. */
+const UNNAMED_BYTES = 64;
 
 export interface GossipConfigs {
   readonly composition: CompositionConfig;
@@ -69,15 +81,19 @@ export interface GossipConfigs {
   readonly plumtree: PlumtreeConfig;
   readonly sampling: PeerSamplingConfig;
   readonly rumor: RumorConfig;
-  readonly repair: ReturnType<typeof resolveRepairConfig>;
+  readonly repair: RepairConfig;
 }
 
 interface Protocols {
   readonly overlay: Tenant;
   readonly broadcast: Tenant;
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
-  readonly log: RecentLog;
+  /** The machine inside `broadcast`. */
+  readonly reliable: ReliableBroadcast;
 }
+
+/** What `ReliableBroadcast` needs from every overlay. */
+type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "remembered" | "overlay">;
 
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
@@ -106,6 +122,12 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
   checkNames(options.sampling ?? {}, { ...resolvePeerSamplingConfig(), preset: true }, "sampling");
   const composition = resolveCompositionConfig(options.composition);
   const packetBytes = datagramBytesOf(composition.packetBytes, wire.envelope.overheadBytes);
+  const nameBytes = options.name === undefined ? UNNAMED_BYTES : utf8Size(options.name);
+  // What is left of a packet when it names its sender and its receiver.
+  const namedBytes = Math.max(
+    MAX_NAME_BYTES,
+    packetBytes - SENDER_BYTES - nameBytes - ADDRESSEE_BYTES,
+  );
   return {
     composition,
     datagramBytes: packetBytes,
@@ -113,12 +135,12 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
     plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
     sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
     rumor: resolveRumorConfig({
-      packetBytes,
+      packetBytes: namedBytes,
       ...GOSSIP_RUMOR,
       ...options.rumor,
       ...(!isTree && { direction: protocol }),
     }),
-    repair: resolveRepairConfig({ packetBytes, ...options.repair }),
+    repair: resolveRepairConfig({ packetBytes: namedBytes, ...options.repair }),
   };
 }
 
@@ -129,28 +151,32 @@ export function makeGossipMachine(
   { clock, rng }: Ports,
 ): GossipMachine {
   const configs = gossipConfigs(options, wire);
-  const self = { name: options.name ?? address, address };
-  const origin = originOfRun(self.name, rng);
+  const { datagramBytes, composition, repair } = configs;
+  const origin = originOfRun(options.name ?? address, rng);
+  const self = { name: options.name ?? origin, address };
   const peers = new PeerTable();
-  const protocols = (options.protocol === "plumtree" ? trees : rumors)(
-    self,
+  const common: CommonOptions = {
     origin,
     peers,
-    configs,
-  );
-  const { overlay, broadcast, view, log } = protocols;
-  const holds = (number: number): boolean => log.has({ origin, epoch: GOSSIP_EPOCH, number });
-  const isStandalone = Array.isArray(options.seeds) && options.seeds.length === 0;
-  const asking = { origin, epoch: GOSSIP_EPOCH, peers, view, holds, isStandalone };
-  const inquiries = new PeerInquiries(asking, ({ first, last, ...run }) => {
-    const origins = [{ ...run, floor: 0, ranges: [first, last] }];
-    const hasAll = !log.isBehind({ complete: false, origins });
-    return { type: "inquiryReply", ...self, overlay: overlay.name, hasAll };
-  });
-  const { datagramBytes, composition } = configs;
-  const own = options.tenants({
+    repair,
+    frameBytes: composition.maxFrameBytes,
+    isStandalone: Array.isArray(options.seeds) && options.seeds.length === 0,
+    wallMs: clock.wallMs?.() ?? 1000 * clock.epochSeconds(),
+    now: clock.now(),
+  };
+  const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
+  const { overlay, broadcast, view, reliable } = protocols;
+  const inquiries = new PeerInquiries((inquiry, now) => ({
+    type: "inquiryReply",
     ...self,
-    peers,
+    overlay: overlay.name,
+    hasAll: reliable.confirmRange(inquiry, now),
+    time: reliable.clock.stampAt(now),
+  }));
+  const own = options.tenants({
+    name: options.name ?? address,
+    address,
+    peers: new ApplicationPeers(peers),
     sampler: options.protocol === "plumtree" ? view : withUnknownChannels(view),
     epoch: clock.epochSeconds(),
     now: clock.now(),
@@ -160,8 +186,9 @@ export function makeGossipMachine(
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, inquiries, ...own],
+    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...own],
     own,
+    overlay,
     envelopeBytes: wire.envelope.overheadBytes,
     hasHandshake: hasHandshake(wire.sealing),
     config: composition,
@@ -170,11 +197,15 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
-    repair: configs.repair,
-    maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, configs.repair.maxBytes)),
+    repair,
+    maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),
     warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
-    peers: () => view.members.map((peer) => entryOf(peer, peers)),
+    peers: () =>
+      view.members.map((peer) => ({
+        name: nameWithoutRun(peers.nameOf(peer)),
+        address: peers.addressOf(peer),
+      })),
   };
 }
 
@@ -189,44 +220,46 @@ function withUnknownChannels(view: PeerSampler): PeerSampler {
   };
 }
 
-function trees(
-  self: PeerEntry,
-  origin: string,
-  peers: PeerTable,
-  configs: GossipConfigs,
-): Protocols {
+function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
+  const { origin, peers, frameBytes } = common;
   const overlay = new HyParView({ self, peers, config: configs.hyparview });
   const plumtree: Plumtree = new Plumtree({
     name: origin,
-    epoch: GOSSIP_EPOCH,
+    epoch: RUN_EPOCH,
     peers,
-    frameBytes: configs.composition.maxFrameBytes,
+    frameBytes,
     config: configs.plumtree,
-    kept: (id) => broadcast.log.get(id),
+    kept: (id) => reliable.log.get(id),
   });
-  const broadcast = new Repaired(plumtree, {
-    ...configs.repair,
-    sampler: overlay.active,
+  const view = overlay.active;
+  const remembered = (): PeerEntry[] => overlay.remembered;
+  const reliable = new ReliableBroadcast(plumtree, {
+    ...common,
+    view,
+    remembered,
     overlay: overlay.name,
   });
-  return { overlay, broadcast, view: overlay.active, log: broadcast.log };
+  return { overlay, broadcast: reliable, view, reliable };
 }
 
-function rumors(
-  self: PeerEntry,
-  origin: string,
-  peers: PeerTable,
-  configs: GossipConfigs,
-): Protocols {
-  const overlay = new PeerSampling({ self, peers, config: configs.sampling });
+function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
+  const { origin, peers, frameBytes } = common;
+  const view = new PeerSampling({ self, peers, config: configs.sampling });
   const rumor = new LargeRumors({
     name: origin,
-    epoch: GOSSIP_EPOCH,
-    sampler: overlay,
-    frameBytes: configs.composition.maxFrameBytes,
+    epoch: RUN_EPOCH,
+    sampler: view,
+    frameBytes,
     config: configs.rumor,
   });
-  const repaired = new Repaired(rumor, { ...configs.repair, sampler: overlay });
-  const broadcast = new NamedSenders(repaired, { name: self.name, peers });
-  return { overlay, broadcast, view: overlay, log: repaired.log };
+  const remembered = (): PeerEntry[] => view.remembered;
+  const reliable = new ReliableBroadcast(rumor, {
+    ...common,
+    view,
+    remembered,
+    overlay: undefined,
+  });
+  const naming = { name: self.name, peers, datagramBytes: configs.datagramBytes };
+  const broadcast = new Addressed(new NamedSenders(reliable, naming), naming);
+  return { overlay: new Addressed(view, naming), broadcast, view, reliable };
 }

@@ -1,12 +1,14 @@
 /**
- * The messages that a gossip node publishes: back-pressure, and their confirmation before it closes.
+ * The messages that a gossip node publishes: back-pressure, and the waits for their confirmation.
  * @module
  */
-import { Fifo, HearsayError, later, MINUTE_MS, Waiters } from "../../core/kernel/index.ts";
-import type { Address, Waiter } from "../../core/kernel/index.ts";
+import { Fifo, HearsayError, Latch, later, MINUTE_MS, Waiters } from "../../core/kernel/index.ts";
+import type { Waiter } from "../../core/kernel/index.ts";
+import { storedSizeOf } from "../../protocols/topics/broadcast/index.ts";
 import type { PublishCommand } from "../../protocols/topics/broadcast/index.ts";
 import { checkPayload, copyOf } from "../encoding/payload.ts";
 import { publicationOverflow } from "../topics/topic-limits.ts";
+import { commandBroadcast } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 const POLL_MS = 20;
@@ -22,20 +24,24 @@ export class GossipPublications {
   count = 0;
   readonly #node: RunningGossip;
   readonly #isFirst: () => boolean;
+  readonly #warn: (error: HearsayError) => void;
   readonly #queue = new Fifo<Waiter<void> & { readonly command: PublishCommand }>();
-  readonly #released = new Waiters();
+  readonly #progress = new Waiters();
+  readonly #handedOver = new Latch();
   #queuedBytes = 0;
-  #confirmed = 0;
-  #unconfirmedBytes = 0;
-  #confirming: { readonly count: number; readonly bytes: number } | undefined;
+  /** The highest number whose confirmation was requested. */
+  #requested = 0;
+  #flushes = 0;
   #sentAt = 0;
-  /** A peer of the latest message. If the view empties, it shows whether the peers have exited or are cut off. */
-  #lastPeer: Address | undefined;
+  /** The confirmed number at which a first node has stopped waiting for its lost peers. */
+  #gaveUpAt: number | undefined;
   #cancelPoll: (() => void) | undefined;
 
-  constructor(node: RunningGossip, isFirst: () => boolean) {
+  /** @param isFirst whether the seeds name no other node */
+  constructor(node: RunningGossip, isFirst: () => boolean, warn: (error: HearsayError) => void) {
     this.#node = node;
     this.#isFirst = isFirst;
+    this.#warn = warn;
   }
 
   /** Publishes at once, or resolves when there is room. */
@@ -46,7 +52,7 @@ export class GossipPublications {
       "publish it in parts, or publish a reference to it",
     );
     const command = { type: "publish", topic, payload: copyOf(payload) } as const;
-    if (this.#queue.size === 0 && this.#hasRoom()) return void this.#send(command);
+    if (this.#queue.size === 0 && this.#hasRoom(command)) return void this.#send(command);
     const overflow = publicationOverflow(this.#queue.size, this.#queuedBytes + payload.length);
     if (overflow !== undefined) throw overflow;
     this.#queuedBytes += payload.length;
@@ -55,45 +61,58 @@ export class GossipPublications {
 
   /** Publishes queued messages as far as there is room. */
   release(): void {
-    for (let next = this.#queue.first; next && this.#hasRoom(); next = this.#queue.first) {
+    for (let next; (next = this.#queue.first) && this.#hasRoom(next.command);) {
       this.#queue.shift();
       this.#queuedBytes -= next.command.payload.length;
       this.#send(next.command);
       next.resolve();
     }
-    this.#released.resolve();
+    this.#progress.resolve();
   }
 
   /** Resolves when a peer has the messages so far, or no peer is left. Rejects if the node stops. */
   async flush(): Promise<void> {
+    const { log, handOver } = this.#node.reliable;
     const count = this.count + this.#queue.size;
-    while (this.#confirmed < Math.min(count, this.count + this.#queue.size)) {
-      if (this.#node.signal.aborted) throw this.#node.signal.reason;
-      const progress = this.#released.wait();
-      this.#confirm();
-      await progress;
+    // Queued messages can be rejected.
+    const last = (): number => Math.min(count, this.count + this.#queue.size);
+    this.#flushes++;
+    try {
+      for (let flushed = 0; log.confirmed < last();) {
+        if (this.#node.signal.aborted) throw this.#node.signal.reason;
+        if (flushed > 0 && handOver.isAlone && this.count >= last()) return;
+        const progress = this.#progress.wait();
+        if (flushed < Math.min(this.count, count)) this.#confirm(true);
+        flushed = this.count;
+        await progress;
+      }
+    } finally {
+      this.#flushes--;
     }
   }
 
-  onConfirmed(): void {
-    if (this.#confirming === undefined) return;
-    this.#confirmed = this.#confirming.count;
-    this.#unconfirmedBytes -= this.#confirming.bytes;
-    this.#confirming = undefined;
-    this.#released.resolve();
-    this.#releaseIn(0);
+  /** Like `flush`, for the end of the node. It also covers the messages that this node has confirmed. */
+  async handOver(): Promise<void> {
+    if (this.#queue.size > 0) await this.flush();
+    commandBroadcast(this.#node, { type: "close" });
+    await this.#handedOver.wait();
   }
 
-  /** Remembers a peer that gets the messages so far. */
-  notePeer(): void {
-    const [peer] = this.#node.view.members;
-    if (peer === undefined) return;
-    this.#lastPeer = this.#node.table.addressOf(peer);
+  /** A peer has confirmed messages, or no peer is left. */
+  onProgress(): void {
+    this.#progress.resolve();
+    if (this.#queue.size > 0) this.#releaseIn(0);
+  }
+
+  onHandedOver(): void {
+    this.#handedOver.resolve();
+    this.#progress.resolve();
   }
 
   close(error: Error): void {
     this.#cancelPoll?.();
-    this.#released.reject(error);
+    this.#progress.reject(error);
+    this.#handedOver.reject(error);
     this.#rejectQueued(error);
   }
 
@@ -102,11 +121,9 @@ export class GossipPublications {
     this.#queuedBytes = 0;
   }
 
-  #confirm(): void {
-    if (this.#confirming !== undefined || this.#confirmed === this.count) return;
-    this.#confirming = { count: this.count, bytes: this.#unconfirmedBytes };
-    const range = { first: this.#confirmed + 1, last: this.count };
-    this.#node.driver.command("inquiries", { type: "confirm", ...range, lastPeer: this.#lastPeer });
+  #confirm(isFlush: boolean): void {
+    this.#requested = this.count;
+    commandBroadcast(this.#node, { type: "confirm", isFlush });
   }
 
   #releaseIn(ms: number): void {
@@ -118,44 +135,54 @@ export class GossipPublications {
     this.#cancelPoll = clock.wake(later(clock.now(), ms), () => {
       this.#cancelPoll = undefined;
       this.release();
-      if (view.size > 0 || this.#queue.size === 0 || clock.now() - this.#sentAt < ALONE_TIMEOUT_MS)
-        return;
-      const message =
-        "the message was not published: the node has no peer, and too many earlier messages are unconfirmed. Check the seeds and the network";
-      this.#rejectQueued(new HearsayError("ERR_QUEUE_FULL", message));
+      const isOverdue = this.#queue.size > 0 && clock.now() - this.#sentAt >= ALONE_TIMEOUT_MS;
+      if (isOverdue && view.size === 0) this.#stopWaiting();
     });
   }
 
-  /** The share of the log that unconfirmed messages take. */
-  #unconfirmedShare(): number {
-    const { maxCount, maxBytes } = this.#node.repair;
-    const capacity =
-      this.#node.options.protocol === "plumtree" ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
-    return Math.max((this.count - this.#confirmed) / capacity, this.#unconfirmedBytes / maxBytes);
+  /** A first node has no seed that could return, so it must be able to continue alone. */
+  #stopWaiting(): void {
+    if (!this.#isFirst()) {
+      const message =
+        "the message was not published: the node has no peer, and too many earlier messages are unconfirmed. Check the seeds and the network";
+      return this.#rejectQueued(new HearsayError("ERR_QUEUE_FULL", message));
+    }
+    this.#gaveUpAt = this.#node.reliable.log.confirmed;
+    const message =
+      "publish() has waited a minute for this node's peers, and now continues without them. If they return, they may miss messages. Check the network";
+    this.#warn(new HearsayError("ERR_TIMEOUT", message));
   }
 
   /** If there is no room, `release` runs when that may have changed. */
-  #hasRoom(): boolean {
-    const {
-      machine,
-      view,
-      ports: { clock },
-    } = this.#node;
-    const share = this.#unconfirmedShare();
-    if (share >= WINDOW_SHARE / 2) this.#confirm();
-    const isInWindow = share < WINDOW_SHARE || (view.size === 0 && this.#isFirst());
-    if (isInWindow && !machine.isWaitedFor(clock.now())) return true;
+  #hasRoom({ payload }: PublishCommand): boolean {
+    const { machine, options, repair, reliable, ports } = this.#node;
+    const { confirmed, unconfirmedBytes } = reliable.log;
+    const { maxCount, maxBytes } = repair;
+    const capacity =
+      options.protocol === "plumtree" ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
+    const share = Math.max((this.count - confirmed) / capacity, unconfirmedBytes / maxBytes);
+    const fits = unconfirmedBytes + storedSizeOf(payload) <= maxBytes;
+    const needsConfirmation = share >= WINDOW_SHARE / 2 || !fits;
+    if (needsConfirmation && this.#requested <= confirmed) this.#confirm(this.#flushes > 0);
+    const isInWindow = (share < WINDOW_SHARE && fits) || this.#hasNoPeerToWaitFor();
+    if (isInWindow && !machine.isWaitedFor(ports.clock.now())) return true;
     if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
     return false;
   }
 
+  #hasNoPeerToWaitFor(): boolean {
+    const {
+      view,
+      reliable: { handOver, log },
+    } = this.#node;
+    if (!this.#isFirst()) return handOver.isAlone && this.#flushes > 0;
+    if (handOver.isAlone) return true;
+    return view.size === 0 && (!handOver.hasHadPeer || this.#gaveUpAt === log.confirmed);
+  }
+
   #send(command: PublishCommand): void {
-    const { driver, broadcast, ports } = this.#node;
     this.count++;
-    this.#unconfirmedBytes += command.payload.length;
-    this.#sentAt = ports.clock.now();
-    this.#lastPeer = undefined;
-    this.notePeer();
-    driver.command(broadcast.name, command);
+    this.#sentAt = this.#node.ports.clock.now();
+    commandBroadcast(this.#node, command);
   }
 }

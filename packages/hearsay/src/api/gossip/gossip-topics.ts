@@ -4,14 +4,13 @@
  */
 import { checkNames, checkOptions } from "../../core/kernel/index.ts";
 import { nameOfOrigin } from "../../protocols/topics/broadcast/index.ts";
-import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
+import type { Delivered, MessagesMissed } from "../../protocols/topics/broadcast/index.ts";
 import { noop } from "../noop.ts";
 import { checkTopicCount } from "../topics/topic-limits.ts";
 import { checkSameOptions, checkTopicName, resolveTopicOptions } from "../topics/topic-options.ts";
 import type { TopicOptions } from "../topics/topic-options.ts";
 import { Topic } from "../topics/topic.ts";
 import type { TopicOwner } from "../topics/topic.ts";
-import { Gaps } from "./gaps.ts";
 
 /** Options of `gossip.topic`. */
 export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding"> {
@@ -25,10 +24,8 @@ export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding">
 export class GossipTopics {
   delivered = 0;
   missed = 0;
-  startedAt = 0;
   readonly #owner: TopicOwner;
   readonly #open = new Map<string, Topic>();
-  readonly #gaps = new Gaps();
   #endReason: string | undefined;
 
   /** @param flush resolves when a peer has this node's messages */
@@ -61,18 +58,14 @@ export class GossipTopics {
   deliver(message: Delivered): void {
     if (this.#endReason !== undefined) return;
     this.delivered++;
-    const isHistory =
-      message.ageMs !== undefined && this.#owner.clock.now() - message.ageMs <= this.startedAt;
-    this.#gaps.add(message.origin, message.number, isHistory);
     this.#open.get(message.topic)?.deliver({ ...message, origin: nameOfOrigin(message.origin) });
   }
 
-  /** The topic of a lost message is unknown, so every topic hears of the loss. */
-  reportLosses(): void {
-    for (const [origin, count] of this.#gaps.sweep()) {
-      this.missed += count;
-      for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
-    }
+  /** The topic of a lost message is unknown, so every topic gets the report. */
+  miss({ origin, count }: MessagesMissed): void {
+    if (this.#endReason !== undefined) return;
+    this.missed += count ?? 1;
+    for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
   }
 
   /** Refuses further messages. Resolves when asynchronous schemas have checked the earlier ones. */

@@ -8,13 +8,18 @@ import {
   HearsayError,
   Latch,
   later,
+  nameWithoutRun,
   optionError,
-  SECOND_MS,
   within,
 } from "../../core/kernel/index.ts";
 import type { AbortOptions, Address, Command, NodeEvent, Tenant } from "../../core/kernel/index.ts";
-import type { Delivered } from "../../protocols/topics/broadcast/index.ts";
 import type {
+  Delivered,
+  InquiryWanted,
+  MessagesMissed,
+} from "../../protocols/topics/broadcast/index.ts";
+import type {
+  ContactReplaced,
   InquireCommand,
   Inquired,
   NeighbourEvent,
@@ -48,7 +53,7 @@ import { GossipPublications } from "./gossip-publications.ts";
 import { GossipSeeds } from "./gossip-seeds.ts";
 import { GossipTopics } from "./gossip-topics.ts";
 import type { GossipTopicOptions } from "./gossip-topics.ts";
-import { pause } from "./running-gossip.ts";
+import { commandBroadcast } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
 
 /** The events of a gossip node, including the events of your own protocols. */
@@ -67,18 +72,18 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly published: number;
   /** The number of messages that have arrived on any topic, including this node's own. */
   readonly delivered: number;
-  /** The number of messages that are known to be lost for this node. */
+  /** The number of messages that are lost for this node. A possible loss counts as one. */
   readonly missed: number;
   /** The number of messages that could not be decoded. */
   readonly undecodable: number;
 }
 
-/** A gap that outlasts this interval counts as a loss. It covers many rounds of repair. */
-const LOSS_INTERVAL_MS = 30 * SECOND_MS;
-
 const CLOSED = "the node is not running: it was closed";
 
-type Running = RunningGossip & { readonly publications: GossipPublications };
+interface Running extends RunningGossip {
+  readonly publications: GossipPublications;
+  readonly seeds: GossipSeeds;
+}
 
 /** A node that knows only a few peers, returned by `createGossip`. See docs/gossip.md. */
 export class GossipNode<Tenants extends readonly Tenant[] = []> {
@@ -219,8 +224,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Waits until a peer has the messages that this node has published on topics, and closes the
-   * sockets. After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
+   * Waits until a peer has the messages that this node has published on topics or has confirmed to
+   * other publishers, and closes the sockets. After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
     return this.#calls.run(() => (this.#closing ??= this.#calls.detached(() => this.#close())));
@@ -298,49 +303,88 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
     guard.start(address, bound, options.advertise !== undefined);
     const made = makeGossipMachine(options, this.#wire, address, ports);
-    const inquire: Running["inquire"] = (to) => this.#inquire(to).catch(() => "stopped");
+    const inquire: Running["inquire"] = (to, tenant) => this.#inquire({ to }, tenant);
     this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });
-    reportStart(options, ports, made.machine, bound);
+    reportStart(options, ports, { name: options.name ?? address, address }, bound);
   }
 
   #begin(node: RunningGossip): void {
     const seeds = new GossipSeeds(node, () => {
       if (seeds.isFirst || node.view.size > 0) this.#ready.resolve();
     });
-    this.#running = { ...node, publications: new GossipPublications(node, () => seeds.isFirst) };
-    this.#topics.startedAt = node.ports.clock.now();
+    const publications = new GossipPublications(
+      node,
+      () => seeds.isFirst,
+      (error) => this.#warn(error),
+    );
+    this.#running = { ...node, seeds, publications };
     node.driver.start(node.machine);
     for (const warning of node.warnings) this.#warn(warning);
-    Promise.all([seeds.run(), this.#watchLosses(node)]).catch((error: Error) => {
+    seeds.run().catch((error: Error) => {
       if (!node.signal.aborted) this.#troubles.report(error);
     });
   }
 
-  async #watchLosses(node: RunningGossip): Promise<never> {
-    for (;;) {
-      await pause(node, LOSS_INTERVAL_MS);
-      this.#topics.reportLosses();
+  /** Never rejects. */
+  async #inquire(
+    question: Pick<InquireCommand, "to" | "range">,
+    tenant = "inquiries",
+  ): Promise<Inquired["result"]> {
+    try {
+      const { driver } = this.#need();
+      return await this.#inquiries.start((id) => {
+        const command: InquireCommand = { type: "inquire", id, ...question };
+        driver.command(tenant, command);
+      });
+    } catch {
+      return "stopped";
     }
   }
 
-  async #inquire(to: Address): Promise<Inquired["result"]> {
-    const { driver } = this.#need();
-    return this.#inquiries.start((id) => {
-      const command: InquireCommand = { type: "inquire", id, to };
-      driver.command("inquiries", command);
-    });
+  /** A peer of 0.5 confirms messages in its reply to an inquiry. */
+  async #relayInquiry(node: Running, { ticket, to, ...range }: InquiryWanted): Promise<void> {
+    const reply = await this.#inquire({ to, range });
+    const isConfirmed = typeof reply !== "string" && reply.hasAll;
+    commandBroadcast(node, { type: "receipt", ticket, isConfirmed });
   }
 
   #onEvent(event: NodeEvent): void {
-    if (event.type === "delivered" && "origin" in event) this.#topics.deliver(event as Delivered);
-    else if (event.type === "publicationsConfirmed") this.#running?.publications.onConfirmed();
-    else if (event.type === "linksDrained") this.#running?.publications.release();
-    else if (event.type === "neighbourUp" || event.type === "contactAnswered") {
-      this.#running?.publications.notePeer();
-      if (this.peers().length > 0) this.#ready.resolve();
-    } else if (event.type === "inquired") {
-      const { id, result } = event as Inquired;
-      this.#inquiries.resolve(id, result);
+    const node = this.#running as Running;
+    switch (event.type) {
+      case "delivered":
+        if ("origin" in event) this.#topics.deliver(event as Delivered);
+        break;
+      case "messagesMissed":
+        this.#topics.miss(event as MessagesMissed);
+        break;
+      case "publicationsConfirmed":
+      case "noPeerLeft":
+        node.publications.onProgress();
+        break;
+      case "handedOver":
+        node.publications.onHandedOver();
+        break;
+      case "linksDrained":
+        node.publications.release();
+        break;
+      case "inquiryWanted":
+        void this.#relayInquiry(node, event as InquiryWanted);
+        break;
+      case "inquired":
+        this.#inquiries.resolve((event as Inquired).id, (event as Inquired).result);
+        break;
+      case "contactReplaced":
+        node.seeds.onReplaced((event as ContactReplaced).address);
+        break;
+      case "neighbourUp":
+      case "neighbourDown":
+      case "contactAnswered": {
+        if (this.peers().length > 0) this.#ready.resolve();
+        const { name } = event as NeighbourEvent;
+        if (typeof name !== "string") break;
+        return this.#emitter.emit({ ...event, name: nameWithoutRun(name) } as NodeEvent);
+      }
+      default:
     }
     this.#emitter.emit(event);
   }
@@ -349,10 +393,10 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     const { clock } = this.#ports;
     const { closeTimeoutMs } = this.#options;
     const onTimeout = (): void => {
-      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed this node's messages, so they may be lost. Check the seeds, or raise closeTimeoutMs`;
+      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed the messages that this node has published or taken over, so they may be lost. Check the seeds, or raise closeTimeoutMs`;
       this.#warn(new HearsayError("ERR_TIMEOUT", message));
     };
-    const flushed = this.#topics.end(CLOSED).then(() => this.#running?.publications.flush());
+    const flushed = this.#topics.end(CLOSED).then(() => this.#running?.publications.handOver());
     const deadline = { clock, at: later(clock.now(), closeTimeoutMs), onTimeout };
     // The wait rejects only if the node has stopped.
     await within(flushed, { deadline, signal: this.#stopped.signal }).catch(noop);

@@ -4,6 +4,7 @@
  */
 import { later, waitFor } from "../../core/kernel/index.ts";
 import type { AbortSignalLike, Address } from "../../core/kernel/index.ts";
+import type { ReliableCommand } from "../../protocols/topics/broadcast/index.ts";
 import type { Inquired } from "../../protocols/topics/overlay/index.ts";
 import type { Troubles } from "../events/troubles.ts";
 import type { Ports } from "../host/clock.ts";
@@ -19,10 +20,20 @@ export interface RunningGossip extends GossipMachine {
   /** Aborts when the node stops. */
   readonly signal: AbortSignalLike;
   /** Asks a node who it is. It never rejects. */
-  readonly inquire: (to: Address) => Promise<Inquired["result"]>;
+  readonly inquire: (
+    to: Address,
+    tenant?: "inquiries" | "memberNodes",
+  ) => Promise<Inquired["result"]>;
 }
 
 /** Rejects if the node stops first. */
 export function pause({ ports: { clock }, signal }: RunningGossip, ms: number): Promise<void> {
   return waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), ms), resolve), { signal });
+}
+
+export function commandBroadcast(
+  { driver, broadcast }: RunningGossip,
+  command: ReliableCommand,
+): void {
+  driver.command(broadcast.name, command);
 }

@@ -153,6 +153,10 @@ export class BoundEffects implements DirectoryEffects {
     return this.#parts.sessions.arrivingSince(prefix);
   }
 
+  isReceiving(peer?: PeerId): boolean {
+    return this.#parts.links.isReceiving(peer);
+  }
+
   transferMs(peer: PeerId): number {
     return this.#parts.sessions.transferMs(peer);
   }

@@ -68,6 +68,7 @@ export class Inbox {
   datagram(from: Address, bytes: Uint8Array): void {
     this.packetsReceived++;
     this.bytesReceived += bytes.length;
+    if (this.#linkSender === NO_PEER) this.#fallback.monitor?.onDatagram();
     this.#from = from;
     this.#isForAnother = false;
     readLayers(bytes, DEFAULT_LAYER_LIMITS, this.#layers);
@@ -77,6 +78,7 @@ export class Inbox {
   packet(from: Address, packet: Packet): void {
     this.packetsReceived++;
     this.bytesReceived += packet.size;
+    this.#fallback.monitor?.onDatagram();
     this.#isForAnother = false;
     this.#takePart(packet.first, from);
     for (const part of packet.more) this.#takePart(part, from);

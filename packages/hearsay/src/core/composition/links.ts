@@ -21,7 +21,13 @@
  * counted, and it fetches them later.
  * @module
  */
-import { channelBit, HAS_HANDSHAKE, includesChannels, LazyMap } from "../kernel/index.ts";
+import {
+  channelBit,
+  HAS_HANDSHAKE,
+  includesChannels,
+  LazyMap,
+  nameWithoutRun,
+} from "../kernel/index.ts";
 import { DecodeError, later, NEVER, NO_CHANNELS, NO_PEER, RESPONSE_MS } from "../kernel/index.ts";
 import type { ProcessIdentity } from "../kernel/index.ts";
 import type { Address, ChannelSet, Instant, NodeEvent, PeerId, Peers } from "../kernel/index.ts";
@@ -275,6 +281,13 @@ export class Links implements StreamOwner {
     return this.byPeer.get(peer)?.frameSince ?? NEVER;
   }
 
+  /** Whether a frame from this peer, or from any peer, is incomplete and makes progress. */
+  isReceiving(peer?: PeerId): boolean {
+    if (peer !== undefined) return this.frameSince(peer) !== NEVER && this.watchdog.hears(peer);
+    for (const linked of this.byPeer.keys()) if (this.isReceiving(linked)) return true;
+    return false;
+  }
+
   /** Unsent bytes on the link to a peer. */
   backlogOf(peer: PeerId): number {
     return this.byPeer.get(peer)?.backlogBytes ?? 0;
@@ -397,13 +410,19 @@ export class Links implements StreamOwner {
   /** The dialed peer answers. */
   #onAcceptorHello(link: Link, hello: Hello): void {
     const peer = link.peer as PeerId;
-    if (hello.name !== this.#peers.nameOf(peer)) {
+    if (hello.name !== this.#peers.nameOf(peer) && !this.#isAnyRun(link, hello)) {
       // Another node has this address now; its channels must not be taken for the peer's.
       throw new DecodeError("malformed", `expected a hello from ${this.#peers.nameOf(peer)}`);
     }
     const spare = this.spares.get(peer);
     if (spare !== undefined) this.#discard(spare);
     this.#markUp(link, peer);
+  }
+
+  /** The application's protocols know a gossip node without a name by its address, whichever run is there. */
+  #isAnyRun({ holders, peer }: Link, { name }: Hello): boolean {
+    const isOwn = [...holders].some((holder) => this.#call.isOwn(holder));
+    return isOwn && nameWithoutRun(name) === this.#peers.nameOf(peer as PeerId);
   }
 
   /** A hello of a peer that has dialed this node. */

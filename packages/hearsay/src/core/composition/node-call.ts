@@ -66,6 +66,11 @@ export class NodeCall {
     this.deadline = this.#earliest();
   }
 
+  /** Whether the application has supplied the tenant with this index. */
+  isOwn(tenant: number): boolean {
+    return this.own?.includes(this.#tenants[tenant] as Tenant) === true;
+  }
+
   deadlineOf(tenant: number): Instant {
     return this.#deadlines[tenant] as Instant;
   }

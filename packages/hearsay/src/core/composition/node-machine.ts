@@ -44,6 +44,7 @@ import { Drops } from "./stats.ts";
 import type { NodeStats } from "./stats.ts";
 import { Streams } from "./streams.ts";
 import { TCP_FALLBACK, TcpFallback } from "./tcp-fallback.ts";
+import { UdpMonitor } from "./udp-monitor.ts";
 import { WireRegistry } from "./wire-registry.ts";
 
 /** Options of `NodeMachine`. */
@@ -58,6 +59,8 @@ export interface NodeMachineOptions {
   readonly tenants: readonly Tenant[];
   /** The members of `tenants` that the application has supplied. @internal */
   readonly own?: readonly Tenant[];
+  /** In a node without membership: the tenant whose datagrams are answered wherever UDP works. @internal */
+  readonly overlay?: Tenant;
   /** Bytes that the envelope adds to each datagram. @default 0 */
   readonly envelopeBytes?: number;
   /** Whether the host begins streams with a handshake. @internal */
@@ -118,7 +121,8 @@ export class NodeMachine {
       makeRoom: () => this.sessions.pool.makeRoom(),
     });
     streams.acceptors = { exchanges, links };
-    const fallback = new TcpFallback(streamsOnly, peers, links, call);
+    const monitor = options.overlay && new UdpMonitor(tenants.indexOf(options.overlay));
+    const fallback = new TcpFallback(streamsOnly, peers, links, call, monitor);
     const queueing = { packetBytes, queue: config.queue };
     const outbox = new Outbox(queueing, tenants, registry, peers, fallback, call);
     const inbox = new Inbox(tenants, peers, registry, fallback, call);

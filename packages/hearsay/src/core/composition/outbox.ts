@@ -110,6 +110,7 @@ export class Outbox {
    * `NO_PEER`.
    */
   send(tenant: number, to: Address, peer: PeerId, message: Message, second?: Message): void {
+    this.#fallback.monitor?.onSent(tenant, this.#call.now);
     const first = new Outgoing(this.#registry.typeOf(tenant, message), message);
     if (second === undefined) return this.#transmit(first, to, peer);
     const type = this.#registry.typeOf(tenant, second);
@@ -121,6 +122,7 @@ export class Outbox {
    * and gossip to non-members would count as sent.
    */
   sendAlone(tenant: number, to: Address, message: Message): void {
+    this.#fallback.monitor?.onSent(tenant, this.#call.now);
     const packet = new Packet(new Outgoing(this.#registry.typeOf(tenant, message), message));
     this.packetsSent++;
     this.bytesSent += packet.size;

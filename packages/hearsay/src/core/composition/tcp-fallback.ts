@@ -9,6 +9,7 @@
  *     this node is `streamsOnly`      on a link; without one it is dropped and counted
  *     the peer is `streamsOnly`       on a link
  *     after the signal `packetsLost`  on a link, until `packetsPass`
+ *     `UdpMonitor` suspects UDP       on a link; a packet to an address also as a datagram
  *     else                            as a datagram
  *
  * Tenants do not notice, because a packet may be lost either way. Links are dialed on demand,
@@ -34,6 +35,7 @@ import { frameOf } from "./frames.ts";
 import type { Links } from "./links.ts";
 import type { NodeCall } from "./node-call.ts";
 import type { Packet } from "./packet.ts";
+import type { UdpMonitor } from "./udp-monitor.ts";
 
 /** First byte of a frame that holds a packet; channels' messages begin with 08. */
 export const PACKET_FRAME = 0xe3;
@@ -59,6 +61,8 @@ interface FallbackLink {
 }
 
 export class TcpFallback {
+  /** Only in a node without membership, whose peers all have links. */
+  readonly monitor: UdpMonitor | undefined;
   readonly #streamsOnly: boolean;
   readonly #peers: Peers;
   readonly #links: Links;
@@ -78,7 +82,14 @@ export class TcpFallback {
   bytesSent = 0;
   bytesReceived = 0;
 
-  constructor(streamsOnly: boolean, peers: Peers, links: Links, call: NodeCall) {
+  constructor(
+    streamsOnly: boolean,
+    peers: Peers,
+    links: Links,
+    call: NodeCall,
+    monitor?: UdpMonitor,
+  ) {
+    this.monitor = monitor;
     this.#call = call;
     this.#streamsOnly = streamsOnly;
     this.#peers = peers;
@@ -97,6 +108,10 @@ export class TcpFallback {
     if (linkPeer === NO_PEER && !this.#streamsOnly) {
       return this.#call.host.datagram(to, peer, packet, checksum);
     }
+    // The overlay's probes go to addresses, and their answers show when UDP works again.
+    const isTest =
+      this.monitor?.isBlocked === true && peer === NO_PEER && linkPeer !== this.#requester;
+    if (isTest && !this.#streamsOnly) this.#call.host.datagram(to, peer, packet, checksum);
     this.bytesSent += packet.size;
     if (linkPeer === NO_PEER) this.#call.drop("noDatagrams");
     else this.#sendOnLink(linkPeer, packet);
@@ -145,14 +160,24 @@ export class TcpFallback {
   /** The peer to reach on a link, or `NO_PEER`. */
   #linkPeerFor(to: Address, peer: PeerId): PeerId {
     // A message to an address has no name, but a peer with that address may be known.
-    const known = peer === NO_PEER ? this.#peers.at(to) : peer;
+    const known = peer === NO_PEER ? this.#peerAt(to) : peer;
     if (known === NO_PEER) return NO_PEER;
+    if (this.monitor !== undefined) {
+      if (known === this.#requester) return this.#isRequestOnLink ? known : NO_PEER;
+      if (this.monitor.isBlocked || this.#streamsOnly) return known;
+    }
     if (this.#isStreamsOnly(known)) {
       return this.#peers.channelsOf(known) === NO_CHANNELS ? NO_PEER : known;
     }
     if (peer === NO_PEER) return NO_PEER;
     if (peer === this.#requester) return this.#isRequestOnLink ? peer : NO_PEER;
     return this.#isBlocked(peer) ? peer : NO_PEER;
+  }
+
+  /** An earlier process may still have a row with the address of the requester. */
+  #peerAt(address: Address): PeerId {
+    const isAnswer = this.#isRequestOnLink && this.#peers.addressOf(this.#requester) === address;
+    return isAnswer ? this.#requester : this.#peers.at(address);
   }
 
   #isBlocked(peer: PeerId): boolean {

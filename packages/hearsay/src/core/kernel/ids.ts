@@ -17,6 +17,15 @@ export type PeerId = Brand<number, "PeerId">;
  */
 export const MAX_NAME_BYTES = 128;
 
+/**
+ * A gossip node without the option `name` is `address#run` on the wire, so that a later process at its
+ * address is another peer. Returns the name that applications see.
+ * @internal
+ */
+export function nameWithoutRun(name: string): string {
+  return /^([\d.]+:\d+|\[[\da-f:.]+\]:\d+)#[\da-z]{8}$/.exec(name)?.[1] ?? name;
+}
+
 /** The `PeerId` of a sender that is known only by its address. */
 export const NO_PEER: PeerId = -1 as PeerId;
 

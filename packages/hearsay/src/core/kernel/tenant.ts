@@ -347,6 +347,8 @@ export interface RouteEffects {
    * with these bytes. `NEVER` if there is no such message.
    */
   arrivingSince?(prefix: readonly number[]): Instant;
+  /** Whether a part of a message has arrived on the link of this peer, or on any link, and more is coming. */
+  isReceiving?(peer?: PeerId): boolean;
   /** The time between the first and the last byte of the peer's latest message. */
   transferMs?(peer: PeerId): number;
   /** Like `post`, but the message may wait this long to share a packet with the next message. */

@@ -5,7 +5,7 @@
  */
 export { Flood } from "./flood/flood.ts";
 export type { FloodOptions } from "./flood/flood.ts";
-export { MAX_PAYLOAD_BYTES, MAX_TOPIC_BYTES } from "./publication.ts";
+export { MAX_PAYLOAD_BYTES, MAX_TOPIC_BYTES, storedSizeOf } from "./publication.ts";
 export type {
   Delivered,
   FetchedPublication,
@@ -38,9 +38,15 @@ export { RecentLog } from "./repair/recent-log.ts";
 export type { LogDigest, RecentLogLimits, Reconcilable } from "./repair/recent-log.ts";
 export { Repaired } from "./repair/repaired.ts";
 export { resolveRepairConfig } from "./repair/config.ts";
-export type { RepairOptions } from "./repair/config.ts";
+export type { RepairConfig, RepairOptions } from "./repair/config.ts";
 export { LargeRumors } from "./rumor/large-rumors.ts";
 export type { LargeRumorsOptions } from "./rumor/large-rumors.ts";
+export { ReliableBroadcast } from "./reliable/reliable-broadcast.ts";
+export type { ReliableBroadcastOptions, ReliableCommand } from "./reliable/reliable-broadcast.ts";
+export type { MessagesMissed } from "./reliable/losses.ts";
+export type { InquiryWanted } from "./reliable/peers-of-0.5.ts";
+export { RUN_EPOCH } from "./reliable/publisher-record.ts";
+export { Addressed, ADDRESSEE_BYTES } from "./addressed.ts";
 export { NamedSenders } from "./named-senders.ts";
 export type { NamedSendersOptions } from "./named-senders.ts";
 export { maxLinkedPayload } from "./refusal.ts";

@@ -13,6 +13,7 @@ import type {
   NodeEvent,
   NodeSignal,
   PeerId,
+  RouteEffects,
   StreamPart,
   TenantEffects,
 } from "../../../core/kernel/index.ts";
@@ -20,7 +21,7 @@ import type {
 export class InterceptedEffects<M extends Message> implements TenantEffects<M> {
   readonly #onEvent: (event: NodeEvent) => void;
   /** Set for the current input. */
-  #effects: TenantEffects<M> | undefined;
+  #effects: (TenantEffects<M> & RouteEffects) | undefined;
 
   constructor(onEvent: (event: NodeEvent) => void) {
     this.#onEvent = onEvent;
@@ -82,6 +83,10 @@ export class InterceptedEffects<M extends Message> implements TenantEffects<M> {
 
   unlink(peer: PeerId): void {
     this.#effects?.unlink(peer);
+  }
+
+  isReceiving(peer?: PeerId): boolean {
+    return this.#effects?.isReceiving?.(peer) === true;
   }
 
   signal(signal: NodeSignal): void {

@@ -8,8 +8,16 @@
  * duplicates are recognised by name, and gaps in the numbers show what is missing.
  * @module
  */
-import { bytes, text, uint16, uint32, traceField } from "../../../core/codec/index.ts";
-import type { RecordTable, Traced } from "../../../core/codec/index.ts";
+import {
+  bytes,
+  int,
+  optional,
+  text,
+  uint16,
+  uint32,
+  traceField,
+} from "../../../core/codec/index.ts";
+import type { Field, RecordTable, Traced } from "../../../core/codec/index.ts";
 import { MAX_NAME_BYTES, option, Slab } from "../../../core/kernel/index.ts";
 import type { Command, Instant, NodeEvent, OptionRow } from "../../../core/kernel/index.ts";
 
@@ -26,6 +34,12 @@ export interface PublicationId {
 export interface Publication extends PublicationId {
   readonly topic: string;
   readonly payload: Uint8Array | undefined;
+}
+
+/** A publication of a gossip node, or a message that carries one. @internal */
+export interface Stamped {
+  /** The time of publication on the cluster clock. Nodes of 0.5 neither set nor relay it. */
+  readonly stamp?: number | undefined;
 }
 
 /** A publication that was fetched after its initial broadcast. */
@@ -96,6 +110,11 @@ export const TRACED_PUBLICATION_FIELDS: RecordTable<
   trace: traceField(),
 };
 
+/** The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps. */
+export const LAST_STAMP = 0x1ff_ffff_ffff;
+
+export const STAMP: Field<number | undefined> = optional(int(1, LAST_STAMP));
+
 /** A publication's key in a `Map`. The number is first, because keys differ there. */
 export function keyOf({ origin, epoch, number }: PublicationId): string {
   return `${number} ${epoch} ${origin}`;
@@ -103,15 +122,28 @@ export function keyOf({ origin, epoch, number }: PublicationId): string {
 
 const NO_PAYLOAD = new Uint8Array(0);
 
-export function delivered(publication: FetchedPublication & Traced, hops: number): Delivered {
-  const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs } = publication;
-  const event: Delivered = { type: "delivered", topic, origin, epoch, number, payload, hops };
-  return withTraceOf(publication, ageMs === undefined ? event : { ...event, ageMs });
+export function delivered(
+  publication: FetchedPublication & Traced & Stamped,
+  hops: number,
+): Delivered & Stamped {
+  const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs, stamp } = publication;
+  const event: Delivered & Stamped =
+    stamp === undefined
+      ? { type: "delivered", topic, origin, epoch, number, payload, hops }
+      : { type: "delivered", topic, origin, epoch, number, payload, hops, stamp };
+  return withTraceOf(publication, ageMs === undefined ? event : { ageMs, ...event });
 }
 
 /** Without a trace, `target` keeps its shape, and takes no more memory. @internal */
 export function withTraceOf<T extends object>({ trace }: Traced, target: T): T & Traced {
   return trace === undefined ? target : { trace, ...target };
+}
+
+/** A payload above this size can take longer to cross a slow link than a peer waits for it. */
+const LARGE_BYTES: number = 16 << 10;
+
+export function isLargePayload(payload: Uint8Array | undefined): boolean {
+  return payload !== undefined && payload.length > LARGE_BYTES;
 }
 
 /** What a stored publication costs in memory beside its payload. An estimate. */

@@ -4,7 +4,7 @@
  */
 import { SeenOrigins } from "../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, Sighting } from "../../../core/kernel/index.ts";
-import type { Publication, PublicationId, PublishCommand } from "./publication.ts";
+import type { Publication, PublicationId, PublishCommand, Stamped } from "./publication.ts";
 
 export interface PublisherOptions {
   /** The name of this node. */
@@ -18,7 +18,17 @@ export interface PublisherOptions {
   readonly maxOrigins: number;
 }
 
+/** Numbers publications and detects duplicates in place of the protocol. @internal */
+export interface Sequencer {
+  /** The id and the stamp of the publication that the protocol is about to be given. */
+  next(): PublicationId & Stamped;
+  /** Classifies an arrival. The sequencer records a new publication when the protocol delivers it. */
+  see(publication: PublicationId & Stamped, now: Instant): Sighting;
+  has(origin: string, epoch: number, number: number): boolean;
+}
+
 export class Publisher {
+  #sequencer: Sequencer | undefined;
   readonly #name: string;
   private epoch: number;
   readonly #maxOrigins: number;
@@ -34,13 +44,22 @@ export class Publisher {
     this.#maxOrigins = maxOrigins;
   }
 
-  /** The name of the next publication. */
-  get next(): PublicationId {
-    return { origin: this.#name, epoch: this.epoch, number: this.published + 1 };
+  delegate(sequencer: Sequencer): void {
+    this.#sequencer = sequencer;
   }
 
-  /** Names a publication, and remembers it. */
-  publish({ topic, payload }: PublishCommand, now: Instant): Publication {
+  /** The id of the next publication. */
+  get next(): PublicationId & Stamped {
+    const { epoch, published } = this;
+    return this.#sequencer?.next() ?? { origin: this.#name, epoch, number: published + 1 };
+  }
+
+  /** Numbers a publication, and remembers it. */
+  publish({ topic, payload }: PublishCommand, now: Instant): Publication & Stamped {
+    if (this.#sequencer !== undefined) {
+      const { origin, epoch, number, stamp } = this.#sequencer.next();
+      return { origin, epoch, number, topic, payload, stamp };
+    }
     const number = ++this.published;
     const publication = { origin: this.#name, epoch: this.epoch, number, topic, payload };
     this.see(publication, now);
@@ -66,7 +85,8 @@ export class Publisher {
     this.published = 0;
   }
 
-  see(id: PublicationId, now: Instant): Sighting {
+  see(id: PublicationId & Stamped, now: Instant): Sighting {
+    if (this.#sequencer !== undefined) return this.#sequencer.see(id, now);
     this.seen ??= new SeenOrigins(this.#maxOrigins);
     const sighting = this.seen.see(id.origin, id.epoch, id.number, now);
     return sighting === "repeated" && this.isUndelivered?.(id) === true ? "new" : sighting;
@@ -78,6 +98,7 @@ export class Publisher {
 
   /** Like `hasSeen`, without an object for the id. */
   has(origin: string, epoch: number, number: number): boolean {
+    if (this.#sequencer !== undefined) return this.#sequencer.has(origin, epoch, number);
     if (this.seen?.has(origin, epoch, number) !== true) return false;
     return this.isUndelivered?.({ origin, epoch, number }) !== true;
   }

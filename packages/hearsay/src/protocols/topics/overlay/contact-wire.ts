@@ -1,13 +1,14 @@
 /**
  * Probes of contacts and lost peers on the wire: datagrams on the channel of their overlay.
  *
- *     08 id e0 [number, sender]                      probe
+ *     08 id e0 [number, sender, target?]             probe
  *     08 id e1 [number, sender, busy, referrals]     probeReply
  *
  * The number is random, so only a node that sees the probe can answer it.
  * @module
  */
-import { bool, channelMessage, list, uint32 } from "../../../core/codec/index.ts";
+import { bool, channelMessage, list, text, uint32 } from "../../../core/codec/index.ts";
+import { MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { PEER_ENTRY } from "./peer-entry.ts";
 import type { PeerEntry } from "./peer-entry.ts";
@@ -19,6 +20,8 @@ export interface ContactProbe {
   readonly type: "probe";
   readonly number: number;
   readonly sender: PeerEntry;
+  /** The name of the node that the sender knows at this address. Empty if any node may answer. */
+  readonly target: string;
 }
 
 export interface ProbeReply {
@@ -36,7 +39,14 @@ export type ContactMessage = ContactProbe | ProbeReply;
 export function contactMessages(channel: Channel): readonly MessageType<ContactMessage>[] {
   const fields = { number: uint32(), sender: PEER_ENTRY };
   return [
-    channelMessage<ContactProbe>(channel, 0xe0, "probe", fields),
+    channelMessage<ContactProbe>(
+      channel,
+      0xe0,
+      "probe",
+      { ...fields, target: text(MAX_NAME_BYTES) },
+      undefined,
+      1,
+    ),
     channelMessage<ProbeReply>(channel, 0xe1, "probeReply", {
       ...fields,
       isBusy: bool(),

@@ -7,10 +7,17 @@
  * @see docs/protocols/hyparview.md, Contacts and partitions
  * @module
  */
-import { checkInteger, DAY_MS, earlier, later, NEVER } from "../../../core/kernel/index.ts";
-import type { Address, Instant, Rng, TenantEffects } from "../../../core/kernel/index.ts";
+import {
+  checkInteger,
+  DAY_MS,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+} from "../../../core/kernel/index.ts";
+import type { Address, Instant, Peers, Rng, TenantEffects } from "../../../core/kernel/index.ts";
 import type { ContactMessage, ProbeReply } from "./contact-wire.ts";
-import type { ContactAnswered } from "./events.ts";
+import type { ContactAnswered, ContactReplaced } from "./events.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
 /** A node through which another node joins an overlay. */
@@ -18,11 +25,20 @@ export interface Contact {
   readonly address: Address;
   /** The contact's name. @default the node asks the contact, with a datagram */
   readonly name?: string;
+  /** The only name that is trusted at this address. @internal */
+  readonly expects?: string;
+}
+
+/** A contact or a lost peer. @internal */
+export interface RememberedPeer extends PeerEntry {
+  readonly isSeed?: boolean;
 }
 
 interface Target {
   readonly address: Address;
   name: string | undefined;
+  /** The only name that is trusted at this address, if there is one. */
+  readonly expects: string | undefined;
   /** The number of the probes that await a reply. */
   number: number | undefined;
   unanswered: number;
@@ -43,6 +59,7 @@ const RETRY_MS = 500;
 
 export class Contacts {
   readonly #self: PeerEntry;
+  readonly #peers: Peers;
   readonly #rejoinMs: number;
   /** The contacts that were given with a name. */
   named: readonly PeerEntry[] = [];
@@ -52,14 +69,23 @@ export class Contacts {
   private retryAt: Instant = NEVER;
 
   /** @throws HearsayError `ERR_OPTION` */
-  constructor({ name, address }: PeerEntry, rejoinMs = 5000) {
+  constructor({ name, address }: PeerEntry, peers: Peers, rejoinMs = 5000) {
     checkInteger("rejoinMs", rejoinMs, 0, DAY_MS);
     this.#self = { name, address };
+    this.#peers = peers;
     this.#rejoinMs = rejoinMs;
   }
 
   get deadline(): Instant {
     return earlier(this.roundAt, this.retryAt);
+  }
+
+  /** The contacts whose names are known, and the lost peers. */
+  get remembered(): RememberedPeer[] {
+    return [...this.contacts, ...this.lost].flatMap((target) => {
+      const { address, expects: name = target.name } = target;
+      return name === undefined ? [] : [{ name, address, isSeed: this.contacts.includes(target) }];
+    });
   }
 
   /** Replaces the contacts, and asks new contacts for their names. */
@@ -68,9 +94,12 @@ export class Contacts {
     this.named = others.filter(hasName);
     const known = new Map(this.contacts.map((one) => [one.address, one]));
     this.contacts = [];
-    for (const { name, address } of others) {
+    for (const { name, address, expects } of others) {
       if (address === this.#self.address) continue;
-      const target = known.get(address) ?? { name, address, number: undefined, unanswered: 0 };
+      let target = known.get(address);
+      if (target === undefined || target.expects !== expects) {
+        target = { name, address, expects, number: undefined, unanswered: 0 };
+      }
       this.contacts.push(target);
       if (target.name === undefined) this.#probe(target, rng, effects);
     }
@@ -89,7 +118,7 @@ export class Contacts {
     this.forgetLost(address);
     const { length } = this.lost;
     const place = length < MAX_LOST_PEERS ? length : rng.below(length);
-    this.lost[place] = { name, address, number: undefined, unanswered: 0 };
+    this.lost[place] = { name, address, expects: name, number: undefined, unanswered: 0 };
     this.#schedule(now);
   }
 
@@ -134,8 +163,12 @@ export class Contacts {
     }
     const contact = this.contacts.find((one) => one.number === number);
     if (contact === undefined) return void effects.drop("lateReply");
-    if (sender.name === this.#self.name) {
+    const isReplaced = contact.expects !== undefined && contact.expects !== sender.name;
+    if (isReplaced || sender.name === this.#self.name) {
+      const { address } = contact;
       this.contacts = this.contacts.filter((one) => one !== contact);
+      if (isReplaced)
+        effects.notify({ type: "contactReplaced", address } satisfies ContactReplaced);
       return undefined;
     }
     const isFound = contact.name !== sender.name || contact.unanswered >= UNREACHABLE_PROBES;
@@ -151,7 +184,15 @@ export class Contacts {
   #probe(target: Target, rng: Rng, effects: Effects): void {
     const number = (target.number ??= rng.below(0x1_0000_0000));
     target.unanswered++;
-    effects.sendTo(target.address, { type: "probe", number, sender: this.#self }, "alone");
+    const { address, expects = "" } = target;
+    // Where UDP is blocked, the node needs a peer at this address to send the probe on a link.
+    const peer = expects === "" ? NO_PEER : this.#peers.intern(expects, address);
+    effects.sendTo(
+      address,
+      { type: "probe", number, sender: this.#self, target: expects },
+      "alone",
+    );
+    if (peer !== NO_PEER) this.#peers.release(peer);
   }
 
   #schedule(now: Instant): void {

@@ -26,6 +26,12 @@ export interface ContactAnswered extends NodeEvent {
   readonly address: Address;
 }
 
+/** Another node has answered at the address of a contact with `expects`. The overlay has dropped the contact. @internal */
+export interface ContactReplaced extends NodeEvent {
+  readonly type: "contactReplaced";
+  readonly address: Address;
+}
+
 /** Reports a change of the neighbours to the other protocols and to the application. */
 export function reportNeighbour(
   type: NeighbourEvent["type"],

@@ -3,10 +3,11 @@
  * @module
  */
 export type { Contact } from "./contacts.ts";
-export type { ContactAnswered, NeighbourEvent } from "./events.ts";
+export type { ContactAnswered, ContactReplaced, NeighbourEvent } from "./events.ts";
 export * from "./hyparview/index.ts";
 export { PeerInquiries } from "./inquiries.ts";
 export type { InquireCommand, Inquired } from "./inquiries.ts";
+export { MemberNodes } from "./member-nodes.ts";
 export { OnDemandOverlay } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";
 export type { PeerEntry } from "./peer-entry.ts";

@@ -1,12 +1,12 @@
 /**
- * Asks the node at an address who it is, and whether it has this node's publications. A node
- * without a member list needs the first answer to join a seed, and the second before it closes.
+ * Asks the node at an address who it is, which a node without a member list needs to join a seed.
+ * Between a node of 0.5 and its peers, an inquiry also asks whether a range of messages has arrived.
  *
  *     [origin, epoch, first, last] ──▶      on one exchange
- *                            ◀── [name, address, overlay, has all]
+ *                            ◀── [name, address, overlay, has all, time]
  * @module
  */
-import { address, bool, channelMessage, text, uint32 } from "../../../core/codec/index.ts";
+import { address, bool, channelMessage, int, text, uint32 } from "../../../core/codec/index.ts";
 import {
   DecodeError,
   MAX_NAME_BYTES,
@@ -26,8 +26,6 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../core/kernel/index.ts";
-import { WitnessSearch } from "./confirmation.ts";
-import type { ConfirmationOptions, ConfirmCommand } from "./confirmation.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
 /** Names a range of the publications of one process. */
@@ -43,6 +41,8 @@ export interface InquiryReply extends PeerEntry {
   readonly type: "inquiryReply";
   readonly overlay: string;
   readonly hasAll: boolean;
+  /** The stamp of the cluster clock. 0 from a node of 0.5. */
+  readonly time: number;
 }
 
 export interface InquireCommand {
@@ -50,12 +50,13 @@ export interface InquireCommand {
   /** A positive number that the event `inquired` repeats. */
   readonly id: number;
   readonly to: Address;
+  readonly range?: Omit<Inquiry, "type"> | undefined;
 }
 
 export interface Inquired {
   readonly type: "inquired";
   readonly id: number;
-  readonly result: InquiryReply | StreamFailure;
+  readonly result: InquiryReply | StreamFailure | "memberNode";
 }
 
 // No letter is free. This one carries no messages elsewhere, and only nodes with a member list advertise it.
@@ -73,49 +74,40 @@ const REPLY = /* @__PURE__ */ channelMessage<InquiryReply>(CHANNEL, 2, "inquiryR
   address: address(),
   overlay: text(MAX_NAME_BYTES),
   hasAll: bool(),
+  time: int(0),
 });
 
 /** Bytes of an inquiry between gossip nodes, or of its reply. A longer stream is closed (`badInquiry`). */
 const MAX_INQUIRY_BYTES = 1024;
 
-type InquiriesOptions = ConfirmationOptions & Pick<Inquiry, "origin" | "epoch">;
+const NO_RANGE = { origin: "", epoch: 0, first: 0, last: 0 };
 
-export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCommand> {
+type Answer = (inquiry: Inquiry, now: Instant) => InquiryReply;
+
+export class PeerInquiries implements Tenant<Message, InquireCommand> {
   readonly name = "inquiries";
   readonly wire: TenantWire = { channel: CHANNEL, messages: [] };
-  readonly #options: InquiriesOptions;
-  readonly #answer: (inquiry: Inquiry) => InquiryReply;
+  readonly deadline: Instant = NEVER;
+  readonly #answer: Answer;
   /** The bytes that each exchange has received. Accepted exchanges have negative ids. */
   private readonly received = new Map<ExchangeId, readonly number[]>();
 
-  private confirmation: WitnessSearch | undefined;
-  /** Confirmations use the odd exchange ids, and `inquire` uses the even ids. */
-  private lastOddId = -1;
-
-  constructor(options: InquiriesOptions, answer: (inquiry: Inquiry) => InquiryReply) {
-    this.#options = options;
+  constructor(answer: Answer) {
     this.#answer = answer;
   }
 
-  get deadline(): Instant {
-    return this.confirmation?.deadline ?? NEVER;
-  }
-
   handle(
-    input: TenantInput<Message, InquireCommand | ConfirmCommand>,
+    input: TenantInput<Message, InquireCommand>,
     now: Instant,
-    rng: Rng,
+    _rng: Rng,
     effects: TenantEffects,
   ): void {
     switch (input.type) {
-      case "command":
-        if (input.command.type === "inquire")
-          return this.#ask(2 * input.command.id, input.command.to, 0, 0, effects);
-        this.confirmation = new WitnessSearch(input.command, this.#options);
-        return this.#poll(now, rng, effects);
-      case "timeout":
-        if (now >= this.deadline) this.#poll(now, rng, effects);
-        return;
+      case "command": {
+        const { id, to, range = NO_RANGE } = input.command;
+        effects.dial(id as ExchangeId, to);
+        return send(id as ExchangeId, INQUIRY, { ...range, type: "inquiry" }, effects);
+      }
       case "chunk": {
         const { exchange, bytes } = input;
         const before = this.received.get(exchange) ?? [];
@@ -124,42 +116,19 @@ export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCo
         return void this.received.set(exchange, [...before, ...bytes]);
       }
       case "ended":
-        return this.#read(input.exchange, effects);
+        return this.#read(input.exchange, now, effects);
       case "failed":
         return this.#end(input.exchange, input.reason, effects);
       default:
     }
   }
 
-  #poll(now: Instant, rng: Rng, effects: TenantEffects): void {
-    const { confirmation } = this;
-    if (confirmation === undefined) return;
-    const witnesses = confirmation.nextRound(now, rng);
-    if (witnesses === undefined) return this.#confirmed(effects);
-    for (const to of witnesses) {
-      this.lastOddId += 2;
-      confirmation.asked.set(this.lastOddId, to);
-      this.#ask(this.lastOddId, to, confirmation.first, confirmation.last, effects);
-    }
-  }
-
-  #confirmed(effects: TenantEffects): void {
-    this.confirmation = undefined;
-    effects.notify({ type: "publicationsConfirmed" });
-  }
-
-  #ask(id: number, to: Address, first: number, last: number, effects: TenantEffects): void {
-    const { origin, epoch } = this.#options;
-    effects.dial(id as ExchangeId, to);
-    send(id as ExchangeId, INQUIRY, { type: "inquiry", origin, epoch, first, last }, effects);
-  }
-
-  #read(exchange: ExchangeId, effects: TenantEffects): void {
+  #read(exchange: ExchangeId, now: Instant, effects: TenantEffects): void {
     const bytes = Uint8Array.from(this.received.get(exchange) ?? []);
     this.received.delete(exchange);
     try {
       if (exchange > 0) this.#end(exchange, decode(REPLY, bytes), effects);
-      else send(exchange, REPLY, this.#answer(decode(INQUIRY, bytes)), effects);
+      else send(exchange, REPLY, this.#answer(decode(INQUIRY, bytes), now), effects);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#refuse(exchange, effects);
@@ -174,13 +143,7 @@ export class PeerInquiries implements Tenant<Message, InquireCommand | ConfirmCo
 
   #end(id: ExchangeId, result: Inquired["result"], effects: TenantEffects): void {
     this.received.delete(id);
-    if (id > 0 && id % 2 === 0)
-      effects.notify({ type: "inquired", id: id / 2, result } satisfies Inquired);
-    const witness = this.confirmation?.asked.get(id);
-    if (witness === undefined) return;
-    this.confirmation?.asked.delete(id);
-    if (result === "refused") this.confirmation?.exited.add(witness);
-    else if (typeof result !== "string" && result.hasAll) this.#confirmed(effects);
+    if (id > 0) effects.notify({ type: "inquired", id, result } satisfies Inquired);
   }
 }
 

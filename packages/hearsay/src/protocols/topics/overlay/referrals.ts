@@ -24,7 +24,7 @@ export class Referrals {
     this.#self = { name, address };
   }
 
-  answer({ number, sender }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
+  answer({ number, sender, target }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
     const { visitors } = this;
     while (now - (visitors[0]?.at ?? now) > VISITOR_MS) visitors.shift();
     const referrals = new Set<PeerEntry>();
@@ -33,7 +33,9 @@ export class Referrals {
       if (entry.address !== sender.address) referrals.add(entry);
     }
     const isBusy = now - (visitors.at(-MAX_REFERRALS)?.at ?? -Infinity) < BUSY_MS;
-    if (visitors.push({ entry: sender, at: now }) > MAX_VISITORS) visitors.shift();
+    // A probe for an earlier node at this address may come from an unrelated overlay.
+    const isVisitor = target === "" || target === this.#self.name;
+    if (isVisitor && visitors.push({ entry: sender, at: now }) > MAX_VISITORS) visitors.shift();
     return { type: "probeReply", number, sender: this.#self, isBusy, referrals: [...referrals] };
   }
 }

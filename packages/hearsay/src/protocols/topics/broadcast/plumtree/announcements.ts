@@ -6,6 +6,7 @@
  */
 import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant, PeerId, TenantEffects } from "../../../../core/kernel/index.ts";
+import { isLargePayload } from "../publication.ts";
 import { MAX_ANNOUNCED, MAX_RUN } from "./wire.ts";
 import { singlesOf } from "./payloads.ts";
 import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
@@ -79,7 +80,8 @@ export class Announcements {
 function announcementOf(message: Gossip | Batch, isLate: boolean): Run {
   const { origin, epoch, number, hops, tree, askAfterMs } = message;
   const more = message.type === "batch" ? message.payloads.length - 1 : 0;
-  return { origin, epoch, number, hops, tree, isLate, askAfterMs, more };
+  const isLarge = (message.type === "gossip" && isLargePayload(message.payload)) || undefined;
+  return { origin, epoch, number, hops, tree, isLate, askAfterMs, more, isLarge };
 }
 
 /** Whether `next` continues `run`. */
@@ -91,6 +93,7 @@ function follows(run: Run, next: Run): boolean {
     run.hops === next.hops &&
     run.tree === next.tree &&
     run.isLate === next.isLate &&
+    run.isLarge === next.isLarge &&
     run.askAfterMs === next.askAfterMs &&
     run.more + 1 + next.more <= MAX_RUN
   );

@@ -12,8 +12,9 @@ import {
   MAX_TOPIC_BYTES,
   PAYLOADS,
   PUBLICATION_ID_FIELDS,
+  STAMP,
 } from "../publication.ts";
-import type { PublicationId } from "../publication.ts";
+import type { PublicationId, Stamped } from "../publication.ts";
 import { TREE } from "./gossip.ts";
 
 /**
@@ -22,8 +23,8 @@ import { TREE } from "./gossip.ts";
  */
 const MAX_BATCHED = 1024;
 
-/** Publications of one origin on one topic, with numbers that follow each other. */
-export interface Batch extends Message, PublicationId {
+/** Publications of one origin on one topic, with consecutive numbers and the same stamp. */
+export interface Batch extends Message, PublicationId, Stamped {
   readonly type: "batch";
   readonly topic: string;
   /** This field and the next two are as in `Gossip`. */
@@ -41,17 +42,20 @@ export const BATCH_FIELDS: RecordTable<Batch> = {
   tree: TREE,
   askAfterMs: uint32(),
   payloads: list(bytes(MAX_PAYLOAD_BYTES, PAYLOADS), MAX_BATCHED),
+  stamp: STAMP,
 };
 
-/** msgpack's header of an array of eight. */
+/** msgpack's headers of arrays. The ninth field is the stamp. */
 const ARRAY_OF_8 = 0x98;
+const ARRAY_OF_9 = 0x99;
 
 /** @param table the generic decoder, for another number of fields */
 export function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Batch> {
   const { origin, epoch, number, topic, hops, tree, askAfterMs, payloads } = fields;
   return {
     read(reader: Reader): Batch {
-      if (reader.left === 0 || reader.bytes[reader.at] !== ARRAY_OF_8) return table.read(reader);
+      const header = reader.left === 0 ? 0 : reader.bytes[reader.at];
+      if (header !== ARRAY_OF_8 && header !== ARRAY_OF_9) return table.read(reader);
       reader.at++;
       return {
         type: "batch",
@@ -63,6 +67,7 @@ export function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): Fast
         tree: tree.read(reader),
         askAfterMs: askAfterMs.read(reader),
         payloads: payloads.read(reader),
+        stamp: header === ARRAY_OF_9 ? STAMP.read(reader) : undefined,
       };
     },
     write: (writer: Writer, batch: Batch) => table.write(writer, batch),

@@ -2,14 +2,14 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { channelMessage } from "../../../../core/codec/index.ts";
 import { encode } from "../../../../core/kernel/index.ts";
-import { PUBLICATION_FIELDS } from "../publication.ts";
+import { LAST_STAMP, PUBLICATION_FIELDS } from "../publication.ts";
 import { GOSSIP_FIELDS } from "./gossip.ts";
 import type { Gossip } from "./gossip.ts";
 import { BATCH_FIELDS } from "./batch.ts";
 import type { Batch } from "./batch.ts";
 import { BATCH, GOSSIP, PLUMTREE_CHANNEL } from "./wire.ts";
 
-const BY_TABLE = channelMessage<Gossip>(PLUMTREE_CHANNEL, 1, "gossip", GOSSIP_FIELDS);
+const BY_TABLE = channelMessage<Gossip>(PLUMTREE_CHANNEL, 1, "gossip", GOSSIP_FIELDS, undefined, 1);
 
 const uint32 = fc.integer({ min: 0, max: 0xffff_ffff });
 const gossips: fc.Arbitrary<Gossip> = fc.record({
@@ -23,6 +23,7 @@ const gossips: fc.Arbitrary<Gossip> = fc.record({
   tree: fc.string({ maxLength: 20 }),
   askAfterMs: uint32,
   ageMs: fc.option(uint32, { nil: undefined }),
+  stamp: fc.option(fc.integer({ min: 1, max: LAST_STAMP }), { nil: undefined }),
 });
 
 test("what is written out by hand says what the table says", () => {
@@ -38,12 +39,12 @@ test("what is written out by hand says what the table says", () => {
 });
 
 test("so is the message of a burst", () => {
-  const table = channelMessage<Batch>(PLUMTREE_CHANNEL, 5, "batch", BATCH_FIELDS);
+  const table = channelMessage<Batch>(PLUMTREE_CHANNEL, 5, "batch", BATCH_FIELDS, undefined, 1);
   fc.assert(
     fc.property(fc.array(gossips, { minLength: 1, maxLength: 5 }), ([first, ...others]) => {
-      const { origin, epoch, number, topic, hops, tree, askAfterMs } = first as Gossip;
+      const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = first as Gossip;
       const payloads = [first, ...others].map((gossip) => gossip?.payload);
-      const id = { origin, epoch, number };
+      const id = { origin, epoch, number, stamp };
       const batch: Batch = { type: "batch", ...id, topic, hops, tree, askAfterMs, payloads };
       const bytes = encode(BATCH, batch);
       expect(bytes).toEqual(encode(table, batch));
@@ -74,7 +75,7 @@ test("payloads of versions with fewer or more fields are read", () => {
   );
   const few = encode(old, gossip);
   expect(GOSSIP.decode(few, 3, few.length)).toEqual(gossip);
-  const more = Uint8Array.of(...encode(GOSSIP, gossip), 42);
-  more[3] = 0x9a;
+  const more = Uint8Array.of(...encode(GOSSIP, gossip), 0xc0, 42);
+  more[3] = 0x9b;
   expect(GOSSIP.decode(more, 3, more.length)).toEqual(gossip);
 });

@@ -9,10 +9,10 @@ import { optional, text, uint32 } from "../../../../core/codec/index.ts";
 import type { FastBody, Field, Reader, RecordTable, Writer } from "../../../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../../../core/kernel/index.ts";
 import type { Message } from "../../../../core/kernel/index.ts";
-import { PUBLICATION_FIELDS } from "../publication.ts";
-import type { Publication } from "../publication.ts";
+import { PUBLICATION_FIELDS, STAMP } from "../publication.ts";
+import type { Publication, Stamped } from "../publication.ts";
 
-export interface Gossip extends Message, Publication {
+export interface Gossip extends Message, Publication, Stamped {
   readonly type: "gossip";
   /** Links that it has crossed when it arrives; the paper's round. */
   readonly hops: number;
@@ -33,17 +33,20 @@ export const GOSSIP_FIELDS: RecordTable<Gossip> = {
   tree: TREE,
   askAfterMs: uint32(),
   ageMs: optional(uint32()),
+  stamp: STAMP,
 };
 
-/** msgpack's header of an array of nine. */
+/** msgpack's headers of arrays. The tenth field is the stamp. */
 const ARRAY_OF_9 = 0x99;
+const ARRAY_OF_10 = 0x9a;
 
 /** @param table the generic decoder, for another number of fields */
 export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody<Gossip> {
   const { origin, epoch, number, topic, hops, payload, tree, askAfterMs, ageMs } = fields;
   return {
     read(reader: Reader): Gossip {
-      if (reader.left === 0 || reader.bytes[reader.at] !== ARRAY_OF_9) return table.read(reader);
+      const header = reader.left === 0 ? 0 : reader.bytes[reader.at];
+      if (header !== ARRAY_OF_9 && header !== ARRAY_OF_10) return table.read(reader);
       reader.at++;
       return {
         type: "gossip",
@@ -56,10 +59,11 @@ export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): F
         tree: tree.read(reader),
         askAfterMs: askAfterMs.read(reader),
         ageMs: ageMs.read(reader),
+        stamp: header === ARRAY_OF_10 ? STAMP.read(reader) : undefined,
       };
     },
     write(writer: Writer, gossip: Gossip): void {
-      writer.uint8(ARRAY_OF_9);
+      writer.uint8(gossip.stamp === undefined ? ARRAY_OF_9 : ARRAY_OF_10);
       origin.write(writer, gossip.origin);
       epoch.write(writer, gossip.epoch);
       number.write(writer, gossip.number);
@@ -69,6 +73,7 @@ export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): F
       tree.write(writer, gossip.tree);
       askAfterMs.write(writer, gossip.askAfterMs);
       ageMs.write(writer, gossip.ageMs);
+      if (gossip.stamp !== undefined) STAMP.write(writer, gossip.stamp);
     },
     sizeOf(gossip: Gossip): number {
       return (
@@ -81,7 +86,8 @@ export function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): F
         payload.sizeOf(gossip.payload) +
         tree.sizeOf(gossip.tree) +
         askAfterMs.sizeOf(gossip.askAfterMs) +
-        ageMs.sizeOf(gossip.ageMs)
+        ageMs.sizeOf(gossip.ageMs) +
+        (gossip.stamp === undefined ? 0 : STAMP.sizeOf(gossip.stamp))
       );
     },
   };

@@ -5,10 +5,11 @@
  *         │  (urgent: at once)                 │
  *         └───────────── it comes ─────────────┴───────────────────▶ forgotten
  *
+ * A large message is not requested while any link is in the middle of a message, which may be that message.
  * @module
  */
 import { Deadlines, later, NEVER } from "../../../../core/kernel/index.ts";
-import type { Instant, PeerId } from "../../../../core/kernel/index.ts";
+import type { Instant, PeerId, RouteEffects } from "../../../../core/kernel/index.ts";
 import { keyOf } from "../publication.ts";
 import type { PublicationId } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
@@ -29,6 +30,7 @@ interface Missing {
   readonly announcers: Announcer[];
   /** Whether an announcer has been asked. */
   isAsked: boolean;
+  readonly isLarge: boolean;
 }
 
 /** A request for a message, and the peer for it. */
@@ -66,7 +68,7 @@ export class MissingPublications {
    * @param isUrgent whether it will not come by the tree, and is asked for at once
    */
   announced(
-    { hops, origin, epoch, number, askAfterMs }: Announcement,
+    { hops, origin, epoch, number, askAfterMs, isLarge = false }: Announcement,
     tree: string,
     peer: PeerId,
     isUrgent: boolean,
@@ -87,7 +89,7 @@ export class MissingPublications {
       return false;
     (this.owned ??= new Map()).set(peer, owned + 1);
     const announcers = [{ peer, hops }];
-    this.missing.set(key, { id, tree, owner: peer, announcers, isAsked: false });
+    this.missing.set(key, { id, tree, owner: peer, announcers, isAsked: false, isLarge });
     this.deadlines ??= new Deadlines();
     this.deadlines.set(key, isUrgent ? now : later(now, askAfterMs || this.#config.graftAfterMs));
     return true;
@@ -113,11 +115,15 @@ export class MissingPublications {
   /**
    * Takes a due request; nothing if none is due. A message without further announcers is given up.
    */
-  takeDue(now: Instant): Request | undefined {
+  takeDue(now: Instant, links: RouteEffects): Request | undefined {
     for (;;) {
       const key = this.deadlines?.takeDue(now);
       const missing = key === undefined ? undefined : this.missing?.get(key);
       if (key === undefined || missing === undefined) return undefined;
+      if (missing.isLarge && links.isReceiving?.() === true) {
+        this.deadlines?.set(key, later(now, this.#config.graftAgainMs));
+        continue;
+      }
       const next = missing.announcers.shift();
       if (next === undefined) this.#delete(key, missing);
       else {

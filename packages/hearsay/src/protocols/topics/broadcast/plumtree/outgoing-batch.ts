@@ -74,14 +74,25 @@ export class OutgoingBatch {
   }
 
   #begin(gossip: Gossip, now: Instant): void {
-    const { origin, epoch, number, topic, hops, tree, askAfterMs, payload } = gossip;
+    const { origin, epoch, number, topic, hops, tree, askAfterMs, payload, stamp } = gossip;
     const payloads = [payload];
-    this.batch = { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
+    this.batch = {
+      type: "batch",
+      origin,
+      epoch,
+      number,
+      topic,
+      hops,
+      tree,
+      askAfterMs,
+      payloads,
+      stamp,
+    };
     this.deadline = now;
   }
 
   #fits(
-    { epoch, number, topic, tree, askAfterMs, payloads }: Batch,
+    { epoch, number, topic, tree, askAfterMs, payloads, stamp }: Batch,
     gossip: Gossip,
     size: number,
   ): boolean {
@@ -90,6 +101,7 @@ export class OutgoingBatch {
       this.bytes + size <= MAX_BATCH_BYTES &&
       number + payloads.length === gossip.number &&
       epoch === gossip.epoch &&
+      stamp === gossip.stamp &&
       topic === gossip.topic &&
       tree === gossip.tree &&
       askAfterMs === gossip.askAfterMs

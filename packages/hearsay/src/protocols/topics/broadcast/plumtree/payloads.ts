@@ -7,7 +7,7 @@ import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { KeptPublications } from "../kept.ts";
 import { ageSince } from "../publication.ts";
-import type { Publication, PublicationId } from "../publication.ts";
+import type { Publication, PublicationId, Stamped } from "../publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import type { Batch, Gossip } from "./wire.ts";
 
@@ -56,13 +56,13 @@ export class Payloads {
 
 /** A payload as it is sent. */
 export function gossipOf(
-  publication: Publication,
+  publication: Publication & Stamped,
   hops: number,
   tree: string,
   askAfterMs: number,
   ageMs: number | undefined,
 ): Gossip {
-  const { topic, origin, epoch, number, payload } = publication;
+  const { topic, origin, epoch, number, payload, stamp } = publication;
   return {
     type: "gossip",
     origin,
@@ -74,14 +74,15 @@ export function gossipOf(
     tree,
     askAfterMs,
     ageMs,
+    stamp,
   };
 }
 
 /** The publications of a batch, a message each. */
 export function singlesOf(batch: Batch): Gossip[] {
-  const { origin, epoch, number, topic, hops, tree, askAfterMs } = batch;
+  const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
   return batch.payloads.map((payload, i) => {
-    const publication = { origin, epoch, number: number + i, topic, payload };
+    const publication = { origin, epoch, number: number + i, topic, payload, stamp };
     return gossipOf(publication, hops, tree, askAfterMs, undefined);
   });
 }

@@ -31,6 +31,7 @@ import type {
   PeerId,
   Peers,
   Rng,
+  RouteEffects,
   Saved,
   TenantEffects,
   TenantInput,
@@ -41,6 +42,7 @@ import { Neighbours } from "../neighbours.ts";
 import { delivered, MAX_HOPS } from "../publication.ts";
 import type { FetchedPublication, PublicationId, PublishCommand } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import type { Sequencer } from "../publisher.ts";
 import { maxLinkedPayload, refuses } from "../refusal.ts";
 import { Announcements } from "./announcements.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
@@ -159,6 +161,11 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
 
   resume(id: PublicationId): void {
     this.publisher.resume(id);
+  }
+
+  /** @internal */
+  delegate(sequencer: Sequencer): void {
+    this.publisher.delegate(sequencer);
   }
 
   consult(isUndelivered: (id: PublicationId) => boolean): void {
@@ -289,8 +296,8 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const hops = Math.min(batch.hops, MAX_HOPS - 1);
     let announcers: readonly Announcer[] = [];
     for (let i = 0; i < payloads.length; i++) {
-      const { topic } = batch;
-      const publication = { origin, epoch, number: first + i, topic, payload: payloads[i] };
+      const { topic, stamp } = batch;
+      const publication = { origin, epoch, number: first + i, topic, payload: payloads[i], stamp };
       if (i > 0) this.publisher.see(publication, now);
       announcers = this.missing.onArrived(publication);
       effects.notify(delivered(publication, hops));
@@ -336,9 +343,9 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     this.announcements.flush(now, effects);
   }
 
-  #askForDue(now: Instant, effects: Effects): void {
+  #askForDue(now: Instant, effects: Effects & RouteEffects): void {
     for (;;) {
-      const request = this.missing.takeDue(now);
+      const request = this.missing.takeDue(now, effects);
       if (request === undefined) return;
       const { id, peer, tree } = request;
       this.trees.get(tree).makeEager(peer);

@@ -1,11 +1,11 @@
 /**
  * Plumtree on the wire, on links alone.
  *
- *     08 62 01 [origin, epoch, number, topic, hops, payload, tree, ask after, age]     gossip     eager push
- *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more], …]]        announce   lazy push, the paper's IHAVE
+ *     08 62 01 [origin, epoch, number, topic, hops, payload, tree, ask after, age, stamp?]     gossip     eager push
+ *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more, large?], …]]        announce   lazy push, the paper's IHAVE
  *     08 62 03 [[origin, epoch, number] or nil, tree]                  graft      be eager with me, and send me this
  *     08 62 04 [tree]                                                  prune      be lazy with me
- *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …]]      batch      eager push of several
+ *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]      batch      eager push of several
  *
  * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's
  * origin, and in `graft` and `prune` for all trees. The payloads of a `batch` have the numbers
@@ -57,6 +57,8 @@ export interface Announcement extends PublicationId {
   readonly askAfterMs: number;
   /** How many publications with the next numbers are announced, too. */
   readonly more: number;
+  /** Whether the payload is large, so that it may take long to arrive. */
+  readonly isLarge?: boolean | undefined;
 }
 
 export interface Announce extends Message {
@@ -80,14 +82,18 @@ export interface Prune extends Message {
 
 export type PlumtreeMessage = Gossip | Batch | Announce | Graft | Prune;
 
-const ANNOUNCEMENT = record<Announcement>({
-  ...PUBLICATION_ID_FIELDS,
-  hops: uint16(),
-  tree: TREE,
-  isLate: bool(),
-  askAfterMs: uint32(),
-  more: int(0, MAX_RUN),
-});
+const ANNOUNCEMENT = record<Announcement>(
+  {
+    ...PUBLICATION_ID_FIELDS,
+    hops: uint16(),
+    tree: TREE,
+    isLate: bool(),
+    askAfterMs: uint32(),
+    more: int(0, MAX_RUN),
+    isLarge: optional(bool()),
+  },
+  1,
+);
 const ID = record<PublicationId>(PUBLICATION_ID_FIELDS);
 
 export const GOSSIP: WireMessage<Gossip> = channelMessage<Gossip>(
@@ -96,6 +102,7 @@ export const GOSSIP: WireMessage<Gossip> = channelMessage<Gossip>(
   "gossip",
   GOSSIP_FIELDS,
   (table) => gossipBody(GOSSIP_FIELDS, table),
+  1,
 );
 
 export const BATCH: WireMessage<Batch> = channelMessage<Batch>(
@@ -104,6 +111,7 @@ export const BATCH: WireMessage<Batch> = channelMessage<Batch>(
   "batch",
   BATCH_FIELDS,
   (table) => batchBody(BATCH_FIELDS, table),
+  1,
 );
 
 export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [

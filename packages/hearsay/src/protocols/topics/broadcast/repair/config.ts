@@ -30,7 +30,8 @@ export interface RepairOptions {
   readonly packetBytes?: number;
 }
 
-type RepairConfig = Required<Omit<RepairOptions, "sampler" | "overlay">>;
+/** @internal */
+export type RepairConfig = Required<Omit<RepairOptions, "sampler" | "overlay">>;
 
 export const REPAIR_OPTIONS: OptionTable<RepairConfig> = optionTable<RepairConfig>({
   // A shorter interval repairs sooner, and costs more digests at rest.

@@ -9,7 +9,7 @@ import type { Traced } from "../../../../core/codec/index.ts";
 import { stateClass } from "../../../../core/kernel/index.ts";
 import type { Instant, Rng } from "../../../../core/kernel/index.ts";
 import { MAX_HOPS, withTraceOf } from "../publication.ts";
-import type { Publication, PublicationId } from "../publication.ts";
+import type { Publication, PublicationId, Stamped } from "../publication.ts";
 import type { RumorConfig } from "./config.ts";
 import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
 import type { Rumor, Rumors } from "./wire.ts";
@@ -61,8 +61,13 @@ export class HotRumors {
   }
 
   /** Adds a rumor that has crossed `hops`. Returns false if that has evicted another. */
-  add(publication: Publication & Traced, hops: number, bytes: number, now: Instant): boolean {
-    const { topic, origin, epoch, number, payload } = publication;
+  add(
+    publication: Publication & Traced & Stamped,
+    hops: number,
+    bytes: number,
+    now: Instant,
+  ): boolean {
+    const { topic, origin, epoch, number, payload, stamp } = publication;
     const next = Math.min(hops, MAX_HOPS - 1) + 1;
     const hot: HotRumor = {
       rumor: withTraceOf(publication, {
@@ -73,6 +78,7 @@ export class HotRumors {
         payload,
         hops: next,
         counter: 0,
+        ...(stamp !== undefined && { stamp }),
       }),
       bytes,
       learntAt: now,

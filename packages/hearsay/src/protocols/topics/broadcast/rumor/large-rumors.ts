@@ -10,7 +10,14 @@
  */
 import { later, LazyMap, NO_PEER, RESPONSE_MS } from "../../../../core/kernel/index.ts";
 import { restoreState, saveState, wiring } from "../../../../core/kernel/index.ts";
-import type { Instant, NodeEvent, PeerId, Rng, Saved } from "../../../../core/kernel/index.ts";
+import type {
+  Instant,
+  NodeEvent,
+  PeerId,
+  Rng,
+  RouteEffects,
+  Saved,
+} from "../../../../core/kernel/index.ts";
 import type { TenantEffects, TenantInput, TenantWire } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { InterceptedEffects } from "../intercepted-effects.ts";
@@ -21,6 +28,7 @@ import type {
   PublicationId,
   PublishCommand,
 } from "../publication.ts";
+import type { Sequencer } from "../publisher.ts";
 import { maxLinkedPayload, refuses } from "../refusal.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
@@ -82,6 +90,11 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     restoreState(this, saved);
   }
 
+  /** @internal */
+  delegate(sequencer: Sequencer): void {
+    this.inner.delegate(sequencer);
+  }
+
   consult(isUndelivered: (id: PublicationId) => boolean): void {
     this.inner.consult(isUndelivered);
   }
@@ -141,9 +154,15 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   }
 
   /** Requests the payloads of new large rumors, and returns the message without these rumors. */
-  #requestOmitted(message: Rumors, from: PeerId, now: Instant, effects: Effects): Rumors {
+  #requestOmitted(
+    message: Rumors,
+    from: PeerId,
+    now: Instant,
+    effects: Effects & RouteEffects,
+  ): Rumors {
     for (const [key, until] of this.requested) {
-      if (until > now) break;
+      // A payload that is still arriving is not requested again.
+      if (until > now || effects.isReceiving?.() === true) break;
       this.requested.delete(key);
     }
     const omitted = message.rumors.filter(

@@ -45,8 +45,10 @@ import type {
   Publication,
   PublicationId,
   PublishCommand,
+  Stamped,
 } from "../publication.ts";
 import { Publisher } from "../publisher.ts";
+import type { Sequencer } from "../publisher.ts";
 import { refuses } from "../refusal.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { resolveRumorConfig } from "./config.ts";
@@ -134,6 +136,11 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     restoreState(this, saved);
   }
 
+  /** @internal */
+  delegate(sequencer: Sequencer): void {
+    this.publisher.delegate(sequencer);
+  }
+
   consult(isUndelivered: (id: PublicationId) => boolean): void {
     this.publisher.isUndelivered = isUndelivered;
   }
@@ -181,7 +188,8 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
    */
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const { topic, origin, epoch, number, payload, ageMs } = publication;
-    const rumor = { topic, origin, epoch, number, payload, ageMs, hops, counter: 0 };
+    const { stamp } = publication as Stamped;
+    const rumor = { topic, origin, epoch, number, payload, ageMs, stamp, hops, counter: 0 };
     this.#see(rumor, now, effects);
     return this.publisher.hasSeen(rumor);
   }

@@ -2,7 +2,7 @@
  * Sends the payloads of large rumors to the peers that request them, on short-lived links.
  *
  *     08 72 06 [[[origin, epoch, number], …]]                     want   in a datagram
- *     08 72 07 [origin, epoch, number, topic, hops, payload]      body   on a link
+ *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?]      body   on a link
  *
  * @module
  */
@@ -10,8 +10,8 @@ import { channelMessage, list, record } from "../../../../core/codec/index.ts";
 import { LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant, MessageType, PeerId, TenantEffects } from "../../../../core/kernel/index.ts";
 import { KeptPublications } from "../kept.ts";
-import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
-import type { Delivered, Publication, PublicationId } from "../publication.ts";
+import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS, STAMP } from "../publication.ts";
+import type { Delivered, Publication, PublicationId, Stamped } from "../publication.ts";
 import { MAX_RUMORS, RUMOR_CHANNEL } from "./wire.ts";
 
 interface Want {
@@ -19,7 +19,7 @@ interface Want {
   readonly ids: readonly PublicationId[];
 }
 
-interface Body extends Publication {
+interface Body extends Publication, Stamped {
   readonly type: "body";
   readonly hops: number;
 }
@@ -32,7 +32,14 @@ export function transferMessages(): readonly MessageType<TransferMessage>[] {
   const ids = list(record<PublicationId>(PUBLICATION_ID_FIELDS), MAX_RUMORS);
   return [
     channelMessage<Want>(RUMOR_CHANNEL, 6, "want", { ids }),
-    channelMessage<Body>(RUMOR_CHANNEL, 7, "body", PUBLICATION_FIELDS),
+    channelMessage<Body>(
+      RUMOR_CHANNEL,
+      7,
+      "body",
+      { ...PUBLICATION_FIELDS, stamp: STAMP },
+      undefined,
+      1,
+    ),
   ];
 }
 
@@ -51,9 +58,10 @@ export class Transfers {
     this.kept = new KeptPublications(maxKept, MAX_LARGE_RUMOR_BYTES);
   }
 
-  keep({ origin, epoch, number, topic, hops, payload }: Delivered, now: Instant): void {
+  keep(publication: Delivered & Stamped, now: Instant): void {
+    const { origin, epoch, number, topic, hops, payload, stamp } = publication;
     const next = Math.min(hops + 1, MAX_HOPS);
-    this.kept.add({ type: "body", origin, epoch, number, topic, hops: next, payload }, now);
+    this.kept.add({ type: "body", origin, epoch, number, topic, hops: next, payload, stamp }, now);
   }
 
   onWant(ids: readonly PublicationId[], peer: PeerId, effects: Effects): void {

@@ -1,7 +1,7 @@
 /**
  * Rumor mongering on the wire, in datagrams.
  *
- *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?], …]]     rumors
+ *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?, stamp?], …]]     rumors
  *     08 72 02 [[[origin, epoch, number, verdict], …]]     feedback: needed 0 · needless 1 · excused 2
  *     08 72 03 []     call      may I contact you? Where contacts are limited
  *     08 72 04 []     accept
@@ -21,8 +21,8 @@ import {
 import type { Field, WireMessage, Traced } from "../../../../core/codec/index.ts";
 import { registeredChannel } from "../../../../core/kernel/index.ts";
 import type { Channel, Message, MessageType } from "../../../../core/kernel/index.ts";
-import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
-import type { Publication, PublicationId } from "../publication.ts";
+import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS, STAMP } from "../publication.ts";
+import type { Publication, PublicationId, Stamped } from "../publication.ts";
 
 export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 
@@ -32,7 +32,7 @@ export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
  */
 export const MAX_RUMORS = 128;
 
-export interface Rumor extends Publication, Traced {
+export interface Rumor extends Publication, Traced, Stamped {
   /** Contacts that it has crossed when it arrives. */
   readonly hops: number;
   /** How often its sender has sent it unnecessarily. */
@@ -71,7 +71,10 @@ export type RumorMessage = Rumors | Feedback | Call;
  */
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
-const RUMOR = record<Rumor>({ ...PUBLICATION_FIELDS, counter: COUNTER, trace: traceField() }, 1);
+const RUMOR = record<Rumor>(
+  { ...PUBLICATION_FIELDS, counter: COUNTER, trace: traceField(), stamp: STAMP },
+  2,
+);
 const VERDICTS: Field<readonly Verdict[]> = list(
   record<Verdict>({ ...PUBLICATION_ID_FIELDS, verdict: int(0, 2) }),
   MAX_RUMORS,

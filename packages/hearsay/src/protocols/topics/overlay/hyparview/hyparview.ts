@@ -41,7 +41,7 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { ContactMessage, ProbeReply } from "../contact-wire.ts";
 import { Contacts } from "../contacts.ts";
-import type { Contact } from "../contacts.ts";
+import type { Contact, RememberedPeer } from "../contacts.ts";
 import { reportNeighbour } from "../events.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
@@ -127,7 +127,11 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.shuffler = new Shuffler(config, self, peers, this.activeView, this.passiveView);
     this.#self = self;
     const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
-    this.contacts = new Contacts(self, options.rejoinMs ?? (swapsWithMembers ? 0 : undefined));
+    this.contacts = new Contacts(
+      self,
+      peers,
+      options.rejoinMs ?? (swapsWithMembers ? 0 : undefined),
+    );
     this.referrals = new Referrals(self);
     this.keepAlive = config.keepAliveMs > 0 ? new KeepAlive(config.keepAliveMs) : undefined;
   }
@@ -144,6 +148,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   /** The passive view: peers that were alive when they were last mentioned. */
   get passive(): PeerSampler & { readonly members: readonly PeerId[] } {
     return this.passiveView;
+  }
+
+  /** All known peers outside the active view. @internal */
+  get remembered(): RememberedPeer[] {
+    const passive = this.passiveView.members.map((peer) => entryOf(peer, this.#peers));
+    return [...this.contacts.remembered, ...passive];
   }
 
   save(): Saved {

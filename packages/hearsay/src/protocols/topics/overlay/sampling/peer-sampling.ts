@@ -39,7 +39,7 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { ProbeReply } from "../contact-wire.ts";
 import { Contacts, hasName } from "../contacts.ts";
-import type { Contact } from "../contacts.ts";
+import type { Contact, RememberedPeer } from "../contacts.ts";
 import { entryOf } from "../peer-entry.ts";
 import type { PeerEntry } from "../peer-entry.ts";
 import { Referrals } from "../referrals.ts";
@@ -130,7 +130,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#self = { name: self.name, address: self.address, age: 0 };
     this.#peers = peers;
     this.#config = resolvePeerSamplingConfig(config);
-    this.contacts = new Contacts(self, rejoinMs);
+    this.contacts = new Contacts(self, peers, rejoinMs);
     this.referrals = new Referrals(self);
     this.view = new AgedView(this.#config, peers);
   }
@@ -157,6 +157,11 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   /** The age of a member's latest sign of life, in exchanges; only for members. */
   ageOf(peer: PeerId): number {
     return this.view.ageOf(peer);
+  }
+
+  /** All known peers outside the view. @internal */
+  get remembered(): RememberedPeer[] {
+    return this.contacts.remembered;
   }
 
   save(): Saved {

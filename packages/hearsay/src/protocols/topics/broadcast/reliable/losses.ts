@@ -1,0 +1,145 @@
+/**
+ * Decides what a node has lost, and reports it.
+ *
+ *     a peer has settled a message that this node lacks, and the message is
+ *       in the peer's log                        ──▶ fetch it
+ *       evicted, and from before the horizon     ──▶ settle it: the tally of old messages shows a loss
+ *       evicted, and from before this node began ──▶ settle it: history is no loss
+ *       evicted                                  ──▶ report it, unless another peer sends it in time
+ *
+ * A timeout alone proves no loss, because the message may wait behind a partition.
+ * @module
+ */
+import { CONVERGENCE_MS, later } from "../../../../core/kernel/index.ts";
+import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
+import type { InputContext, SharedState } from "./context.ts";
+import { floorOf, lastBefore, lastPerhapsBefore, stampOf } from "./eviction-marks.ts";
+import { between, countOf, highestOf, NO_RANGES, span, without } from "./number-ranges.ts";
+import type { Ranges } from "./number-ranges.ts";
+import { publisherKey } from "./publisher-record.ts";
+import type { PublisherRecord } from "./publisher-record.ts";
+import { MAX_NUMBER_RANGES } from "./wire.ts";
+import type { Row } from "./wire.ts";
+
+/** Messages will never be delivered on this node. */
+export interface MessagesMissed extends NodeEvent {
+  readonly type: "messagesMissed";
+  /** Empty if the publishers are unknown. */
+  readonly origin: string;
+  /** `undefined` for a possible loss, of any messages that were published until now. */
+  readonly count: number | undefined;
+}
+
+/** The time in which other peers can send a message that one peer has evicted: five rounds of repair. */
+const GRACE_MS = 2 * CONVERGENCE_MS;
+/** Publishers whose lost messages wait for their report. Further losses are found by a later comparison. */
+const MAX_PENDING_LOSSES = 16_384;
+
+export class Losses {
+  /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
+  lostUntil = 0;
+  readonly #shared: SharedState;
+  /** The last report of a possible loss covers the messages up to this stamp. */
+  private reportedUntil = 0;
+  /** By publisher, the earliest first. */
+  private readonly pending = new Map<string, { readonly row: Row; readonly dueAt: Instant }>();
+
+  constructor(shared: SharedState) {
+    this.#shared = shared;
+  }
+
+  /** Learns what a peer has settled. Returns the messages that this node still lacks. */
+  learn(row: Row, { now }: InputContext): Ranges {
+    const known = this.#shared.log.find(row.origin, row.epoch);
+    // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
+    if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
+      known.raiseStamp(row.stamp);
+    }
+    if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
+    const key = publisherKey(row.origin, row.epoch);
+    const hasRoom = !this.pending.has(key) && this.pending.size < MAX_PENDING_LOSSES;
+    if (hasRoom && this.#evictedOf(row).length > 0) {
+      this.pending.set(key, { row, dueAt: later(now, GRACE_MS) });
+    }
+    return this.lackingOf(row);
+  }
+
+  /** The messages of a row that this node has not settled, and could still deliver. */
+  lackingOf({ origin, epoch, numbers, stamp }: Row): Ranges {
+    const { log } = this.#shared;
+    const record = log.find(origin, epoch);
+    if (record === undefined) return stamp > log.horizon ? numbers : NO_RANGES;
+    return record === log.own ? NO_RANGES : without(numbers, record.settled);
+  }
+
+  /** Reports the evicted messages that no other peer has sent in time. */
+  reportDue(context: InputContext): void {
+    const { now } = context;
+    for (const [key, { row, dueAt }] of this.pending) {
+      if (dueAt > now) return;
+      this.pending.delete(key);
+      if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
+      const lost = this.#evictedOf(row);
+      if (lost.length === 0) continue;
+      const record = this.#shared.log.open(row, now);
+      this.#giveUp(record, lost, stampOf(row.marks, highestOf(lost)), context);
+    }
+  }
+
+  /** Gives up the oldest gap of a publisher with too many gaps. */
+  limitGaps(record: PublisherRecord, context: InputContext): void {
+    while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
+      const [, last = 0, next = 0] = record.settled;
+      this.#giveUp(record, span(last + 1, next - 1), 0, context);
+    }
+  }
+
+  /** Messages up to this stamp may be lost for this node. */
+  suspect(stamp: number, origin: string, { now, effects }: InputContext): void {
+    const { clock } = this.#shared;
+    if (stamp < clock.startStamp || stamp <= this.reportedUntil) return;
+    this.reportedUntil = Math.max(stamp, clock.stampAt(now));
+    effects.notify({ type: "messagesMissed", origin, count: undefined } satisfies MessagesMissed);
+  }
+
+  /** Messages up to this stamp may be lost for any node. */
+  suspectEverywhere(stamp: number, origin: string, context: InputContext): void {
+    if (stamp <= this.lostUntil) return;
+    this.lostUntil = stamp;
+    this.suspect(stamp, origin, context);
+  }
+
+  #evictedOf(row: Row): Ranges {
+    const floor = floorOf(row.marks);
+    return floor === 0 ? NO_RANGES : between(this.lackingOf(row), 1, floor);
+  }
+
+  /** Settles the evicted messages from before the horizon or before this node's start. */
+  #settleHarmless(row: Row, now: Instant): void {
+    const { log, clock } = this.#shared;
+    const { marks } = row;
+    const evicted = this.#evictedOf(row);
+    const record = log.open(row, now);
+    if (floorOf(marks) > floorOf(record.marks)) record.marks = marks;
+
+    const old = between(evicted, 1, lastPerhapsBefore(marks, record.horizon + 1));
+    if (old.length > 0) log.recall(record, old, stampOf(marks, highestOf(old)), now);
+
+    const certain = Math.max(lastBefore(marks, clock.startStamp), record.lastOfHistory);
+    const perhaps = Math.max(lastPerhapsBefore(marks, clock.startStamp), certain);
+    let history = between(without(evicted, old), 1, perhaps);
+    // A segment spans this node's start. Its last missing message stands for the unknown loss.
+    if (highestOf(history) > certain) history = between(history, 1, highestOf(history) - 1);
+    if (history.length > 0) record.settle(history, stampOf(marks, highestOf(history)), now);
+  }
+
+  #giveUp(record: PublisherRecord, lost: Ranges, stamp: number, context: InputContext): void {
+    record.settle(lost, stamp, context.now);
+    const event: MessagesMissed = {
+      type: "messagesMissed",
+      origin: record.origin,
+      count: countOf(lost),
+    };
+    context.effects.notify(event);
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Answers the offers of peers, and remembers what this node has confirmed, to pass it on when it closes.
+ *
+ * Nodes that close together would confirm each other's messages and exit. So a closing node confirms
+ * only to closing nodes with a lower origin: the messages move up, and the highest node must find a
+ * peer that stays.
+ * @module
+ */
+import type { PeerId } from "../../../../core/kernel/index.ts";
+import type { InputContext, SharedState } from "./context.ts";
+import { floorOf } from "./eviction-marks.ts";
+import type { Losses } from "./losses.ts";
+import { highestOf, union, without } from "./number-ranges.ts";
+import { publisherKey } from "./publisher-record.ts";
+import { MAX_NUMBER_RANGES, rowOf } from "./wire.ts";
+import type { Offer, Row } from "./wire.ts";
+
+export class Obligations {
+  phase: "open" | "closing" | "closed" = "open";
+  /** Counts the confirmations that this node has given. */
+  version = 0;
+  readonly #shared: SharedState;
+  readonly #losses: Losses;
+  /** By publisher. */
+  private readonly owed = new Map<string, Row>();
+  /** The offers that wait for their messages, with the ticket of the fetch. */
+  private readonly fetching = new Map<PeerId, { offer: Offer; ticket: number }>();
+  /** Odd numbers, because the fetches of comparisons have even numbers. */
+  private tickets = 1;
+
+  constructor(shared: SharedState, losses: Losses) {
+    this.#shared = shared;
+    this.#losses = losses;
+  }
+
+  get isEmpty(): boolean {
+    return this.owed.size === 0;
+  }
+
+  isFetching(peer: PeerId): boolean {
+    return this.fetching.has(peer);
+  }
+
+  /** What this node must pass on, with the latest knowledge of evictions. */
+  *rows(): Iterable<Row> {
+    const { log, pageBytes } = this.#shared;
+    for (const row of this.owed.values()) {
+      const record = log.find(row.origin, row.epoch) ?? row;
+      const source = floorOf(record.marks) > floorOf(row.marks) ? record : row;
+      yield rowOf(source, row.numbers, row.stamp, pageBytes);
+    }
+  }
+
+  onOffer(offer: Offer, peer: PeerId, context: InputContext): void {
+    this.fetching.delete(peer);
+    if (!this.#accepts(offer.closing)) return this.#answer(offer, peer, context);
+    const { unconfirmedSince, rows } = offer;
+    // No peer can confirm these messages any more, and the publisher may exit now.
+    if (unconfirmedSince > 0 && unconfirmedSince <= this.#shared.log.horizon) {
+      this.#losses.suspectEverywhere(unconfirmedSince, rows[0]?.origin ?? "", context);
+    }
+    const wanted = rows
+      .map((row) => ({ ...row, numbers: this.#losses.learn(row, context) }))
+      .filter(({ numbers }) => numbers.length > 0);
+    if (!offer.fetches || wanted.length === 0) return this.#answer(offer, peer, context);
+    const ticket = (this.tickets += 2);
+    const isBusy = context.effects.isReceiving?.() === true;
+    this.fetching.set(peer, { offer, ticket });
+    context.effects.sendLinked(peer, { type: "fetch", ticket, isUrgent: true, isBusy, wanted });
+  }
+
+  /** The last answer to a fetch has been delivered. */
+  onFetched(ticket: number, peer: PeerId, context: InputContext): void {
+    const waiting = this.fetching.get(peer);
+    if (waiting?.ticket !== ticket) return;
+    this.fetching.delete(peer);
+    this.#answer(waiting.offer, peer, context);
+  }
+
+  onLinkDown(peer: PeerId): void {
+    this.fetching.delete(peer);
+  }
+
+  /** Returns whether this node has the messages. If so, it takes over the duty to pass them on. */
+  confirm(rows: readonly Row[], closing: string): boolean {
+    // What the sender has evicted, this node reports, and so do the nodes that it passes the row to.
+    const isHad = (row: Row): boolean =>
+      highestOf(this.#losses.lackingOf(row)) <= floorOf(row.marks);
+    if (!this.#accepts(closing) || !rows.every(isHad)) return false;
+    this.version++;
+    for (const row of rows) this.#owe(row);
+    return true;
+  }
+
+  /** A peer has confirmed these rows. */
+  discharge(rows: readonly Row[]): void {
+    for (const { origin, epoch, numbers } of rows) {
+      const key = publisherKey(origin, epoch);
+      const owed = this.owed.get(key);
+      if (owed === undefined) continue;
+      const rest = without(owed.numbers, numbers);
+      if (rest.length === 0) this.owed.delete(key);
+      else this.owed.set(key, { ...owed, numbers: rest });
+    }
+  }
+
+  /** The messages up to this stamp are forgotten, or have had the time to spread. */
+  expire(until: number): void {
+    for (const [key, { stamp }] of this.owed) if (stamp <= until) this.owed.delete(key);
+  }
+
+  #accepts(closing: string): boolean {
+    if (this.phase !== "closing") return this.phase === "open";
+    return closing !== "" && closing < this.#shared.log.own.origin;
+  }
+
+  #answer({ ticket, rows, closing }: Offer, peer: PeerId, { effects }: InputContext): void {
+    effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed: this.confirm(rows, closing) });
+  }
+
+  #owe(row: Row): void {
+    if (row.numbers.length === 0) return;
+    const key = publisherKey(row.origin, row.epoch);
+    const earlier = this.owed.get(key) ?? row;
+    const { marks } = floorOf(earlier.marks) > floorOf(row.marks) ? earlier : row;
+    // Old ranges have left the logs long before there are so many.
+    const numbers = union(earlier.numbers, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
+    this.owed.set(key, { ...row, numbers, marks, stamp: Math.max(earlier.stamp, row.stamp) });
+  }
+}

@@ -1,0 +1,537 @@
+/**
+ * The broadcast of a gossip node: Plumtree or rumors spread the messages, and this machine makes
+ * that reliable in a cluster of any age.
+ *
+ *     arrival      the log decides whether a message is new              message-log.ts
+ *     each round   a summary goes to one peer; if the peer's differs,
+ *                  both compare ranges and fetch what they lack          comparison.ts, uploads.ts
+ *     evicted      what no peer can send any more is reported            losses.ts
+ *     published    a peer confirms it, and passes it on when it closes   hand-over.ts, obligations.ts
+ *
+ * Guarantee: no node delivers a message twice, and every connected node delivers each message that a
+ * surviving node has, or reports its loss.
+ * @see docs/protocols/reliable-broadcast.md
+ * @module
+ */
+import {
+  earlier,
+  invariant,
+  later,
+  NEVER,
+  NO_PEER,
+  OUTAGE_MS,
+  wiring,
+} from "../../../../core/kernel/index.ts";
+import type {
+  Carrier,
+  Instant,
+  Message,
+  MessageType,
+  NodeEvent,
+  PeerId,
+  Peers,
+  Rng,
+  Sighting,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../../../core/kernel/index.ts";
+import type { Broadcaster } from "../broadcaster.ts";
+import { InterceptedEffects } from "../intercepted-effects.ts";
+import { delivered, MAX_HOPS } from "../publication.ts";
+import type {
+  Delivered,
+  FetchedPublication,
+  PublicationId,
+  PublishCommand,
+  Stamped,
+} from "../publication.ts";
+import type { Sequencer } from "../publisher.ts";
+import type { RepairConfig } from "../repair/config.ts";
+import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
+import { repairWire } from "../repair/wire.ts";
+import type { RepairMessage } from "../repair/wire.ts";
+import { ClusterClock } from "./cluster-clock.ts";
+import { Comparisons, differencesTo } from "./comparison.ts";
+import type { Period } from "./comparison.ts";
+import type { InputContext, SharedState } from "./context.ts";
+import { HandOver } from "./hand-over.ts";
+import type { HandOverOptions } from "./hand-over.ts";
+import { LinkLeases } from "./link-leases.ts";
+import { Losses } from "./losses.ts";
+import { MessageLog } from "./message-log.ts";
+import { highestOf, span } from "./number-ranges.ts";
+import { Obligations } from "./obligations.ts";
+import { PeersOf05 } from "./peers-of-0.5.ts";
+import { RUN_EPOCH } from "./publisher-record.ts";
+import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
+import { compareTallies } from "./tally.ts";
+import { Uploads } from "./uploads.ts";
+import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
+import type { Receipt, ReliableMessage, Summary } from "./wire.ts";
+
+export interface ReliableBroadcastOptions extends HandOverOptions {
+  /** The origin of this run, which no other run has. */
+  readonly origin: string;
+  readonly peers: Peers;
+  /** The name of an overlay of links. Without one, summaries are datagrams. */
+  readonly overlay: string | undefined;
+  readonly repair: RepairConfig;
+  /** The composition's `maxFrameBytes`. */
+  readonly frameBytes: number;
+  readonly wallMs: number;
+  readonly now: Instant;
+}
+
+export type ReliableCommand =
+  | PublishCommand
+  /** `publicationsConfirmed` or `noPeerLeft` follows. A flush precedes the end of a topic or of the node. */
+  | { readonly type: "confirm"; readonly isFlush: boolean }
+  /** No `publish` follows. The event `handedOver` says that the node can exit. */
+  | { readonly type: "close" }
+  /** A seed has answered with the time of its cluster clock, or with 0. */
+  | { readonly type: "seedAnswered"; readonly time: number }
+  /** The first attempt to reach the seeds has ended. */
+  | { readonly type: "seedsTried" }
+  /** The answer to the event `inquiryWanted`. */
+  | Receipt;
+
+type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
+type OwnMessage = ReliableMessage | RepairMessage;
+type Arrival = FetchedPublication & Stamped;
+
+/**
+ * Summaries and digests in datagrams that a gossip node answers in one round of repair. More are not
+ * answered (`tooManyDigests`). On average, one arrives.
+ */
+const MAX_SUMMARIES = 16;
+/** Larger messages of repair would delay others on their link. */
+const PAGE_BYTES: number = 64 << 10;
+/** The longest pause between two checks for losses, idle links and publishers to forget. */
+const SWEEP_MS = 2000;
+
+export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
+  readonly name: string;
+  readonly wire: TenantWire;
+  readonly log: MessageLog;
+  readonly clock: ClusterClock;
+  readonly handOver: HandOver;
+  readonly #options: ReliableBroadcastOptions;
+  readonly #inner: Inner;
+  readonly #innerEffects: LeasingEffects;
+  readonly #ownTypes: ReadonlySet<string>;
+  readonly #shared: SharedState;
+  readonly #losses: Losses;
+  readonly #comparisons: Comparisons;
+  readonly #uploads: Uploads;
+  readonly #obligations: Obligations;
+  readonly #oldPeers: PeersOf05;
+  /** Set for the current input. */
+  #context!: InputContext;
+  /** The message that the inner protocol is being given to spread. */
+  #spreading: LogEntry | undefined;
+  private roundAt: Instant = NEVER;
+  private sweepAt: Instant = NEVER;
+  private answers = 0;
+  /** Until the node meets its cluster, its messages stay here, and their stamps can be corrected. */
+  private isIsolated = true;
+
+  constructor(inner: Inner, options: ReliableBroadcastOptions) {
+    const { origin, peers, repair, frameBytes, wallMs, now } = options;
+    const { channel, capabilities = [], messages } = inner.wire;
+    invariant(channel !== undefined, "only a tenant with its own channel letter can be repaired");
+    const own = [
+      ...reliableMessages(channel),
+      ...Object.values(repairWire(channel)),
+    ] as MessageType[];
+    this.name = inner.name;
+    this.wire = wiring({
+      channel,
+      capabilities: [...capabilities, READS_SUMMARIES],
+      messages: [...messages, ...own],
+    });
+    this.log = new MessageLog({ origin, epoch: RUN_EPOCH }, repair, now);
+    this.clock = new ClusterClock(wallMs, now);
+    const { log, clock } = this;
+    const links = new LinkLeases();
+    const shared = { log, clock, links, peers, pageBytes: Math.min(PAGE_BYTES, frameBytes / 2) };
+    this.#options = options;
+    this.#inner = inner;
+    this.#ownTypes = new Set(own.map(({ type }) => type));
+    this.#shared = shared;
+    this.#losses = new Losses(shared);
+    this.#comparisons = new Comparisons(shared, this.#losses);
+    this.#uploads = new Uploads(shared);
+    this.#obligations = new Obligations(shared, this.#losses);
+    this.#oldPeers = new PeersOf05(shared, this.#losses, repair.packetBytes);
+    this.handOver = new HandOver(shared, options, this.#obligations, this.#oldPeers);
+    this.#innerEffects = new LeasingEffects(
+      (event) => this.#onInnerEvent(event),
+      (peer) => links.open(peer, this.#context.now, this.#context.effects),
+    );
+    inner.delegate(this.#sequencer());
+  }
+
+  get deadline(): Instant {
+    const own = earlier(earlier(this.roundAt, this.sweepAt), this.handOver.deadline);
+    return earlier(this.#inner.deadline, own);
+  }
+
+  /** Answers a peer of 0.5 that asks whether this node has some of its messages. */
+  confirmRange(range: PublisherId & { first: number; last: number }, now: Instant): boolean {
+    const { origin, epoch, first, last } = range;
+    if (last === 0) return true;
+    const stamp = this.log.find(origin, epoch)?.stamp ?? this.clock.stampAt(now);
+    return this.#obligations.confirm(
+      [{ origin, epoch, numbers: span(Math.max(1, first), last), stamp, marks: [] }],
+      "",
+    );
+  }
+
+  handle(
+    input: TenantInput<Message, ReliableCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects,
+  ): void {
+    const context: InputContext = { now, rng, effects };
+    const { links } = this.#shared;
+    this.#context = context;
+    this.#innerEffects.to(effects);
+    if (this.#options.view.size > 0) this.handOver.hasHadPeer = true;
+    if (input.type === "command") return this.#onCommand(input.command, context);
+    if (input.type === "message") {
+      links.renew(input.peer, now);
+      if (this.#ownTypes.has(input.message.type)) {
+        return this.#onMessage(input.message as OwnMessage, input.peer, input.carrier, context);
+      }
+    }
+    this.#inner.handle(input, now, rng, this.#innerEffects);
+    switch (input.type) {
+      case "start":
+        // At a random time, so that nodes which start together do not compare together.
+        this.roundAt = later(now, 1 + rng.below(this.#options.repair.intervalMs));
+        this.sweepAt = earlier(this.roundAt, later(now, SWEEP_MS));
+        return;
+      case "timeout":
+        return this.#onTimeout(context);
+      case "signal":
+        if (input.signal.type !== "neighbourUp" || input.signal.overlay !== this.#options.overlay)
+          return;
+        return this.#onNeighbour(input.signal.peer, context);
+      case "linkUp":
+        links.onUp(input.peer, now);
+        this.handOver.onSignOfLife(input.peer);
+        this.handOver.onLinkUp(input.peer, context);
+        this.#comparisons.onLinkUp(input.peer, context);
+        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+      case "linkFree":
+        links.renew(input.peer, now);
+        this.#uploads.onLinkFree(input.peer, context);
+        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+      case "linkDown":
+        links.onDown(input.peer);
+        this.handOver.onLinkDown(input.peer, input.reason, context);
+        this.#obligations.onLinkDown(input.peer);
+        this.#uploads.onLinkDown(input.peer);
+        this.#comparisons.end(input.peer, context);
+        return this.#oldPeers.deltas.linkDown(input.peer, now, this.#innerEffects);
+      default:
+    }
+  }
+
+  #onCommand(command: ReliableCommand, context: InputContext): void {
+    switch (command.type) {
+      case "publish":
+        return this.#publish(command, context);
+      case "confirm":
+        return this.handOver.hurry(command.isFlush, context);
+      case "close":
+        this.#obligations.phase = "closing";
+        this.#comparisons.endAll();
+        return this.handOver.hurry(true, context);
+      case "seedAnswered":
+        return this.#meet(command.time, context);
+      case "seedsTried":
+        this.handOver.isJoining = false;
+        return;
+      default:
+        return this.handOver.onReceipt(command, context);
+    }
+  }
+
+  #onMessage(message: OwnMessage, peer: PeerId, carrier: Carrier, context: InputContext): void {
+    const { effects } = context;
+    if (peer === NO_PEER) return effects.drop("stranger");
+    const isDigest = message.type === "summary" || message.type === "digest";
+    if (carrier === "datagram") {
+      if (!isDigest && message.type !== "delta") return effects.drop("misplacedType");
+      if (isDigest && ++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
+    }
+    this.handOver.onSignOfLife(peer);
+    switch (message.type) {
+      case "summary":
+        return this.#onSummary(message, peer, context);
+      case "compare":
+        return effects.sendLinked(peer, differencesTo(message, this.#shared));
+      case "differences":
+        return this.#comparisons.onDifferences(message, peer, context);
+      case "fetch":
+        return this.#uploads.onFetch(message, peer, context);
+      case "fetched":
+        for (const one of message.messages) this.#onFetched(one, one.hops, context);
+        if (message.isLast) this.#obligations.onFetched(message.ticket, peer, context);
+        return this.#comparisons.onFetched(message.ticket, message.isLast, peer, context);
+      case "offer":
+        return this.#obligations.onOffer(message, peer, context);
+      case "receipt":
+        return this.handOver.onReceipt(message, context);
+      case "digest":
+        return this.#oldPeers.onDigest(message, peer, { ...context, effects: this.#innerEffects });
+      default:
+        for (const one of message.publications) {
+          this.#onFetched({ ...one, ageMs: one.ageMs ?? IN_FLIGHT_MS }, one.hops, context);
+        }
+    }
+  }
+
+  #onTimeout(context: InputContext): void {
+    const { now, rng } = context;
+    const { view, repair } = this.#options;
+    if (now >= this.roundAt) {
+      this.roundAt = later(now, repair.intervalMs);
+      this.answers = 0;
+      for (const peer of view.sample(1, NO_PEER, rng)) {
+        this.#sendSummary(peer, this.#periodUntil(now - IN_FLIGHT_MS), false, context);
+      }
+    }
+    if (now >= this.sweepAt) this.#sweep(context);
+    else if (now >= this.handOver.deadline) this.handOver.search(context);
+  }
+
+  #sweep(context: InputContext): void {
+    const { now, effects } = context;
+    this.sweepAt = later(now, SWEEP_MS);
+    this.#losses.reportDue(context);
+    this.log.trim(now);
+    this.#obligations.expire(this.log.horizon);
+    this.#comparisons.endAbandoned(context);
+    this.handOver.search(context);
+    const isBusy = (peer: PeerId): boolean =>
+      this.#comparisons.isRunning(peer) ||
+      this.#uploads.isRunning(peer) ||
+      this.#obligations.isFetching(peer) ||
+      this.handOver.isRunning(peer) ||
+      effects.isReceiving?.(peer) === true;
+    this.#shared.links.releaseIdle(now, isBusy, effects);
+  }
+
+  // Messages: published here, spread by the inner protocol, or fetched.
+
+  #publish({ topic, payload }: PublishCommand, context: InputContext): void {
+    const { own } = this.log;
+    const { origin, epoch } = own;
+    const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
+    const number = highestOf(own.settled) + 1;
+    if (this.handOver.hasHadPeer) this.#meet(0, context);
+    const entry = this.#deliver(
+      own,
+      delivered({ origin, epoch, number, topic, payload, stamp }, 0),
+    );
+    if (!this.isIsolated) this.#spread(entry, context);
+  }
+
+  /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
+  #meet(time: number, context: InputContext): void {
+    const jump = this.clock.observe(time, context.now);
+    if (!this.isIsolated) return;
+    this.isIsolated = false;
+    this.log.own.postpone(jump);
+    for (const entry of this.log.own.entries()) {
+      if (context.now - entry.since < IN_FLIGHT_MS) this.#spread(entry, context);
+    }
+  }
+
+  /** Replaces the inner protocol's own numbering and detection of duplicates by the log. */
+  #sequencer(): Sequencer {
+    return {
+      next: () => this.#spreading as LogEntry,
+      has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
+      see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
+        if (this.#spreading !== undefined) return "new";
+        const sighting = this.#classify(arrival);
+        // An answer to a request may be a message that this node has had and forgotten.
+        if (sighting === "tooManyOrigins" && arrival.ageMs === undefined) {
+          this.#losses.suspect(this.#stampOf(arrival), arrival.origin, this.#context);
+        }
+        return sighting;
+      },
+    };
+  }
+
+  #classify(arrival: PublicationId & Partial<Arrival>): Sighting {
+    const { log, clock } = this;
+    const record = log.find(arrival.origin, arrival.epoch);
+    if (record === log.own || arrival.number === 0 || record?.has(arrival.number))
+      return "repeated";
+    // Without a stamp, the age is doubled, because each hop understates it.
+    const stamp = arrival.stamp ?? clock.stampAt(this.#context.now - 2 * (arrival.ageMs ?? 0));
+    return stamp > (record ?? log).horizon ? "new" : "tooManyOrigins";
+  }
+
+  #stampOf({ stamp, ageMs = 0 }: Partial<Arrival>): number {
+    return stamp ?? this.clock.stampAt(this.#context.now - ageMs);
+  }
+
+  #onInnerEvent(event: NodeEvent): void {
+    if (event.type !== "delivered") return this.#context.effects.notify(event);
+    if (this.#spreading !== undefined) return;
+    const message = event as Delivered;
+    this.#deliver(this.log.open(message, this.#context.now), message);
+  }
+
+  #onFetched(
+    message: Arrival & { readonly ageMs: number },
+    hops: number,
+    context: InputContext,
+  ): void {
+    const { log, clock } = this;
+    const { origin, epoch, number, stamp } = message;
+    const sighting = this.#classify(message);
+    if (sighting !== "new") {
+      context.effects.drop(sighting);
+      if (sighting === "repeated" || stamp === undefined) return;
+      return log.recall(
+        log.open({ origin, epoch }, context.now),
+        span(number, number),
+        stamp,
+        context.now,
+      );
+    }
+    const record = log.open(message, context.now);
+    const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
+    // Rumors have no age, so an old message would look new if it were spread again.
+    const isSpreadable = this.#options.overlay !== undefined || message.ageMs < IN_FLIGHT_MS;
+    if (isSpreadable && entry.stamp >= clock.startStamp) this.#spread(entry, context);
+  }
+
+  #deliver(record: PublisherRecord, message: Delivered & Stamped): LogEntry {
+    const context = this.#context;
+    const { now } = context;
+    const { number, topic, payload, hops, ageMs = 0 } = message;
+    const { origin, epoch } = record;
+    const stamp = this.#stampOf(message);
+    const isHistory = stamp < this.clock.startStamp && record !== this.log.own;
+    if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
+    // The history that a newcomer fetches must not evict what it has received since its start.
+    const rank = isHistory ? stamp : this.clock.stampAt(now);
+    const since = later(now, -ageMs);
+    const entry = { origin, epoch, number, topic, payload, hops, since, at: now, stamp, rank };
+    this.log.add(record, entry, now);
+    context.effects.notify(message);
+    this.#losses.limitGaps(record, context);
+    return entry;
+  }
+
+  #spread(entry: LogEntry, { now, rng }: InputContext): void {
+    const { topic, payload = new Uint8Array(0), hops } = entry;
+    this.#spreading = entry;
+    try {
+      if (entry.origin !== this.log.own.origin)
+        this.#inner.takeUp(entry, hops, now, this.#innerEffects);
+      else
+        this.#inner.handle(
+          { type: "command", command: { type: "publish", topic, payload } },
+          now,
+          rng,
+          this.#innerEffects,
+        );
+    } finally {
+      this.#spreading = undefined;
+    }
+  }
+
+  // Summaries: two nodes that lack nothing exchange nothing else.
+
+  /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
+  #onNeighbour(peer: PeerId, context: InputContext): void {
+    this.handOver.onNeighbour(peer, context);
+    if (this.#options.peers.understands(peer, READS_SUMMARIES)) {
+      this.#sendSummary(peer, this.#periodUntil(context.now), false, context);
+    } else this.#oldPeers.onNeighbour(peer, context);
+  }
+
+  #periodUntil(at: number): Period {
+    const { horizon } = this.log;
+    return { horizon, cutoff: Math.max(horizon, this.clock.stampAt(at)) };
+  }
+
+  #sendSummary(peer: PeerId, period: Period, isFinal: boolean, context: InputContext): void {
+    const { log, clock } = this;
+    const { overlay, peers } = this.#options;
+    if (overlay !== undefined && !peers.understands(peer, READS_SUMMARIES)) return;
+    const { horizon, cutoff } = period;
+    const summary: Summary = {
+      type: "summary",
+      time: clock.stampAt(context.now),
+      cutoff,
+      horizon,
+      startStamp: clock.startStamp,
+      lostUntil: this.#losses.lostUntil,
+      isFinal,
+      ...log.summary(horizon, cutoff),
+    };
+    if (overlay === undefined) context.effects.send(peer, summary);
+    else context.effects.sendLinked(peer, summary);
+  }
+
+  #onSummary(theirs: Summary, peer: PeerId, context: InputContext): void {
+    const { log } = this;
+    const { horizon, cutoff, isFinal } = theirs;
+    this.#meet(theirs.time, context);
+    this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
+    if (horizon < log.horizon) {
+      // Only the node that remembers more can compare.
+      const period = { horizon: log.horizon, cutoff: Math.max(cutoff, log.horizon) };
+      return this.#sendSummary(peer, period, false, context);
+    }
+    const { recent, old } = log.summary(horizon, cutoff);
+    if (compareTallies(recent, theirs.recent) !== 0) {
+      if (!isFinal) this.#sendSummary(peer, theirs, true, context);
+      const isWorthwhile = theirs.recent.count > 0 && this.#obligations.phase === "open";
+      if (isWorthwhile) this.#comparisons.begin(peer, theirs, context);
+      return;
+    }
+    this.#obligations.expire(Math.min(cutoff, this.clock.stampAt(context.now - OUTAGE_MS)));
+    // Old messages cannot be repaired. The node with fewer reports a possible loss, and takes the
+    // other's tally. Before that, the other node checks whether it has had all of those fewer.
+    const order = compareTallies(old, theirs.old);
+    if (order > 0) {
+      const mayKnowMore = theirs.startStamp <= horizon && !log.hadOld(theirs.old);
+      if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
+      this.#sendSummary(peer, theirs, true, context);
+    } else if (order < 0 && isFinal) {
+      this.#losses.suspect(horizon, "", context);
+      log.adopt(horizon, cutoff, theirs.old);
+    } else if (order < 0) this.#sendSummary(peer, theirs, false, context);
+  }
+}
+
+/** Gives the links of the inner protocol to `LinkLeases`. */
+class LeasingEffects extends InterceptedEffects<Message> {
+  readonly #open: (peer: PeerId) => void;
+
+  constructor(onEvent: (event: NodeEvent) => void, open: (peer: PeerId) => void) {
+    super(onEvent);
+    this.#open = open;
+  }
+
+  override link(peer: PeerId): void {
+    this.#open(peer);
+  }
+
+  override unlink(): void {
+    // The lease ends when the link is idle.
+  }
+}
