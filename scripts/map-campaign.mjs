@@ -15,26 +15,18 @@ import {
   describeLifecycle,
   shrinkLifecycle,
 } from "../packages/simulator/src/test/map-lifecycle/report.ts";
+import { runSeeds } from "./campaign-seeds.mjs";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { print: { type: "boolean" }, shrink: { type: "boolean" } },
 });
-const seeds = positionals.flatMap((range) => {
-  const [, first, last = first] = /^(\d+)(?:\.\.(\d+))?$/u.exec(range) ?? [];
-  const length = Number(last) - Number(first) + 1;
-  if (!(length > 0)) throw new Error(`"${range}" is neither a seed nor a range such as 1..200`);
-  return Array.from({ length }, (_, i) => Number(first) + i);
-});
-if (seeds.length === 0) throw new Error("give seeds, or a range such as 1..200");
 
-let failed = 0;
-for (const seed of seeds) {
+await runSeeds(positionals, async (seed) => {
   const plan = planLifecycle(seed);
   const history = await runLifecycle(plan);
   const [violation] = Object.entries(checkLifecycle(history));
-  if (violation === undefined) continue;
-  failed++;
+  if (violation === undefined) return [];
   const traits = [
     plan.level,
     plan.diskMs && "disks",
@@ -44,6 +36,5 @@ for (const seed of seeds) {
   console.log(`seed ${seed} (${traits.filter(Boolean).join(", ")}): ${violation.join(": ")}`);
   if (values.shrink) console.log(describeLifecycle(await shrinkLifecycle(history)));
   else if (values.print) console.log(describeLifecycle(history));
-}
-console.log(`${seeds.length - failed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+  return [violation[0]];
+});

@@ -1,0 +1,183 @@
+/**
+ * Each checker of the gossip campaign fails on a hand-made history, and accepts what the contract allows.
+ * @see docs/campaigns.md
+ */
+import { expect, test } from "vitest";
+import { checkGossip } from "../test/gossip-campaign/checkers.ts";
+import type { GossipChecker } from "../test/gossip-campaign/checkers.ts";
+import { GossipHistory } from "../test/gossip-campaign/history.ts";
+import type { Fault, LossReport, Run, SeenCall } from "../test/gossip-campaign/history.ts";
+import { planGossip } from "../test/gossip-campaign/plan.ts";
+import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
+
+/** A job publishes three messages after 100 s, and closes. `a`, `b` and the newcomer `c` receive them. */
+class Scene extends GossipHistory {
+  readonly a = this.start("a", 0);
+  readonly b = this.start("b", 0);
+  readonly job = Object.assign(this.start("job", 99_000), { closeMs: 104_000, exitMs: 105_000 });
+  readonly c = this.start("c", 200_000);
+
+  constructor(setup: Partial<GossipPlan>) {
+    super({ ...planGossip(1), options: {}, ...setup });
+    for (const id of [0, 1, 2]) {
+      const atMs = 100_000 + 2000 * id;
+      const call: SeenCall = { method: "publish", calledMs: atMs, settledMs: atMs };
+      this.job.calls.push(call);
+      this.publications.push({ id, publisher: this.job, bytes: 16, call });
+      for (const run of this.runs) run.receipts.push({ id, origin: "job", bytes: 16 });
+    }
+  }
+
+  start(name: string, startMs: number): Run {
+    const times = { startMs, readyMs: startMs + 10, closeMs: Infinity, exitMs: Infinity };
+    const seen = { calls: [], receipts: [], reports: [], troubles: [], wasKilled: false };
+    const run = { name, wantsHistory: true, topics: ["news"], ...times, ...seen };
+    this.runs.push(run);
+    return run;
+  }
+
+  /** Makes the runs lack the last two messages. */
+  lose(...runs: Run[]): this {
+    for (const run of runs) run.receipts.length = 1;
+    return this;
+  }
+
+  vanish(): this {
+    return this.lose(this.a, this.b, this.c);
+  }
+
+  report(run: Run, count: number, more: Partial<LossReport> = {}): this {
+    run.reports.push({
+      atMs: 300_000,
+      topic: "news",
+      origin: "job",
+      count,
+      uncertain: false,
+      ...more,
+    });
+    return this;
+  }
+
+  fault(kind: Fault["kind"], fromMs: number, toMs: number): this {
+    this.faults.push({ kind, fromMs, toMs, side: new Set() });
+    return this;
+  }
+
+  kill(run: Run, exitMs: number): this {
+    Object.assign(run, { exitMs, wasKilled: true });
+    return this.fault("kill", exitMs, exitMs);
+  }
+
+  trouble(run: Run, code: string | undefined): this {
+    run.troubles.push({ atMs: 105_000, code, message: "" });
+    return this;
+  }
+
+  reject(code: string): this {
+    const error = { atMs: 103_000, code, message: "" };
+    const call: SeenCall = { method: "publish", calledMs: 0, settledMs: error.atMs, error };
+    this.job.calls.push(call);
+    this.publications.push({ id: 3, publisher: this.job, bytes: 16, call });
+    return this;
+  }
+
+  /** A node that starts after the first message, and receives none. */
+  latecomer(readyMs: number): Run {
+    return Object.assign(this.start("d", 101_000), { readyMs });
+  }
+}
+
+const SMALL_LOG = { options: { repair: { maxCount: 2 } } };
+const FEW_ORIGINS = { options: { repair: { maxOrigins: 0 } } };
+const NODE = { api: "createNode" } as const;
+const UNCERTAIN = { origin: "", uncertain: true };
+
+type Case = [GossipChecker | "nothing", string, (scene: Scene) => unknown, Partial<GossipPlan>?];
+
+test.each<Case>([
+  ["nothing", "a complete delivery", () => {}],
+  ["repeated", "a duplicate", ({ a }) => a.receipts.push(...a.receipts)],
+  ["altered", "another origin", ({ a }) => (a.receipts[0] = { id: 0, origin: "b", bytes: 16 })],
+  ["altered", "other contents", ({ a }) => (a.receipts[0] = { id: 0, origin: "job", bytes: -1 })],
+  [
+    "reordered",
+    "a reversal at createNode",
+    ({ a }) => a.receipts.unshift(...a.receipts.splice(1)),
+    NODE,
+  ],
+  ["lost", "a silent loss", (s) => s.lose(s.a)],
+  ["lost", "a silent loss at createNode", (s) => s.lose(s.a), NODE],
+  ["lost", "a low count", (s) => s.lose(s.a).report(s.a, 1), SMALL_LOG],
+  ["nothing", "an exact count", (s) => s.lose(s.a).report(s.a, 2), SMALL_LOG],
+  [
+    "lost",
+    "a report on only one topic",
+    (s) => s.lose(Object.assign(s.a, { topics: ["news", "idle"] })).report(s.a, 2),
+    SMALL_LOG,
+  ],
+  ["nothing", "a low count before contact", (s) => s.report(s.latecomer(110_000), 1), SMALL_LOG],
+  ["lost", "no count before contact", (s) => s.latecomer(110_000), SMALL_LOG],
+  ["lost", "a low count after contact", (s) => s.report(s.latecomer(101_010), 1), SMALL_LOG],
+  [
+    "nothing",
+    "a possible loss after a long partition",
+    (s) => s.lose(s.a).report(s.a, 1, UNCERTAIN).fault("partition", 90_000, 120_000),
+    FEW_ORIGINS,
+  ],
+  [
+    "lost",
+    "a loss after the report of a possible loss",
+    (s) =>
+      s
+        .lose(s.a)
+        .report(s.a, 1, { ...UNCERTAIN, atMs: 40_000 })
+        .fault("pause", 0, 30_000),
+    FEW_ORIGINS,
+  ],
+  ["vanished", "a loss after a clean close", (s) => s.vanish()],
+  ["vanished", "a loss long before a kill", (s) => s.vanish().kill(s.b, 150_000)],
+  ["nothing", "a loss with a killed peer", (s) => s.vanish().kill(s.b, 106_000)],
+  [
+    "nothing",
+    "a loss that close() reported during a fault",
+    (s) => s.vanish().trouble(s.job, "ERR_TIMEOUT").fault("loss", 90_000, 110_000),
+  ],
+  ["falseAlarm", "a report within the limits", (s) => s.lose(s.a).report(s.a, 2)],
+  ["falseAlarm", "ERR_MISSED within the limits", (s) => s.trouble(s.a, "ERR_MISSED")],
+  ["falseAlarm", "a high count", (s) => s.lose(s.a).report(s.a, 3), SMALL_LOG],
+  ["falseAlarm", "a report about the history", (s) => s.lose(s.c).report(s.c, 2), SMALL_LOG],
+  [
+    "falseAlarm",
+    "a possible loss after a short partition",
+    (s) => s.report(s.a, 1, UNCERTAIN).fault("partition", 90_000, 110_000),
+    FEW_ORIGINS,
+  ],
+  ["history", "an incomplete history", (s) => s.lose(s.c)],
+  ["history", "an unwanted history", ({ c }) => Object.assign(c, { wantsHistory: false })],
+  [
+    "errors",
+    "a pending call",
+    ({ a }) => a.calls.push({ method: "ready", calledMs: 0, settledMs: Infinity }),
+  ],
+  ["errors", "an internal error", (s) => s.trouble(s.a, "ERR_INTERNAL")],
+  ["errors", "an error without a code", (s) => s.trouble(s.a, undefined)],
+  ["errors", "a timeout of close() without a fault", (s) => s.trouble(s.job, "ERR_TIMEOUT")],
+  ["errors", "a full queue without a fault", (s) => s.reject("ERR_QUEUE_FULL")],
+  [
+    "nothing",
+    "a full queue in a partition",
+    (s) => s.reject("ERR_QUEUE_FULL").fault("partition", 0, 110_000),
+  ],
+  [
+    "errors",
+    "the delivery of a rejected message",
+    (s) => {
+      s.reject("ERR_QUEUE_FULL").fault("partition", 0, 110_000);
+      s.a.receipts.push({ id: 3, origin: "job", bytes: 16 });
+    },
+  ],
+])("%s fails for %s", (checker, _, tamper, setup = {}) => {
+  const scene = new Scene(setup);
+  tamper(scene);
+  expect(Object.keys(checkGossip(scene))).toEqual(checker === "nothing" ? [] : [checker]);
+});

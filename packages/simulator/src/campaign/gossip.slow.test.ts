@@ -1,0 +1,37 @@
+/**
+ * Publishers and subscribers in aged clusters, under churn and faults.
+ * @see docs/campaigns.md
+ */
+import { expect, test } from "vitest";
+import { seeds } from "../../../../scripts/gate.mjs";
+import { checkGossip } from "../test/gossip-campaign/checkers.ts";
+import { exceededLimits } from "../test/gossip-campaign/limits.ts";
+import { planGossip, STEP_KINDS } from "../test/gossip-campaign/plan.ts";
+import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
+import { describeGossip } from "../test/gossip-campaign/report.ts";
+import { runGossip } from "../test/gossip-campaign/run.ts";
+
+/** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
+async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {
+  const reached = new Map<string, boolean>(STEP_KINDS.map((kind) => [kind, false]));
+  for (const seed of list) {
+    const history = await runGossip(planGossip(seed, api));
+    expect.soft(checkGossip(history), describeGossip(history)).toEqual({});
+    for (const kind of history.performed) reached.set(kind, true);
+    for (const [limit, isExceeded] of Object.entries(exceededLimits(history))) {
+      if (reached.get(limit) !== true) reached.set(limit, isExceeded);
+    }
+  }
+  return [...reached.keys()].filter((name) => !reached.get(name));
+}
+
+test("gossip nodes keep their guarantees through every kind of step and beyond every limit", async () => {
+  expect(await runAll("createGossip", seeds(56, 1000))).toEqual([]);
+});
+
+test("the topics of createNode keep their guarantees in aged clusters", async () => {
+  const unreached = await runAll("createNode", seeds(6, 100));
+  for (const name of ["job", "jobs end together", "partition", "maxCount"]) {
+    expect(unreached).not.toContain(name);
+  }
+});

@@ -1,0 +1,238 @@
+/**
+ * The guarantees of docs/gossip.md and of topics in docs/messaging.md, as functions of a history.
+ * @module
+ */
+import {
+  contactMs,
+  faultsAround,
+  hasLongSeparation,
+  mayHaveBeenAlone,
+  possiblePeers,
+  spreadMs,
+} from "./faults.ts";
+import type { GossipHistory, Publication, Run, SeenCall, SeenError } from "./history.ts";
+import { exceededLogLimits, isWithinLimits } from "./limits.ts";
+
+/** A node knows the age of a message only approximately. */
+const AGE_SLACK_MS = 1000;
+const HISTORY_SLACK_MS = 15_000;
+
+/** Each checker yields its violations. */
+const CHECKERS = {
+  *repeated({ runs }) {
+    for (const run of runs) {
+      const repeats = run.receipts.length - receivedBy(run).size;
+      if (repeats > 0) yield `${nameOf(run)} received ${repeats} messages again`;
+    }
+  },
+
+  *altered({ runs, publications }) {
+    for (const run of runs) {
+      for (const { id, origin, bytes } of run.receipts) {
+        const sent = publications[id];
+        if (sent?.publisher.name !== origin || sent.bytes !== bytes)
+          yield `${nameOf(run)} received #${id} from ${origin} with other contents or another origin`;
+      }
+    }
+  },
+
+  *reordered({ runs, publications }) {
+    for (const run of runs) {
+      const latest = new Map<Run | undefined, number>();
+      for (const { id } of run.receipts) {
+        const publisher = publications[id]?.publisher;
+        if (id < (latest.get(publisher) ?? 0)) yield `${nameOf(run)} received #${id} too late`;
+        latest.set(publisher, id);
+      }
+    }
+  },
+
+  *lost(history) {
+    const surviving = survivingMessages(history);
+    for (const run of history.survivors) yield* unreported(history, run, surviving).values();
+  },
+
+  *vanished(history) {
+    const surviving = survivingMessages(history);
+    const owed = new Set(surviving);
+    for (const message of history.accepted) {
+      if (!owed.has(message) && wasHandedOver(history, message)) owed.add(message);
+    }
+    for (const run of history.survivors) {
+      const lost = unreported(history, run, surviving);
+      for (const [origin, text] of unreported(history, run, [...owed])) {
+        if (!lost.has(origin)) yield text;
+      }
+    }
+  },
+
+  *falseAlarm(history) {
+    const isWithin = isWithinLimits(history);
+    const mayBeUncertain = exceededLogLimits(history).maxOrigins && hasLongSeparation(history);
+    for (const run of history.runs) {
+      const isAlarmed = run.troubles.some(({ code }) => code === "ERR_MISSED");
+      if (isWithin && (isAlarmed || run.reports.length > 0))
+        yield `${nameOf(run)} reported a loss within the limits`;
+      if (!mayBeUncertain && run.reports.some(({ uncertain }) => uncertain))
+        yield `${nameOf(run)} reported a possible loss without a cause`;
+      if (run.reports.length === 0) continue;
+      const missing = missingAt(run, history.accepted).filter(
+        ({ call }) => call.settledMs >= run.startMs - AGE_SLACK_MS,
+      );
+      for (const origin of new Set(run.reports.map((report) => report.origin))) {
+        const count = Math.max(...run.topics.map((topic) => reportedCount(run, topic, origin)));
+        const { length } = missing.filter(({ publisher }) => publisher.name === origin);
+        if (count > length)
+          yield `${nameOf(run)} reported ${count} messages of ${origin}, but lacks ${length}`;
+      }
+    }
+  },
+
+  *history(history) {
+    const owed = isWithinLimits(history) ? survivingMessages(history) : [];
+    for (const run of history.survivors.filter(({ wantsHistory }) => wantsHistory)) {
+      const missing = missingAt(run, owed).filter(({ call }) => call.calledMs <= run.startMs);
+      if (missing.length > 0) yield `${nameOf(run)} lacks the earlier ${listOf(missing)}`;
+    }
+    if (history.faults.some(({ kind }) => kind === "pause")) return;
+    for (const run of history.runs.filter(({ wantsHistory }) => !wantsHistory)) {
+      const old = run.receipts
+        .flatMap(({ id }) => history.publications[id] ?? [])
+        .filter(({ call }) => call.settledMs < run.startMs - HISTORY_SLACK_MS);
+      if (old.length > 0) yield `${nameOf(run)} wants no history, but received ${listOf(old)}`;
+    }
+  },
+
+  *errors(history) {
+    yield* history.uncaught;
+    for (const run of history.runs) {
+      for (const call of run.calls) {
+        if (call.settledMs === Infinity && !run.wasKilled)
+          yield `${call.method}() of ${nameOf(run)} never settled`;
+        if (call.error !== undefined && !mayReject(history, run, call))
+          yield `${call.method}() of ${nameOf(run)} failed with ${call.error.code}: ${call.error.message}`;
+      }
+      for (const trouble of run.troubles) {
+        if (!mayReport(history, run, trouble))
+          yield `${nameOf(run)} reported ${trouble.code}: ${trouble.message}`;
+      }
+      for (const { id } of run.receipts) {
+        if (history.publications[id]?.call.error)
+          yield `${nameOf(run)} received the rejected #${id}`;
+      }
+    }
+  },
+} satisfies Record<string, (history: GossipHistory) => Iterable<string>>;
+
+export type GossipChecker = keyof typeof CHECKERS;
+
+/** Only `createNode` guarantees an order, and only `createGossip` a complete history. */
+const NOT_GUARANTEED = { createGossip: "reordered", createNode: "history" } as const;
+
+/** Returns the first violation that each checker finds. */
+export function checkGossip(history: GossipHistory): Partial<Record<GossipChecker, string>> {
+  const violations = Object.entries(CHECKERS).flatMap(([name, check]) => {
+    const [first] = name === NOT_GUARANTEED[history.plan.api] ? [] : check(history);
+    return first === undefined ? [] : [[name, first]];
+  });
+  return Object.fromEntries(violations);
+}
+
+/** For each origin, describes the messages that a run has neither received nor reported. */
+function unreported(history: GossipHistory, run: Run, owed: Publication[]): Map<string, string> {
+  const isGossip = history.plan.api === "createGossip";
+  const violations = new Map<string, string>();
+  for (const topic of run.topics) {
+    const possibleLosses = run.reports.filter((each) => each.topic === topic && each.uncertain);
+    const sinceMs = possibleLosses.at(-1)?.atMs ?? (isGossip ? run.startMs : run.readyMs);
+    const missing = missingAt(run, owed).filter(({ call }) => call.calledMs > sinceMs);
+    for (const origin of new Set(missing.map(({ publisher }) => publisher.name))) {
+      const own = missing.filter(({ publisher }) => publisher.name === origin);
+      const count = reportedCount(run, topic, origin);
+      if (count >= (isGossip ? leastCount(history, run, own) : own.length)) continue;
+      violations.set(
+        origin,
+        `${nameOf(run)} lacks ${listOf(own)} of ${origin}, and reported ${count}`,
+      );
+    }
+  }
+  return violations;
+}
+
+/** Before its first contact, a run cannot tell which messages of an older publisher preceded its start. */
+function leastCount(history: GossipHistory, run: Run, missing: Publication[]): number {
+  const countableMs = contactMs(history, run);
+  let count = 0;
+  for (const publisher of new Set(missing.map((message) => message.publisher))) {
+    const isOlder = publisher.calls.some(
+      ({ method, calledMs }) => method === "publish" && calledMs <= run.startMs,
+    );
+    const countable = missing.filter(
+      (each) => each.publisher === publisher && (!isOlder || each.call.calledMs > countableMs),
+    );
+    count += Math.max(1, countable.length);
+  }
+  return count;
+}
+
+/** Whether the publisher closed without a report, and nothing can have destroyed the copies of its peers. */
+function wasHandedOver(history: GossipHistory, { publisher, call }: Publication): boolean {
+  if (publisher.exitMs === Infinity || exitedBadly(publisher)) return false;
+  const safeMs = spreadMs(history, publisher.exitMs);
+  const peers = possiblePeers(history, publisher);
+  if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
+  return !history.runs.some(
+    (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
+  );
+}
+
+function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
+  return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
+}
+
+function mayReject(
+  history: GossipHistory,
+  run: Run,
+  { method, error, settledMs }: SeenCall,
+): boolean {
+  if (error?.code === "ERR_QUEUE_FULL")
+    return method === "publish" && mayHaveBeenAlone(history, settledMs);
+  // close() ends the calls that are still waiting.
+  return error?.code === "ERR_STATE" && method !== "close" && settledMs >= run.closeMs;
+}
+
+function mayReport(history: GossipHistory, run: Run, { code, atMs }: SeenError): boolean {
+  if (code !== "ERR_TIMEOUT" || atMs < run.closeMs)
+    return code !== undefined && code !== "ERR_INTERNAL";
+  const faults = faultsAround(history, run.closeMs, atMs);
+  return faults.some(({ kind, side }) => kind !== "no seed" || side.has(run));
+}
+
+function survivingMessages({ survivors, accepted }: GossipHistory): Publication[] {
+  const ids = new Set(survivors.flatMap(({ receipts }) => receipts.map(({ id }) => id)));
+  return accepted.filter(({ id }) => ids.has(id));
+}
+
+function receivedBy({ receipts }: Run): Set<number> {
+  return new Set(receipts.map(({ id }) => id));
+}
+
+function missingAt(run: Run, messages: Publication[]): Publication[] {
+  const received = receivedBy(run);
+  return messages.filter(({ id }) => !received.has(id));
+}
+
+function reportedCount({ reports }: Run, topic: string, origin: string): number {
+  return reports
+    .filter((report) => report.topic === topic && report.origin === origin && !report.uncertain)
+    .reduce((sum, { count }) => sum + count, 0);
+}
+
+function nameOf({ name, startMs }: Run): string {
+  return `${name} (started at ${Math.round(startMs)})`;
+}
+
+function listOf(messages: Publication[]): string {
+  const ids = messages.slice(0, 5).map(({ id }) => `#${id}`);
+  return `${ids.join(" ")}${messages.length > 5 ? ` … (${messages.length} messages)` : ""}`;
+}

@@ -1,0 +1,67 @@
+/**
+ * What the injected faults mean for the nodes: when they were disturbed, and whom they could reach.
+ * @module
+ */
+import type { Fault, GossipHistory, Run } from "./history.ts";
+
+/** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
+const SPREAD_MS = 15_000;
+/** Separate clusters merge through their seeds, which a node contacts about once a minute. */
+const MERGE_MS = 75_000;
+
+function isSplit({ kind }: Fault): boolean {
+  return kind === "partition" || kind === "no seed";
+}
+
+export function recoveredMs(fault: Fault): number {
+  return fault.toMs + (isSplit(fault) ? MERGE_MS : SPREAD_MS);
+}
+
+/** The faults that were active in a period, or from which the cluster was still recovering. */
+export function faultsAround({ faults }: GossipHistory, fromMs: number, toMs = fromMs): Fault[] {
+  return faults.filter((fault) => fault.fromMs <= toMs && fromMs <= recoveredMs(fault));
+}
+
+/** When the cluster has had time to spread a message that one node had at `fromMs`. */
+export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
+  return faults.reduce(
+    (ms, fault) => (fault.fromMs <= ms ? Math.max(ms, recoveredMs(fault)) : ms),
+    fromMs + SPREAD_MS,
+  );
+}
+
+/** When a run first had contact with the whole cluster, and not only with its side of a partition. */
+export function contactMs(history: GossipHistory, run: Run): number {
+  const splits = faultsAround(history, run.startMs, run.readyMs).filter(isSplit);
+  return Math.max(run.readyMs, ...splits.map(recoveredMs));
+}
+
+/** The nodes that joined before a run closed, unless a partition hid them throughout the run. */
+export function possiblePeers(history: GossipHistory, run: Run): Run[] {
+  const splits = faultsAround(history, run.startMs).filter(
+    (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
+  );
+  return history.runs.filter(
+    (other) =>
+      other !== run &&
+      other.readyMs <= run.exitMs &&
+      other.exitMs >= run.startMs &&
+      splits.every(({ side }) => side.has(other) === side.has(run)),
+  );
+}
+
+/** Whether some nodes may have been out of contact for 30 s. A new seed node waits longer than that. */
+export function hasLongSeparation({ faults }: GossipHistory): boolean {
+  return faults.some(
+    ({ kind, fromMs, toMs }) =>
+      kind === "no seed" ||
+      ((kind === "partition" || kind === "pause") && Math.round(toMs - fromMs) >= 30_000),
+  );
+}
+
+/** Whether a node may have had no reachable peer throughout the minute before `atMs`. */
+export function mayHaveBeenAlone(history: GossipHistory, atMs: number): boolean {
+  return Array.from({ length: 60 }, (_, second) => atMs - second * 1000).every((ms) =>
+    faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause"),
+  );
+}

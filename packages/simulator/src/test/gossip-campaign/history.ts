@@ -1,0 +1,94 @@
+/**
+ * What the publishers and subscribers of a history saw, and the faults that the test injected. The
+ * checkers read nothing else. A time is `Infinity` until its event has happened.
+ * @module
+ */
+import type { GossipPlan, StepKind } from "./plan.ts";
+
+export interface SeenError {
+  readonly atMs: number;
+  readonly code: string | undefined;
+  readonly message: string;
+}
+
+export interface SeenCall {
+  readonly method: "start" | "ready" | "publish" | "close";
+  readonly calledMs: number;
+  settledMs: number;
+  error?: SeenError;
+}
+
+export interface Publication {
+  /** The index in `publications`, which the payload contains. */
+  readonly id: number;
+  readonly publisher: Run;
+  readonly bytes: number;
+  readonly call: SeenCall;
+}
+
+export interface Receipt {
+  readonly id: number;
+  readonly origin: string;
+  /** The size of the payload, or -1 if its contents do not match its id. */
+  readonly bytes: number;
+}
+
+export interface LossReport {
+  readonly atMs: number;
+  readonly topic: string;
+  readonly origin: string;
+  readonly count: number;
+  readonly uncertain: boolean;
+}
+
+/** One run of a process. */
+export interface Run {
+  readonly name: string;
+  readonly wantsHistory: boolean;
+  readonly topics: readonly string[];
+  readonly startMs: number;
+  readonly calls: SeenCall[];
+  readonly receipts: Receipt[];
+  readonly reports: LossReport[];
+  readonly troubles: SeenError[];
+  /** When `topic.ready()` resolved. */
+  readyMs: number;
+  /** When `close()` was called. */
+  closeMs: number;
+  exitMs: number;
+  wasKilled: boolean;
+}
+
+export interface Fault {
+  /** Without a seed node, newcomers are partitioned from the older nodes. */
+  readonly kind: "partition" | "no seed" | "pause" | "kill" | "loss" | "slow link";
+  readonly fromMs: number;
+  toMs: number;
+  /** The runs on one side of a partition, or the runs that started without a seed node. */
+  readonly side: Set<Run>;
+}
+
+export class GossipHistory {
+  readonly plan: GossipPlan;
+  readonly runs: Run[] = [];
+  readonly publications: Publication[] = [];
+  readonly faults: Fault[] = [];
+  /** The steps that were possible when their time came. */
+  readonly performed: StepKind[] = [];
+  /** Exceptions that would end a process. */
+  readonly uncaught: string[] = [];
+  readonly log: string[] = [];
+
+  constructor(plan: GossipPlan) {
+    this.plan = plan;
+  }
+
+  get survivors(): Run[] {
+    return this.runs.filter(({ exitMs, closeMs }) => Math.min(exitMs, closeMs) === Infinity);
+  }
+
+  /** The publications that were not rejected. */
+  get accepted(): Publication[] {
+    return this.publications.filter(({ call }) => call.error === undefined);
+  }
+}

@@ -1,0 +1,107 @@
+/**
+ * What a seed decides about a history of the gossip campaign: the options, the age and the steps.
+ * @module
+ */
+import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { GossipOptions } from "../../../../hearsay/src/entry/gossip.ts";
+
+const PROTOCOLS = ["plumtree", "push", "pull", "pushpull"] as const;
+const TRAFFIC = ["publish", "burst", "large message", "quiet publisher"] as const;
+const CHURN = ["job", "jobs end together", "join", "close together", "restart"] as const;
+const FAULTS = ["kill", "pause", "partition", "loss", "slow link", "step clock"] as const;
+const AGED_SCENE = ["publish", "burst", "job", "jobs end together", "partition"] as const;
+export const STEP_KINDS: readonly StepKind[] = [...TRAFFIC, ...CHURN, ...FAULTS];
+const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
+
+export type StepKind = (typeof TRAFFIC | typeof CHURN | typeof FAULTS)[number];
+type Draw = <T>(items: readonly T[]) => T;
+
+export interface GossipStep {
+  readonly kind: StepKind;
+  /** The time since the previous step. No step waits for the result of a call. */
+  readonly afterMs: number;
+  /** The number of messages in a burst, or of nodes that exit together. */
+  readonly count: number;
+  /** The size of a large message. */
+  readonly bytes: number;
+  /** The length of a fault or of a publisher's silence. */
+  readonly forMs: number;
+}
+
+export interface GossipPlan {
+  readonly seed: number;
+  readonly api: "createGossip" | "createNode";
+  /** `createNode` gets only `secret` and `repair`. */
+  readonly options: GossipOptions<[]>;
+  readonly latencyMs: readonly [number, number];
+  /** The number of long-lived nodes at the start. */
+  readonly size: number;
+  /** The number of short jobs that run, one after the other, before the first step. */
+  readonly pastRuns: number;
+  /** Whether the last seed node may exit. */
+  readonly mayLoseSeeds: boolean;
+  readonly steps: readonly GossipStep[];
+}
+
+/** A plan for `createNode` has only the aged scenes: past runs, short jobs and partitions. */
+export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"): GossipPlan {
+  const rng = new Sfc32(seed, 84);
+  const pick: Draw = (items) => items[rng.below(items.length)] as (typeof items)[number];
+  const oneIn = (n: number): boolean => rng.below(n) === 0;
+  const isGossip = api === "createGossip";
+  const protocol = PROTOCOLS[seed % PROTOCOLS.length] as (typeof PROTOCOLS)[number];
+  // The modulus is odd, so that the old clusters use every protocol in turn.
+  const isOld = seed % 45 === 0;
+  const options: GossipPlan["options"] = {
+    ...(isGossip && { protocol }),
+    ...(oneIn(12) && { secret: SECRET }),
+    ...(!isOld && !oneIn(3) && tinyLimits(pick, isGossip ? protocol : undefined)),
+    ...(isGossip && oneIn(3) && smallViews(pick, protocol)),
+  };
+  // Omitting some kinds makes long sequences of the remaining kinds likely.
+  const some = (kinds: readonly StepKind[]): StepKind[] => kinds.filter(() => oneIn(2));
+  const kinds: readonly StepKind[] = isGossip
+    ? ["publish", "job", ...some(TRAFFIC), ...some(CHURN), ...(oneIn(4) ? [] : some(FAULTS))]
+    : AGED_SCENE;
+  const longestMs = pick([5000, 5000, 15_000, 15_000, 45_000, 45_000, 90_000, 180_000]);
+  const steps = Array.from({ length: 6 + rng.below(16) }, (): GossipStep => {
+    const kind = pick(kinds);
+    return {
+      kind,
+      afterMs: rng.below(oneIn(15) ? longestMs : pick([1, 30, 300, 3000])),
+      count: kind === "burst" ? pick([10, 30, 100]) : 2 + rng.below(7),
+      bytes: Math.min(pick([2000, 20_000, 300_000]), (options.repair?.maxBytes ?? Infinity) / 2),
+      forMs: longestMs / pick([1, 1, 3]),
+    };
+  });
+  return {
+    seed,
+    api,
+    options,
+    latencyMs: [1, pick([1, 10, 40])],
+    size: oneIn(12) ? pick([8, 8, 10, 10, 10, 25]) : pick([2, 2, 3, 3, 3, 4, 4, 5]),
+    pastRuns: isOld ? 300 : pick(isGossip ? [0, 0, 0, 5, 5, 18] : [10, 30]),
+    mayLoseSeeds: oneIn(6),
+    steps,
+  };
+}
+
+/** Tiny limits age a cluster within a few runs. */
+function tinyLimits(pick: Draw, protocol: string | undefined): GossipPlan["options"] {
+  const log = pick([{ maxCount: 16 }, { maxCount: 64 }, { maxBytes: 16_384 }, {}]);
+  if (protocol === undefined) return { repair: log };
+  const origins = pick([{ maxOrigins: 4 }, { maxOrigins: 16 }, {}]);
+  const repair = { ...log, ...origins };
+  return protocol === "plumtree"
+    ? {
+        repair,
+        plumtree: { ...pick([origins, {}]), ...pick([{ maxMissing: 4 }, { maxMissing: 8 }, {}]) },
+      }
+    : { repair, rumor: { ...pick([origins, {}]), ...pick([{ maxHot: 4 }, {}]) } };
+}
+
+function smallViews(pick: Draw, protocol: string): GossipPlan["options"] {
+  return protocol === "plumtree"
+    ? { hyparview: { activeSize: 3, passiveSize: pick([3, 6]) } }
+    : { sampling: { viewSize: pick([4, 8]), exchangeSize: 3, healing: 2, swapping: 0 } };
+}

@@ -1,0 +1,287 @@
+/**
+ * Performs the steps of a gossip plan on a virtual cluster.
+ * @module
+ */
+import { around } from "../../network/place.ts";
+import { VirtualCluster } from "../../programs/index.ts";
+import { checkGossip } from "./checkers.ts";
+import { faultsAround } from "./faults.ts";
+import { GossipHistory } from "./history.ts";
+import type { Fault } from "./history.ts";
+import { GossipInstance, SEED_NODES } from "./instance.ts";
+import type { GossipPlan, GossipStep } from "./plan.ts";
+
+/** Longer than the longest fault, followed by a `publish()` that waits and a `close()`. */
+const TASKS_MS = 360_000;
+const SETTLE_MS = 180_000;
+/** Time for late duplicates and false reports. */
+const AFTERMATH_MS = 30_000;
+const HOUR_MS = 3_600_000;
+
+export function runGossip(plan: GossipPlan): Promise<GossipHistory> {
+  return new Operator(plan).run();
+}
+
+class Operator {
+  readonly #plan: GossipPlan;
+  readonly #cluster: VirtualCluster;
+  readonly #history: GossipHistory;
+  /** The latest instance on each machine. Long-lived nodes are named n0, n1 and so on. */
+  readonly #machines = new Map<string, GossipInstance>();
+  /** The started long-lived nodes that are neither paused nor keeping a silence. */
+  readonly #available = new Set<GossipInstance>();
+  /** The side of each machine in the latest partition. */
+  readonly #sides = new Map<string, boolean>();
+  #tasks = 0;
+
+  constructor(plan: GossipPlan) {
+    this.#plan = plan;
+    this.#history = new GossipHistory(plan);
+    this.#cluster = new VirtualCluster({ seed: plan.seed, network: { latencyMs: plan.latencyMs } });
+  }
+
+  async run(): Promise<GossipHistory> {
+    await this.#cluster
+      .run(() => this.#play(), { within: "2h" })
+      .catch((error: unknown) => this.#history.uncaught.push(`uncaught ${String(error)}`));
+    // Closing the cluster settles the pending calls, which the checkers must still see.
+    const history = Object.assign(
+      new GossipHistory(this.#plan),
+      structuredClone({ ...this.#history }),
+    );
+    await this.#cluster.close();
+    return history;
+  }
+
+  async #play(): Promise<void> {
+    const { size, pastRuns, steps } = this.#plan;
+    const first = Array.from({ length: size }, (_, i) => this.#create(`n${i}`, true));
+    await Promise.all(first.map((node) => this.#start(node)));
+    await this.#untilReady(first, 30_000);
+    for (let i = 0; i < pastRuns; i++) await this.#jobs(1);
+    for (const step of steps) {
+      await this.#cluster.sleep(step.afterMs);
+      const task = this.#perform(step);
+      if (task === undefined) continue;
+      this.#history.performed.push(step.kind);
+      this.#tasks++;
+      task
+        .catch((error: unknown) => this.#history.uncaught.push(`${step.kind}: ${String(error)}`))
+        .finally(() => this.#tasks--);
+    }
+    await this.#until(() => this.#tasks === 0, TASKS_MS, 500);
+    const hasSeed = (): boolean => SEED_NODES.some((name) => !this.#isFree(name));
+    while (!hasSeed() || this.#available.size < 2) await this.#join();
+    this.#log("the cluster settles");
+    await this.#until(() => this.#isSettled(), SETTLE_MS, 5000);
+    await this.#cluster.sleep(AFTERMATH_MS);
+  }
+
+  #isSettled(): boolean {
+    const { lost, vanished, history } = checkGossip(this.#history);
+    const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
+    return isJoined && (lost ?? vanished ?? history) === undefined;
+  }
+
+  /** Returns `undefined` if the step is not possible now. */
+  #perform({ kind, count, bytes, forMs }: GossipStep): Promise<unknown> | undefined {
+    const { links } = this.#cluster;
+    if (kind === "join") return this.#join();
+    if (kind === "job") return this.#jobs(1);
+    if (kind === "jobs end together") return this.#jobs(count);
+    const node = this.#pick([...this.#available]);
+    if (node === undefined) return undefined;
+    const { name } = node.run;
+    switch (kind) {
+      case "publish":
+        return node.publish(1);
+      case "burst":
+        return node.publish(count);
+      case "large message":
+        return node.publish(1, bytes);
+      case "quiet publisher":
+        return this.#reserve(node, async () => {
+          await node.publish(1);
+          await this.#cluster.sleep(forMs);
+          await node.publish(1);
+        });
+      case "close together": {
+        const group = [...this.#available].slice(-Math.max(2, count - 3));
+        const closing = group.flatMap((each) => (this.#remove(each) ? this.#retire(each) : []));
+        return closing.length > 0 ? Promise.all(closing) : undefined;
+      }
+      case "restart":
+        if (!this.#remove(node)) return undefined;
+        return node.close().then(() => this.#join(name));
+      case "kill":
+        if (!this.#remove(node)) return undefined;
+        this.#begin("kill").toMs = this.#cluster.now();
+        return node.kill().then(() => this.#maybeRestart(name));
+      case "pause":
+        if (this.#active("pause")) return undefined;
+        return this.#reserve(node, async () => {
+          this.#cluster.pause(name);
+          await this.#last(this.#begin("pause", name), forMs, () => this.#cluster.resume(name));
+        });
+      case "partition":
+        return this.#active(kind) ? undefined : this.#partition(name, forMs);
+      case "loss":
+        if (this.#active(kind)) return undefined;
+        links.setLoss(this.#chance() ? 0.05 : 0.3);
+        return this.#last(this.#begin(kind), forMs, () => links.setLoss(0));
+      case "slow link": {
+        if (this.#active(kind)) return undefined;
+        const limit = (bits?: number): void => links.setBandwidth(bits, around(name));
+        limit(this.#chance() ? 256_000 : 8_000_000);
+        return this.#last(this.#begin(kind, name), forMs, limit);
+      }
+      case "step clock": {
+        if (this.#active("partition") ?? this.#active("no seed")) return undefined;
+        const ms = Math.round((this.#cluster.random() * 2 - 1) * HOUR_MS);
+        this.#log(`the clock of ${name} steps by ${ms} ms`);
+        return Promise.resolve(this.#cluster.stepClock(name, ms));
+      }
+    }
+  }
+
+  #create(name: string, wantsHistory = this.#chance()): GossipInstance {
+    const node = new GossipInstance(this.#cluster, this.#history, name, wantsHistory);
+    this.#machines.set(name, node);
+    for (const { kind, side } of faultsAround(this.#history, this.#cluster.now())) {
+      if (kind === "no seed") side.add(node.run);
+    }
+    const outage = this.#active("no seed");
+    if (outage && SEED_NODES.includes(name)) this.#end(outage);
+    this.#placeMachines([name]);
+    return node;
+  }
+
+  async #start(node: GossipInstance): Promise<void> {
+    await node.start();
+    this.#available.add(node);
+  }
+
+  async #join(name = this.#freeName("n")): Promise<void> {
+    if (this.#isFree(name)) await this.#start(this.#create(name));
+  }
+
+  async #maybeRestart(name: string): Promise<void> {
+    if (this.#chance()) await this.#join(name);
+  }
+
+  /** Publishes a last message, and closes without waiting for `publish()`. */
+  async #retire(node: GossipInstance): Promise<void> {
+    await Promise.all([node.publish(1), node.close()]);
+    await this.#maybeRestart(node.run.name);
+  }
+
+  /** The jobs start and publish, with or without waiting for a peer, and then close at one instant. */
+  async #jobs(count: number): Promise<void> {
+    const [reusesNames, waits] = [this.#chance(), this.#chance()];
+    const jobs = Array.from({ length: count }, () =>
+      this.#create(reusesNames ? this.#freeName("job") : `pod${this.#history.runs.length}`),
+    );
+    await Promise.all(jobs.map((job) => job.start()));
+    if (waits) await this.#untilReady(jobs, 5000);
+    await Promise.all(jobs.map((job) => job.publish(this.#chance() ? 1 : 3)));
+    await Promise.all(jobs.map((job) => job.close()));
+  }
+
+  /** Prepares the exit of a node. Returns false if the plan needs the node as its last seed. */
+  #remove(node: GossipInstance): boolean {
+    const hasOtherSeed = SEED_NODES.map((name) => this.#machines.get(name)).some(
+      (seed) => seed !== node && seed?.isRunning && seed.run.readyMs < Infinity,
+    );
+    if (!hasOtherSeed && SEED_NODES.includes(node.run.name)) {
+      if (!this.#plan.mayLoseSeeds) return false;
+      if (!this.#active("no seed")) this.#begin("no seed");
+    }
+    return this.#available.delete(node);
+  }
+
+  async #reserve(node: GossipInstance, task: () => Promise<void>): Promise<void> {
+    this.#available.delete(node);
+    await task();
+    this.#available.add(node);
+  }
+
+  #partition(name: string, forMs: number): Promise<void> {
+    // `createNode` guarantees nothing to a job that reaches no seed, so each side gets a seed.
+    const cutOff = this.#plan.api === "createNode" ? "n1" : name;
+    this.#sides.clear();
+    this.#sides.set(cutOff, true).set(cutOff === "n0" ? "n1" : "n0", false);
+    const fault = this.#begin("partition");
+    this.#placeMachines([...this.#machines.keys()].filter((each) => !this.#isFree(each)));
+    return this.#last(fault, forMs, () => this.#cluster.repair());
+  }
+
+  /** Gives each machine a side, because a machine without a side would bridge the partition. */
+  #placeMachines(logged: readonly string[]): void {
+    const partition = this.#active("partition");
+    if (partition === undefined) return;
+    const [near, far]: [string[], string[]] = [[], []];
+    for (const [name, { run }] of this.#machines) {
+      const isFar = this.#sides.get(name) ?? this.#chance();
+      this.#sides.set(name, isFar);
+      (isFar ? far : near).push(name);
+      if (isFar) partition.side.add(run);
+    }
+    this.#cluster.partition(near, far);
+    const cutOff = logged.filter((name) => this.#sides.get(name));
+    if (cutOff.length > 0) this.#log(`on the far side: ${cutOff.join(" ")}`);
+  }
+
+  #begin(kind: Fault["kind"], place = "the cluster"): Fault {
+    const fault: Fault = { kind, fromMs: this.#cluster.now(), toMs: Infinity, side: new Set() };
+    this.#history.faults.push(fault);
+    this.#log(`fault "${kind}" begins for ${place}`);
+    return fault;
+  }
+
+  async #last(fault: Fault, forMs: number, heal: () => void): Promise<void> {
+    await this.#cluster.sleep(forMs);
+    heal();
+    this.#end(fault);
+  }
+
+  #end(fault: Fault): void {
+    fault.toMs = this.#cluster.now();
+    this.#log(`fault "${fault.kind}" ends`);
+  }
+
+  #active(kind: Fault["kind"]): Fault | undefined {
+    return this.#history.faults.find((fault) => fault.kind === kind && fault.toMs === Infinity);
+  }
+
+  #isFree(name: string): boolean {
+    return this.#machines.get(name)?.run.exitMs !== Infinity;
+  }
+
+  #freeName(prefix: string): string {
+    let number = 0;
+    while (!this.#isFree(`${prefix}${number}`)) number++;
+    return `${prefix}${number}`;
+  }
+
+  #untilReady(nodes: readonly GossipInstance[], withinMs: number): Promise<void> {
+    return this.#until(() => nodes.every(({ run }) => run.readyMs < Infinity), withinMs, 50);
+  }
+
+  /** Gives up silently, because the checkers report whatever did not happen. */
+  async #until(condition: () => boolean, withinMs: number, everyMs: number): Promise<void> {
+    for (let ms = 0; ms < withinMs && !condition(); ms += everyMs)
+      await this.#cluster.sleep(everyMs);
+  }
+
+  #pick<T>(items: readonly T[]): T | undefined {
+    return items[Math.floor(this.#cluster.random() * items.length)];
+  }
+
+  #chance(): boolean {
+    return this.#cluster.random() < 0.5;
+  }
+
+  #log(text: string): void {
+    this.#history.log.push(`${Math.round(this.#cluster.now())} ${text}`);
+  }
+}

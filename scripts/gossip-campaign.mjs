@@ -1,0 +1,31 @@
+/**
+ * Runs seeds of the gossip campaign on the sources, and prints a line for each failure.
+ *
+ *     npm run campaign:gossip -- 1..2000
+ *     npm run campaign:gossip -- 17 52 --print          also prints the failing histories
+ *     npm run campaign:gossip -- 1..200 --create-node   runs the aged scenes on `createNode`
+ * @see docs/campaigns.md
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { checkGossip } from "../packages/simulator/src/test/gossip-campaign/checkers.ts";
+import { planGossip } from "../packages/simulator/src/test/gossip-campaign/plan.ts";
+import { describeGossip } from "../packages/simulator/src/test/gossip-campaign/report.ts";
+import { runGossip } from "../packages/simulator/src/test/gossip-campaign/run.ts";
+import { runSeeds } from "./campaign-seeds.mjs";
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { print: { type: "boolean" }, "create-node": { type: "boolean" } },
+});
+
+await runSeeds(positionals, async (seed) => {
+  const plan = planGossip(seed, values["create-node"] ? "createNode" : "createGossip");
+  const history = await runGossip(plan);
+  const violations = Object.entries(checkGossip(history));
+  for (const violation of violations) {
+    console.log(`seed ${seed} (${plan.options.protocol ?? plan.api}): ${violation.join(": ")}`);
+  }
+  if (values.print && violations.length > 0) console.log(describeGossip(history));
+  return violations.map(([checker]) => checker);
+});
