@@ -43,6 +43,8 @@ export class GossipSeeds {
   readonly #onChange: () => void;
   /** By the seed's address, which may differ from the address that the seed advertises. */
   readonly #answers = new Map<Address, Contact>();
+  /** The seeds that have neither answered nor refused, and may be alive behind a partition. */
+  readonly #silent = new Set<Address>();
   #replaced = new Latch();
   #isAwaitingJoin = false;
 
@@ -59,7 +61,7 @@ export class GossipSeeds {
     const startedAt = ports.clock.now();
     for (let tries = 1; ; tries++) {
       const failed = await within(this.#contactAll(), { signal });
-      commandBroadcast(node, { type: "seedsTried" });
+      this.#noteSilentSeeds();
       const hasContact = this.#contacts().length > 0;
       this.isFirst = !hasContact && failed.length === 0;
       this.#onChange();
@@ -112,17 +114,20 @@ export class GossipSeeds {
     for (const known of this.#answers.keys()) {
       if (view.size === 0 || !addresses.includes(known)) this.#answers.delete(known);
     }
+    for (const seed of this.#silent) if (!addresses.includes(seed)) this.#silent.delete(seed);
     const unknown = addresses.filter((one) => one !== machine.address && !this.#answers.has(one));
     const chosen: Address[] = [];
     while (unknown.length > 0 && this.#answers.size + chosen.length < MAX_GOSSIP_SEEDS) {
       chosen.push(...unknown.splice(ports.rng.below(unknown.length), 1));
     }
+    for (const address of chosen) this.#silent.add(address);
     const { clock } = ports;
     const at = later(clock.now(), ATTEMPT_MS);
     const failures = await Promise.all(
       chosen.map((address) => {
         const onTimeout = (): Failures => [{ address, reason: "no answer yet" }];
-        return within(this.#contact(address), { deadline: { clock, at, onTimeout } });
+        const contacted = this.#contact(address).finally(() => this.#noteSilentSeeds());
+        return within(contacted, { deadline: { clock, at, onTimeout } });
       }),
     );
     return [...unresolved, ...failures.flat()];
@@ -142,8 +147,10 @@ export class GossipSeeds {
   }
 
   async #contact(address: Address): Promise<Failures> {
-    const { inquire, overlay, driver, machine, options } = this.#node;
+    const { inquire, overlay, driver, machine, options, ports } = this.#node;
+    const askedAt = ports.clock.now();
     const reply = await inquire(address);
+    if (reply !== "timedOut") this.#silent.delete(address);
     if (typeof reply === "string")
       return [{ address, reason: await this.#explain(reply, address) }];
     const { name } = reply;
@@ -166,7 +173,7 @@ export class GossipSeeds {
       expects: name,
       ...(needsName && { name }),
     });
-    commandBroadcast(this.#node, { type: "seedAnswered", time: reply.time });
+    commandBroadcast(this.#node, { type: "seedAnswered", time: reply.time, askedAt });
     const join = { type: "join", contacts: this.#contacts() };
     driver.command(overlay.name, join);
     this.#onChange();
@@ -215,6 +222,10 @@ export class GossipSeeds {
     } finally {
       this.#isAwaitingJoin = false;
     }
+  }
+
+  #noteSilentSeeds(): void {
+    commandBroadcast(this.#node, { type: "seedsTried", hasSilentSeed: this.#silent.size > 0 });
   }
 
   #contacts(): Contact[] {

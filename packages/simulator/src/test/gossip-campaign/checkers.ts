@@ -76,9 +76,9 @@ const CHECKERS = {
       if (!mayBeUncertain && run.reports.some(({ uncertain }) => uncertain))
         yield `${nameOf(run)} reported a possible loss without a cause`;
       if (run.reports.length === 0) continue;
-      const missing = missingAt(run, history.accepted).filter(
-        ({ call }) => call.settledMs >= run.startMs - AGE_SLACK_MS,
-      );
+      // The count of `createNode` can include history, as docs/messaging.md says.
+      const sinceMs = history.plan.api === "createGossip" ? run.startMs - AGE_SLACK_MS : 0;
+      const missing = missingAt(run, history.accepted).filter(({ call }) => call.settledMs >= sinceMs);
       for (const origin of new Set(run.reports.map((report) => report.origin))) {
         const count = Math.max(...run.topics.map((topic) => reportedCount(run, topic, origin)));
         const { length } = missing.filter(({ publisher }) => publisher.name === origin);
@@ -196,7 +196,7 @@ function mayReject(
   { method, error, settledMs }: SeenCall,
 ): boolean {
   if (error?.code === "ERR_QUEUE_FULL")
-    return method === "publish" && mayHaveBeenAlone(history, settledMs);
+    return method === "publish" && mayHaveBeenAlone(history, run, settledMs);
   // close() ends the calls that are still waiting.
   return error?.code === "ERR_STATE" && method !== "close" && settledMs >= run.closeMs;
 }

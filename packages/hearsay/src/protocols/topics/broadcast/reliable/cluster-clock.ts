@@ -29,13 +29,17 @@ export class ClusterClock {
     return Math.max(1, Math.floor((at + this.offsetMs) / TICK_MS));
   }
 
-  /** Adopts a peer's time if it is later. Returns the ticks by which the clock has jumped. */
-  observe(stamp: number, now: Instant): number {
+  /**
+   * Adopts a peer's time if it is later. Returns the ticks by which the clock has jumped.
+   * @param askedAt the earliest moment at which the peer can have read its clock
+   */
+  observe(stamp: number, now: Instant, askedAt: Instant): number {
     // Half of the range stays free, so that no peer can make the clock overflow.
     if (stamp === 0 || stamp > LAST_STAMP / 2) return 0;
     if (!this.isSynchronized) {
-      // The cluster's time decides what is history, even if this host's clock is ahead.
-      this.startStamp = stamp - Math.ceil((now - this.#startedAt) / TICK_MS);
+      // The cluster's time decides what is history, unless this host's clock is consistent with it.
+      const startIfReadAt = (at: Instant): number => stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
+      this.startStamp = Math.max(startIfReadAt(now), Math.min(this.startStamp, startIfReadAt(askedAt)));
       this.isSynchronized = true;
     }
     const jump = Math.max(0, stamp - this.stampAt(now));

@@ -71,8 +71,8 @@ const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
 export class HandOver {
   deadline: Instant = NEVER;
   hasHadPeer = false;
-  /** Whether the node is still waiting for the first answers of its seeds. */
-  isJoining: boolean;
+  /** Whether a seed has neither answered nor refused, so that it may be alive. */
+  hasSilentSeed: boolean;
   /** Whether the last search has found that all known peers have exited. */
   isAlone = false;
   readonly #shared: SharedState;
@@ -97,7 +97,7 @@ export class HandOver {
     this.#options = options;
     this.#obligations = obligations;
     this.#oldPeers = oldPeers;
-    this.isJoining = !options.isStandalone;
+    this.hasSilentSeed = !options.isStandalone;
   }
 
   isRunning(peer: PeerId): boolean {
@@ -143,7 +143,7 @@ export class HandOver {
     const known = [...inView, ...others].map(keyOf);
     this.exited = new Set(known.filter((key) => this.exited.has(key)));
     this.hasHadPeer ||= known.length > 0;
-    const mayBeLast = (this.hasHadPeer || isStandalone) && !this.isJoining;
+    const mayBeLast = (this.hasHadPeer || isStandalone) && !this.hasSilentSeed;
     this.isAlone = mayBeLast && known.every((key) => this.exited.has(key));
     if (this.isAlone && obligations.phase === "closing") return this.#finish(context);
     if (this.isAlone) return effects.notify({ type: "noPeerLeft" });

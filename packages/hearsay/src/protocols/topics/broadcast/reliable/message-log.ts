@@ -15,6 +15,7 @@ import { storedSizeOf } from "../publication.ts";
 import type { PublicationId } from "../publication.ts";
 import type { RecentLogLimits } from "../repair/recent-log.ts";
 import { withEviction } from "./eviction-marks.ts";
+import { highestOf } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey, PublisherRecord } from "./publisher-record.ts";
 import type { LogEntry, Progress, PublisherId } from "./publisher-record.ts";
@@ -121,6 +122,7 @@ export class MessageLog {
   /** Settles messages from before the record's horizon, which `forgotten` counts if the node had them. */
   recall(record: PublisherRecord, numbers: Ranges, stamp: number, now: Instant): void {
     record.settle(numbers, stamp, now);
+    record.marks = withEviction(record.marks, highestOf(numbers), stamp);
     this.#setForgotten(minus(this.forgotten, record.tallyOf(numbers)));
   }
 
@@ -157,7 +159,10 @@ export class MessageLog {
 
   /** Gives up on the messages up to a peer's horizon, and takes the peer's tally of them. */
   adopt(horizon: number, cutoff: number, old: Tally): void {
-    for (const record of this.#byStamp()) if (record.stamp <= horizon) this.#forget(record);
+    for (const record of this.#byStamp()) {
+      if (record.stamp <= horizon) this.#forget(record);
+      else record.horizon = Math.max(record.horizon, horizon);
+    }
     this.horizon = Math.max(this.horizon, horizon);
     this.#setForgotten(plus(this.forgotten, minus(old, this.summary(horizon, cutoff).old)));
   }

@@ -53,8 +53,8 @@ export function publisherKey(origin: string, epoch: number): string {
 export class PublisherRecord implements PublisherId {
   readonly origin: string;
   readonly epoch: number;
-  /** The node's horizon when it created this record. Messages up to it may be duplicates. */
-  readonly horizon: number;
+  /** Messages up to this stamp may have been forgotten before the record was created. */
+  horizon: number;
   /** The stamp of the highest settled message. */
   stamp = 0;
   /** When `settled` last grew. */

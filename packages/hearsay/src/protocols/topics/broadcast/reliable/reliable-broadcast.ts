@@ -91,9 +91,9 @@ export type ReliableCommand =
   /** No `publish` follows. The event `handedOver` says that the node can exit. */
   | { readonly type: "close" }
   /** A seed has answered with the time of its cluster clock, or with 0. */
-  | { readonly type: "seedAnswered"; readonly time: number }
-  /** The first attempt to reach the seeds has ended. */
-  | { readonly type: "seedsTried" }
+  | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant }
+  /** An attempt to reach a seed has ended. */
+  | { readonly type: "seedsTried"; readonly hasSilentSeed: boolean }
   /** The answer to the event `inquiryWanted`. */
   | Receipt;
 
@@ -252,9 +252,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
         this.#comparisons.endAll();
         return this.handOver.hurry(true, context);
       case "seedAnswered":
-        return this.#meet(command.time, context);
+        return this.#meet(command.time, context, command.askedAt);
       case "seedsTried":
-        this.handOver.isJoining = false;
+        this.handOver.hasSilentSeed = command.hasSilentSeed;
         return;
       default:
         return this.handOver.onReceipt(command, context);
@@ -343,8 +343,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 
   /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
-  #meet(time: number, context: InputContext): void {
-    const jump = this.clock.observe(time, context.now);
+  #meet(time: number, context: InputContext, askedAt = context.now): void {
+    const jump = this.clock.observe(time, context.now, askedAt);
     if (!this.isIsolated) return;
     this.isIsolated = false;
     this.log.own.postpone(jump);
