@@ -175,7 +175,7 @@ export function differencesTo(question: Compare, { log, pageBytes }: SharedState
     const isMostlyMissing = 2 * theirs.count <= own.length;
     const split = own.length <= LISTED || isMostlyMissing ? [] : partsOf(own, theirs);
     if (split.length > 1) {
-      parts.push(...(parts.length + split.length <= maxParts ? split : [mine]));
+      parts.push(...(parts.length < maxParts ? split : [mine]));
       continue;
     }
     const unlisted = own.findIndex(({ record, settled, stamp }) => {

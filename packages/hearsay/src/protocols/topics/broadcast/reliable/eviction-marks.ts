@@ -6,41 +6,56 @@
  * @see Datar et al. 2002, Maintaining Stream Statistics over Sliding Windows (exponential histograms)
  * @module
  */
+import { between, eachRange, highestOf, NO_RANGES, span, union, without } from "./number-ranges.ts";
+import type { Ranges } from "./number-ranges.ts";
 
-/** The messages after those of the previous mark, up to the number `last`. */
+/** The messages from `first` to `last` have stamps from `firstStamp` to `lastStamp`. */
 export interface EvictionMark {
+  readonly first: number;
   readonly last: number;
   readonly firstStamp: number;
   readonly lastStamp: number;
 }
 
+/** Disjoint, and in the order of their numbers. */
 export type EvictionMarks = readonly EvictionMark[];
 
 /** Segments that describe a publisher's evicted messages. Beyond the limit, two segments are merged. */
-export const MAX_MARKS = 8;
+export const MAX_MARKS = 16;
+/** How much more a silence between two segments counts than the time within them. */
+const SILENCE_WEIGHT = 16;
 
 export const NO_MARKS: EvictionMarks = [];
 
-/** The highest number that was evicted, or 0. */
-export function floorOf(marks: EvictionMarks): number {
-  return marks[marks.length - 1]?.last ?? 0;
+/** The mark of messages with one stamp. */
+export function markOf(first: number, last: number, stamp: number): EvictionMark {
+  return { first, last, firstStamp: stamp, lastStamp: stamp };
+}
+
+export function numbersOf(marks: EvictionMarks): Ranges {
+  return marks.reduce((all, { first, last }) => union(all, span(first, last)), NO_RANGES);
 }
 
 export function withEviction(marks: EvictionMarks, number: number, stamp: number): EvictionMarks {
   const latest = marks[marks.length - 1];
-  if (latest !== undefined && number <= latest.last) return marks;
-  const result = marks.slice();
-  if (latest !== undefined && stamp <= latest.lastStamp) {
-    result[result.length - 1] = {
-      last: number,
-      firstStamp: latest.firstStamp,
-      lastStamp: latest.lastStamp,
-    };
-    return result;
+  // The common case, which runs for each message of a busy topic.
+  if (latest?.last === number - 1 && latest.lastStamp === stamp) {
+    const { first, firstStamp } = latest;
+    return marks.with(-1, { first, last: number, firstStamp, lastStamp: stamp });
   }
-  result.push({ last: number, firstStamp: stamp, lastStamp: stamp });
-  if (result.length > MAX_MARKS) mergeClosest(result, stamp);
-  return result;
+  if (number > (latest?.last ?? 0)) return thinned([...marks, markOf(number, number, stamp)]);
+  return withMarksOf(marks, [markOf(number, number, stamp)], [number, number]);
+}
+
+/** Adds what `others` say about these numbers. */
+export function withMarksOf(marks: EvictionMarks, others: EvictionMarks, numbers: Ranges): EvictionMarks {
+  const all = [...marks];
+  for (const other of others) {
+    const described = between(numbers, other.first, other.last);
+    const hull = span(described[0] ?? 1, highestOf(described));
+    eachRange(without(hull, numbersOf(all)), (first, last) => all.push({ ...other, first, last }));
+  }
+  return thinned(all.sort((a, b) => a.first - b.first));
 }
 
 /** The highest evicted number that is certainly older than `stamp`, or 0. */
@@ -58,16 +73,24 @@ export function stampOf(marks: EvictionMarks, number: number): number {
   return marks.find(({ last }) => last >= number)?.lastStamp ?? 0;
 }
 
-/** Merges the two neighbours whose common span is shortest in relation to their age. */
-function mergeClosest(marks: EvictionMark[], newest: number): void {
-  const merged = (i: number): EvictionMark => {
-    const { last, lastStamp } = marks[i + 1] as EvictionMark;
-    return { last, firstStamp: (marks[i] as EvictionMark).firstStamp, lastStamp };
-  };
-  const costs = marks.slice(1).map((_, i) => {
-    const { firstStamp, lastStamp } = merged(i);
-    return (lastStamp - firstStamp) / (newest - lastStamp + 1);
-  });
-  const cheapest = costs.indexOf(Math.min(...costs));
-  marks.splice(cheapest, 2, merged(cheapest));
+/** Merges the neighbours whose common span is shortest in relation to their age, until few enough are left. */
+function thinned(marks: EvictionMark[]): EvictionMarks {
+  while (marks.length > MAX_MARKS) {
+    const newest = (marks.at(-1) as EvictionMark).lastStamp;
+    const costs = marks.slice(1).map((after, i) => {
+      const before = marks[i] as EvictionMark;
+      const silence = Math.max(0, after.firstStamp - before.lastStamp);
+      const age = Math.max(0, newest - after.lastStamp) + 1;
+      return (after.lastStamp - before.firstStamp + SILENCE_WEIGHT * silence) / age;
+    });
+    const index = costs.indexOf(Math.min(...costs));
+    const [before, after] = marks.slice(index) as [EvictionMark, EvictionMark];
+    marks.splice(index, 2, {
+      first: before.first,
+      last: after.last,
+      firstStamp: Math.min(before.firstStamp, after.firstStamp),
+      lastStamp: Math.max(before.lastStamp, after.lastStamp),
+    });
+  }
+  return marks;
 }

@@ -13,8 +13,9 @@
 import { CONVERGENCE_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import type { InputContext, SharedState } from "./context.ts";
-import { floorOf, lastBefore, lastPerhapsBefore, stampOf } from "./eviction-marks.ts";
-import { between, countOf, highestOf, NO_RANGES, span, without } from "./number-ranges.ts";
+import { lastBefore, lastPerhapsBefore, markOf, numbersOf } from "./eviction-marks.ts";
+import type { EvictionMarks } from "./eviction-marks.ts";
+import { intersection, between, countOf, highestOf, NO_RANGES, span, without } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import type { PublisherRecord } from "./publisher-record.ts";
@@ -82,7 +83,7 @@ export class Losses {
       const lost = this.#evictedOf(row);
       if (lost.length === 0) continue;
       const record = this.#shared.log.open(row, now);
-      this.#giveUp(record, lost, stampOf(row.marks, highestOf(lost)), context);
+      this.#giveUp(record, lost, row.marks, context);
     }
   }
 
@@ -90,7 +91,7 @@ export class Losses {
   limitGaps(record: PublisherRecord, context: InputContext): void {
     while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
       const [, last = 0, next = 0] = record.settled;
-      this.#giveUp(record, span(last + 1, next - 1), 0, context);
+      this.#giveUp(record, span(last + 1, next - 1), [markOf(last + 1, next - 1, record.stamp)], context);
     }
   }
 
@@ -110,8 +111,8 @@ export class Losses {
   }
 
   #evictedOf(row: Row): Ranges {
-    const floor = floorOf(row.marks);
-    return floor === 0 ? NO_RANGES : between(this.lackingOf(row), 1, floor);
+    if (row.marks.length === 0) return NO_RANGES;
+    return intersection(this.lackingOf(row), numbersOf(row.marks));
   }
 
   /** Settles the evicted messages from before the horizon or before this node's start. */
@@ -120,21 +121,20 @@ export class Losses {
     const { marks } = row;
     const evicted = this.#evictedOf(row);
     const record = log.open(row, now);
-    if (floorOf(marks) > floorOf(record.marks)) record.marks = marks;
 
     const old = between(evicted, 1, lastPerhapsBefore(marks, record.horizon + 1));
-    if (old.length > 0) log.recall(record, old, stampOf(marks, highestOf(old)), now);
+    if (old.length > 0) log.recall(record, old, marks, now);
 
     const certain = Math.max(lastBefore(marks, clock.startStamp), record.lastOfHistory);
-    const perhaps = Math.max(lastPerhapsBefore(marks, clock.startStamp), certain);
+    const perhaps = Math.max(certain, Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1));
     let history = between(without(evicted, old), 1, perhaps);
     // A segment spans this node's start. Its last missing message stands for the unknown loss.
     if (highestOf(history) > certain) history = between(history, 1, highestOf(history) - 1);
-    if (history.length > 0) record.settle(history, stampOf(marks, highestOf(history)), now);
+    if (history.length > 0) record.skip(history, marks, now);
   }
 
-  #giveUp(record: PublisherRecord, lost: Ranges, stamp: number, context: InputContext): void {
-    record.settle(lost, stamp, context.now);
+  #giveUp(record: PublisherRecord, lost: Ranges, marks: EvictionMarks, context: InputContext): void {
+    record.skip(lost, marks, context.now);
     const event: MessagesMissed = {
       type: "messagesMissed",
       origin: record.origin,

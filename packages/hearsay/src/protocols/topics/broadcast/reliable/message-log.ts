@@ -14,8 +14,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { storedSizeOf } from "../publication.ts";
 import type { PublicationId } from "../publication.ts";
 import type { RecentLogLimits } from "../repair/recent-log.ts";
-import { withEviction } from "./eviction-marks.ts";
-import { highestOf } from "./number-ranges.ts";
+import type { EvictionMarks } from "./eviction-marks.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey, PublisherRecord } from "./publisher-record.ts";
 import type { LogEntry, Progress, PublisherId } from "./publisher-record.ts";
@@ -26,8 +25,8 @@ import type { Tally } from "./tally.ts";
 export interface LogSummary {
   /** Counts the publishers after the horizon. */
   readonly recent: Tally;
-  /** Counts the messages of all other publishers. */
-  readonly old: Tally;
+  /** Counts the messages of all other publishers. It is unknown for a moment when an old publisher resumes. */
+  readonly old: Tally | undefined;
 }
 
 /**
@@ -104,8 +103,7 @@ export class MessageLog {
     const { maxCount, maxBytes } = this.#limits;
     while (this.count > maxCount || this.bytes > maxBytes) {
       const victim = this.byRank.takeDue(Infinity as Instant) ?? this.own;
-      const { number, stamp } = this.#shift(victim);
-      victim.marks = withEviction(victim.marks, number, stamp);
+      this.#shift(victim);
       this.#rank(victim);
     }
   }
@@ -120,9 +118,8 @@ export class MessageLog {
   }
 
   /** Settles messages from before the record's horizon, which `forgotten` counts if the node had them. */
-  recall(record: PublisherRecord, numbers: Ranges, stamp: number, now: Instant): void {
-    record.settle(numbers, stamp, now);
-    record.marks = withEviction(record.marks, highestOf(numbers), stamp);
+  recall(record: PublisherRecord, numbers: Ranges, marks: EvictionMarks, now: Instant): void {
+    record.skip(numbers, marks, now);
     this.#setForgotten(minus(this.forgotten, record.tallyOf(numbers)));
   }
 
@@ -144,27 +141,29 @@ export class MessageLog {
 
   /** @param horizon this node's horizon, or a later one */
   summary(horizon: number, cutoff: number): LogSummary {
-    let [count, hash, old] = [0, 0, this.forgotten];
+    let [count, hash, old, isKnown] = [0, 0, this.forgotten, true];
     for (const record of this.records.values()) {
       const progress = record.progressAt(cutoff);
-      if (progress === undefined) continue;
-      if (progress.stamp <= horizon) old = plus(old, record.tallyOf(progress.settled));
-      else {
+      if (progress !== undefined && progress.stamp > horizon) {
         count++;
         hash = addHashes(hash, progress.hash);
+        continue;
       }
+      // Marks do not tell exactly which evicted messages precede the cutoff.
+      if (record.stamp > cutoff && record.marks.length > 0) isKnown = false;
+      if (progress !== undefined) old = plus(old, record.tallyOf(progress.settled));
     }
-    return { recent: { count, hash }, old };
+    return { recent: { count, hash }, old: isKnown ? old : undefined };
   }
 
-  /** Gives up on the messages up to a peer's horizon, and takes the peer's tally of them. */
-  adopt(horizon: number, cutoff: number, old: Tally): void {
+  /** Gives up on the messages up to a peer's horizon, and counts those that only the peer has had. */
+  adopt(horizon: number, missing: Tally): void {
     for (const record of this.#byStamp()) {
       if (record.stamp <= horizon) this.#forget(record);
       else record.horizon = Math.max(record.horizon, horizon);
     }
     this.horizon = Math.max(this.horizon, horizon);
-    this.#setForgotten(plus(this.forgotten, minus(old, this.summary(horizon, cutoff).old)));
+    this.#setForgotten(plus(this.forgotten, missing));
   }
 
   /** Whether this node's old messages once had this tally, so that it has had all of them. */
@@ -198,13 +197,12 @@ export class MessageLog {
     this.forgotten = tally;
   }
 
-  #shift(record: PublisherRecord): LogEntry {
+  #shift(record: PublisherRecord): void {
     const entry = record.oldest as LogEntry;
     record.shift();
     this.count--;
     this.bytes -= storedSizeOf(entry.payload);
     if (this.#isPinned(record, entry)) this.unconfirmedBytes -= storedSizeOf(entry.payload);
-    return entry;
   }
 
   #rank(record: PublisherRecord): void {

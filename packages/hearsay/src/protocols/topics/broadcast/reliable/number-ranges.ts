@@ -73,6 +73,10 @@ export function without(ranges: Ranges, others: Ranges): Ranges {
   return result;
 }
 
+export function intersection(a: Ranges, b: Ranges): Ranges {
+  return without(a, without(a, b));
+}
+
 /** Whether a list from the network is in the canonical form, without the number 0. */
 export function areRanges(list: readonly number[]): boolean {
   const isInOrder = (number: number, i: number): boolean =>

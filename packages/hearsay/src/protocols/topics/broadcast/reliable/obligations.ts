@@ -8,9 +8,9 @@
  */
 import type { PeerId } from "../../../../core/kernel/index.ts";
 import type { InputContext, SharedState } from "./context.ts";
-import { floorOf } from "./eviction-marks.ts";
+import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
-import { highestOf, union, without } from "./number-ranges.ts";
+import { union, without } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import { MAX_NUMBER_RANGES, rowOf } from "./wire.ts";
 import type { Offer, Row } from "./wire.ts";
@@ -45,9 +45,9 @@ export class Obligations {
   *rows(): Iterable<Row> {
     const { log, pageBytes } = this.#shared;
     for (const row of this.owed.values()) {
-      const record = log.find(row.origin, row.epoch) ?? row;
-      const source = floorOf(record.marks) > floorOf(row.marks) ? record : row;
-      yield rowOf(source, row.numbers, row.stamp, pageBytes);
+      const { marks = NO_MARKS } = log.find(row.origin, row.epoch) ?? {};
+      const all = withMarksOf(row.marks, marks, row.numbers);
+      yield rowOf({ ...row, marks: all }, row.numbers, row.stamp, pageBytes);
     }
   }
 
@@ -85,7 +85,7 @@ export class Obligations {
   confirm(rows: readonly Row[], closing: string): boolean {
     // What the sender has evicted, this node reports, and so do the nodes that it passes the row to.
     const isHad = (row: Row): boolean =>
-      highestOf(this.#losses.lackingOf(row)) <= floorOf(row.marks);
+      without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0;
     if (!this.#accepts(closing) || !rows.every(isHad)) return false;
     this.version++;
     for (const row of rows) this.#owe(row);
@@ -121,8 +121,8 @@ export class Obligations {
   #owe(row: Row): void {
     if (row.numbers.length === 0) return;
     const key = publisherKey(row.origin, row.epoch);
-    const earlier = this.owed.get(key) ?? row;
-    const { marks } = floorOf(earlier.marks) > floorOf(row.marks) ? earlier : row;
+    const earlier = this.owed.get(key) ?? { ...row, marks: NO_MARKS };
+    const marks = withMarksOf(earlier.marks, row.marks, row.numbers);
     // Old ranges have left the logs long before there are so many.
     const numbers = union(earlier.numbers, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
     this.owed.set(key, { ...row, numbers, marks, stamp: Math.max(earlier.stamp, row.stamp) });

@@ -16,6 +16,7 @@ import type { Kept, LogDigest, OriginDigest } from "../repair/recent-log.ts";
 import { MAX_DIGESTED } from "../repair/wire.ts";
 import type { RepairDigest } from "../repair/wire.ts";
 import type { InputContext, SharedState } from "./context.ts";
+import { markOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
 import { between, span, without } from "./number-ranges.ts";
 import type { PublisherId } from "./publisher-record.ts";
@@ -111,7 +112,7 @@ export class PeersOf05 {
     if (floor === 0 || (record === undefined && !isEarly)) return;
     const isHistory = isEarly && (record?.settled[0] ?? Infinity) > floor;
     const stamp = isHistory ? Math.max(1, clock.startStamp - 1) : clock.stampAt(context.now);
-    const marks = [{ last: floor, firstStamp: stamp, lastStamp: stamp }];
+    const marks = [markOf(1, floor, stamp)];
     const numbers = span(1, floor);
     // The row's own stamp is the lowest possible, so that it does not raise the publisher's.
     this.#losses.learn({ origin, epoch, numbers, stamp: record?.stamp ?? stamp, marks }, context);

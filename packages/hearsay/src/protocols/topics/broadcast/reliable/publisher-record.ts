@@ -10,7 +10,7 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Kept } from "../repair/recent-log.ts";
-import { NO_MARKS } from "./eviction-marks.ts";
+import { NO_MARKS, stampOf, withEviction, withMarksOf } from "./eviction-marks.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
 import { between, countOf, eachRange, highestOf, includes, union } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
@@ -62,6 +62,8 @@ export class PublisherRecord implements PublisherId {
   marks: EvictionMarks = NO_MARKS;
   /** The highest received number that was published before this node's start. */
   lastOfHistory = 0;
+  /** The lowest received number that was published after this node's start. */
+  firstAfterStart = Infinity;
   #settled: number[] = [];
   /** By number. The slots before `#head` are free. */
   #kept: (LogEntry | undefined)[] = [];
@@ -90,10 +92,10 @@ export class PublisherRecord implements PublisherId {
     return includes(this.#settled, number);
   }
 
-  settle(numbers: Ranges, stamp: number, now: Instant): void {
-    this.#settled = union(this.#settled, numbers).slice();
-    this.changedAt = now;
-    this.raiseStamp(stamp);
+  /** Settles messages that this node will never deliver. The marks must cover them. */
+  skip(numbers: Ranges, marks: EvictionMarks, now: Instant): void {
+    this.marks = withMarksOf(this.marks, marks, numbers);
+    this.#settle(numbers, stampOf(marks, highestOf(numbers)), now);
   }
 
   raiseStamp(stamp: number): void {
@@ -105,8 +107,8 @@ export class PublisherRecord implements PublisherId {
   postpone(ticks: number): void {
     if (ticks === 0 || this.stamp === 0) return;
     for (const entry of this.entries()) entry.stamp += ticks;
-    this.marks = this.marks.map(({ last, firstStamp, lastStamp }) => {
-      return { last, firstStamp: firstStamp + ticks, lastStamp: lastStamp + ticks };
+    this.marks = this.marks.map(({ first, last, firstStamp, lastStamp }) => {
+      return { first, last, firstStamp: firstStamp + ticks, lastStamp: lastStamp + ticks };
     });
     this.raiseStamp(this.stamp + ticks);
   }
@@ -120,15 +122,17 @@ export class PublisherRecord implements PublisherId {
       settled[settled.length - 1] = number;
       this.changedAt = now;
       this.raiseStamp(stamp);
-    } else this.settle([number, number], stamp, now);
+    } else this.#settle([number, number], stamp, now);
     // A literal has no spare capacity, and most runs publish only once.
     if (this.#kept.length === 0) this.#kept = [entry];
     else if (number > highest) this.#kept.push(entry);
     else this.#kept.splice(this.#indexOf(number), 0, entry);
   }
 
-  /** Removes `oldest`. */
+  /** Evicts `oldest`. */
   shift(): void {
+    const { number, stamp } = this.oldest as LogEntry;
+    this.marks = withEviction(this.marks, number, stamp);
     this.#kept[this.#head++] = undefined;
     if (2 * this.#head < this.#kept.length) return;
     this.#kept = this.#kept.slice(this.#head);
@@ -171,6 +175,13 @@ export class PublisherRecord implements PublisherId {
       hash = addHashes(hash, range);
     });
     return { count: countOf(numbers), hash };
+  }
+
+  #settle(numbers: Ranges, stamp: number, now: Instant): void {
+    // The copy has no spare capacity.
+    this.#settled = union(this.#settled, numbers).slice();
+    this.changedAt = now;
+    this.raiseStamp(stamp);
   }
 
   #progressOf(settled: Ranges, stamp: number): Progress | undefined {

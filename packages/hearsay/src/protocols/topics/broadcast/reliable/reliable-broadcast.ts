@@ -56,6 +56,7 @@ import { ClusterClock } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { Period } from "./comparison.ts";
 import type { InputContext, SharedState } from "./context.ts";
+import { markOf } from "./eviction-marks.ts";
 import { HandOver } from "./hand-over.ts";
 import type { HandOverOptions } from "./hand-over.ts";
 import { LinkLeases } from "./link-leases.ts";
@@ -66,7 +67,7 @@ import { Obligations } from "./obligations.ts";
 import { PeersOf05 } from "./peers-of-0.5.ts";
 import { RUN_EPOCH } from "./publisher-record.ts";
 import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
-import { compareTallies } from "./tally.ts";
+import { compareTallies, minus } from "./tally.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
 import type { Receipt, ReliableMessage, Summary } from "./wire.ts";
@@ -402,12 +403,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (sighting !== "new") {
       context.effects.drop(sighting);
       if (sighting === "repeated" || stamp === undefined) return;
-      return log.recall(
-        log.open({ origin, epoch }, context.now),
-        span(number, number),
-        stamp,
-        context.now,
-      );
+      const record = log.open({ origin, epoch }, context.now);
+      return log.recall(record, span(number, number), [markOf(number, number, stamp)], context.now);
     }
     const record = log.open(message, context.now);
     const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
@@ -424,6 +421,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const stamp = this.#stampOf(message);
     const isHistory = stamp < this.clock.startStamp && record !== this.log.own;
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
+    else record.firstAfterStart = Math.min(record.firstAfterStart, number);
     // The history that a newcomer fetches must not evict what it has received since its start.
     const rank = isHistory ? stamp : this.clock.stampAt(now);
     const since = later(now, -ageMs);
@@ -504,6 +502,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       return;
     }
     this.#obligations.expire(Math.min(cutoff, this.clock.stampAt(context.now - OUTAGE_MS)));
+    if (old === undefined || theirs.old === undefined) return;
     // Old messages cannot be repaired. The node with fewer reports a possible loss, and takes the
     // other's tally. Before that, the other node checks whether it has had all of those fewer.
     const order = compareTallies(old, theirs.old);
@@ -513,7 +512,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.#sendSummary(peer, theirs, true, context);
     } else if (order < 0 && isFinal) {
       this.#losses.suspect(horizon, "", context);
-      log.adopt(horizon, cutoff, theirs.old);
+      log.adopt(horizon, minus(theirs.old, old));
     } else if (order < 0) this.#sendSummary(peer, theirs, false, context);
   }
 }

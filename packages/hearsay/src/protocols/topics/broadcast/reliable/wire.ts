@@ -9,7 +9,7 @@
  *     08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]    offer
  *     08 id ea [ticket, confirmed]                                               receipt
  *
- * A row is `[origin, epoch, ranges, stamp, [[last, first stamp, last stamp], …]]`. Only a summary can
+ * A row is `[origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]`. Only a summary can
  * be a datagram. A node of 0.5 closes a link at an unknown message, so the others go only to peers
  * that advertise `READS_SUMMARIES`.
  * @module
@@ -19,6 +19,7 @@ import {
   channelMessage,
   int,
   list,
+  optional,
   record,
   text,
   uint32,
@@ -150,7 +151,7 @@ const SELECTION_FIELDS = {
   epoch: PUBLICATION_ID_FIELDS.epoch,
   numbers: ranges(),
 };
-const MARK = record<EvictionMark>({ last: uint32(), firstStamp: stamp(), lastStamp: stamp() });
+const MARK = record<EvictionMark>({ first: uint32(), last: uint32(), firstStamp: stamp(), lastStamp: stamp() });
 
 export const RANGE_TALLY: Field<RangeTally> = record<RangeTally>({
   from: position(),
@@ -178,7 +179,7 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
       cutoff: stamp(),
       horizon: stamp(),
       recent: TALLY,
-      old: TALLY,
+      old: optional(TALLY),
       startStamp: int(),
       lostUntil: stamp(),
       isFinal: bool(),
