@@ -41,3 +41,12 @@ export async function nodesOf(version) {
   const { HearsayNode, resolveNodeOptions } = await load("runtime/index.js");
   return (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
 }
+
+/**
+ * @param {string} version 0.5 or later
+ * @returns {Promise<typeof import("hearsay/gossip").GossipNode>}
+ */
+export async function gossipNodeOf(version) {
+  const { GossipNode } = await import(pathToFileURL(join(await distOf(version), "gossip.js")).href);
+  return GossipNode;
+}

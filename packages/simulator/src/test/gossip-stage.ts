@@ -14,7 +14,10 @@ export interface Listener {
 }
 
 export class GossipStage {
-  readonly cluster: VirtualCluster = new VirtualCluster({ seed: 1, network: { latencyMs: [1, 5] } });
+  readonly cluster: VirtualCluster = new VirtualCluster({
+    seed: 1,
+    network: { latencyMs: [1, 5] },
+  });
   published = 0;
   readonly #options: GossipOptions<[]>;
 
@@ -25,7 +28,9 @@ export class GossipStage {
   /** Runs a scene, which fails if a node receives a message twice. */
   static run<T>(options: GossipOptions<[]>, scene: (stage: GossipStage) => Promise<T>): Promise<T> {
     const stage = new GossipStage(options);
-    return stage.cluster.run(() => scene(stage), { within: "2h" }).finally(() => stage.cluster.close());
+    return stage.cluster
+      .run(() => scene(stage), { within: "2h" })
+      .finally(() => stage.cluster.close());
   }
 
   /** @param prepare runs when the node's machine exists */
@@ -40,7 +45,9 @@ export class GossipStage {
       if (node.got.has(value)) throw new Error(`${name} received ${value} twice`);
       node.got.add(value);
     };
-    gossip.topic<number>("news").subscribe(note, { onMissed: (missed) => node.missed.push(missed) });
+    gossip
+      .topic<number>("news")
+      .subscribe(note, { onMissed: (missed) => node.missed.push(missed) });
     gossip.on("trouble", ({ error }) => {
       if (error.code === "ERR_HANDLER" || error.code === "ERR_INTERNAL") throw error;
       node.troubles.push(error);

@@ -345,7 +345,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   async #relayInquiry(node: Running, { ticket, to, ...range }: InquiryWanted): Promise<void> {
     const reply = await this.#inquire({ to, range });
     const isConfirmed = typeof reply !== "string" && reply.hasAll;
-    commandBroadcast(node, { type: "receipt", ticket, isConfirmed });
+    commandBroadcast(node, { type: "receipt", ticket, isConfirmed, hasAll: isConfirmed });
   }
 
   #onEvent(event: NodeEvent): void {

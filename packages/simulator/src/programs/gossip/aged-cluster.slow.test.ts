@@ -44,7 +44,11 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
         await stage.runJobs(runs);
         await stage.cluster.sleep("3m");
         const idle = await idleBytes(stage, nodes);
-        const caughtUp = await catchUp(stage, nodes, range(30).map(() => nodes[0]!));
+        const caughtUp = await catchUp(
+          stage,
+          nodes,
+          range(30).map(() => nodes[0]!),
+        );
         expect(nodes.map(({ got }) => got.size)).toEqual(nodes.map(() => runs + 30));
         return { idle, ...caughtUp };
       });
@@ -169,7 +173,8 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       const nodes = await stage.form(sized(6, 12));
       cluster.links.setLatency([20, 40]);
       cluster.links.setBandwidth(4e6);
-      const received = () => nodes.reduce((sum, { gossip }) => sum + gossip.stats().totalBytesReceived, 0);
+      const received = () =>
+        nodes.reduce((sum, { gossip }) => sum + gossip.stats().totalBytesReceived, 0);
       let before = 0;
       for (const round of range(6)) {
         // Plumtree's first messages form the tree.
@@ -197,12 +202,15 @@ test("a node catches up with many publishers as fast as with one", async () => {
 });
 
 test("the smallest frames carry a repair of many publishers", () =>
-  GossipStage.run({ composition: { maxFrameBytes: 1024, maxLinkBacklogBytes: 4096 } }, async (stage) => {
-    await stage.form(2);
-    await stage.runJobs(100);
-    const late = await stage.start("late");
-    await stage.cluster.until(() => late.got.size === 100);
-  }));
+  GossipStage.run(
+    { composition: { maxFrameBytes: 1024, maxLinkBacklogBytes: 4096 } },
+    async (stage) => {
+      await stage.form(2);
+      await stage.runJobs(100);
+      const late = await stage.start("late");
+      await stage.cluster.until(() => late.got.size === 100);
+    },
+  ));
 
 test("a first node waits a minute for peers behind a partition, and then says that it continues", () =>
   GossipStage.run({ repair: { maxCount: 16 } }, async (stage) => {

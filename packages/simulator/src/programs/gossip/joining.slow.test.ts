@@ -1,7 +1,11 @@
 /** A gossip node joins, or says why it cannot, and joins no other application. */
 import { describe, expect, test } from "vitest";
 import { createGossip } from "../../../../hearsay/src/entry/gossip.ts";
-import type { GossipNode, GossipOptions, HearsayError } from "../../../../hearsay/src/entry/gossip.ts";
+import type {
+  GossipNode,
+  GossipOptions,
+  HearsayError,
+} from "../../../../hearsay/src/entry/gossip.ts";
 import { GossipStage, PROTOCOLS } from "../../test/gossip-stage.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
@@ -38,40 +42,56 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       const { links, totalBytesSent, streamBytesSent } = node!.gossip.stats();
       await stage.cluster.sleep("60s");
       const after = node!.gossip.stats();
-      expect(after.totalBytesSent - after.streamBytesSent).toBeGreaterThan(totalBytesSent - streamBytesSent);
+      expect(after.totalBytesSent - after.streamBytesSent).toBeGreaterThan(
+        totalBytesSent - streamBytesSent,
+      );
       expect(links).toBe(protocol === "plumtree" ? 2 : 0);
     }));
 
-  test.each([false, true])("another application's node takes the address of a closed node (named: %s)", async (isNamed) => {
-    const cluster = new VirtualCluster({ seed: 1, globals: true });
-    const got: string[] = [];
-    const nodes = new Map<string, GossipNode>();
-    const start = (application: string, host: number, seeds: () => number[]) =>
-      cluster.spawn(`${application}${host}`, async () => {
-        const options: GossipOptions<[]> = { protocol, bind: `10.1.0.${host}:7946`, seeds: () => seeds().map((one) => `10.1.0.${one}`) };
-        const gossip = createGossip({ ...options, ...(isNamed && { name: `${application}${host}` }) });
-        nodes.set(`${application}${host}`, gossip);
-        gossip.on("trouble", () => {});
-        gossip.topic<string>("news").subscribe(({ value }) => got.push(`${value} to ${application}`));
-        await gossip.start();
-        await gossip.topic("news").publish(application);
-      });
-    const scene = async () => {
-      // As behind a headless service of Kubernetes, every running node is a seed.
-      const hosts = { shop: [1, 2, 3], blog: [11] };
-      for (const host of hosts.shop) start("shop", host, () => hosts.shop);
-      start("blog", 11, () => hosts.blog);
-      await cluster.sleep("20s");
-      await nodes.get("shop3")!.close();
-      Object.assign(hosts, { shop: [1, 2], blog: [11, 3] });
-      start("blog", 3, () => hosts.blog);
-      await nodes.get("shop1")!.topic("news").publish("shop");
-      await cluster.sleep("2m");
-      expect(new Set(got)).toEqual(new Set(["shop to shop", "blog to blog"]));
-      expect(nodes.get("blog11")!.peers()).toEqual([{ name: isNamed ? "blog3" : "10.1.0.3:7946", address: "10.1.0.3:7946" }]);
-    };
-    await cluster.run(scene).finally(() => cluster.close());
-  });
+  test.each([false, true])(
+    "another application's node takes the address of a closed node (named: %s)",
+    async (isNamed) => {
+      const cluster = new VirtualCluster({ seed: 1, globals: true });
+      const got: string[] = [];
+      const nodes = new Map<string, GossipNode>();
+      const start = (application: string, host: number, seeds: () => number[]) =>
+        cluster.spawn(`${application}${host}`, async () => {
+          const options: GossipOptions<[]> = {
+            protocol,
+            bind: `10.1.0.${host}:7946`,
+            seeds: () => seeds().map((one) => `10.1.0.${one}`),
+          };
+          const gossip = createGossip({
+            ...options,
+            ...(isNamed && { name: `${application}${host}` }),
+          });
+          nodes.set(`${application}${host}`, gossip);
+          gossip.on("trouble", () => {});
+          gossip
+            .topic<string>("news")
+            .subscribe(({ value }) => got.push(`${value} to ${application}`));
+          await gossip.start();
+          await gossip.topic("news").publish(application);
+        });
+      const scene = async () => {
+        // As behind a headless service of Kubernetes, every running node is a seed.
+        const hosts = { shop: [1, 2, 3], blog: [11] };
+        for (const host of hosts.shop) start("shop", host, () => hosts.shop);
+        start("blog", 11, () => hosts.blog);
+        await cluster.sleep("20s");
+        await nodes.get("shop3")!.close();
+        Object.assign(hosts, { shop: [1, 2], blog: [11, 3] });
+        start("blog", 3, () => hosts.blog);
+        await nodes.get("shop1")!.topic("news").publish("shop");
+        await cluster.sleep("2m");
+        expect(new Set(got)).toEqual(new Set(["shop to shop", "blog to blog"]));
+        expect(nodes.get("blog11")!.peers()).toEqual([
+          { name: isNamed ? "blog3" : "10.1.0.3:7946", address: "10.1.0.3:7946" },
+        ]);
+      };
+      await cluster.run(scene).finally(() => cluster.close());
+    },
+  );
 
   test("a seed without a name restarts at its address, and is found again at once", async () => {
     const cluster = new VirtualCluster({ seed: 1, globals: true });
@@ -101,7 +121,9 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       await stage.start("n0", { advertise: "10.9.9.9:7946", seeds: [] });
       const { troubles } = await stage.start("n1");
       await stage.cluster.sleep("30s");
-      expect(messagesOf(troubles)).toMatch(/seed 10.0.0.1:7946 advertises the address 10.9.9.9:7946/);
+      expect(messagesOf(troubles)).toMatch(
+        /seed 10.0.0.1:7946 advertises the address 10.9.9.9:7946/,
+      );
     }));
 });
 
@@ -110,20 +132,24 @@ test("the report names a seed that advertises the address of the joining node", 
     await stage.start("n0", { seeds: [] });
     const { troubles } = await stage.start("n1");
     await stage.cluster.sleep("30s");
-    expect(messagesOf(troubles)).toMatch(/10.0.0.1:7946: advertises 10.9.9.9:7946, as this node does/);
+    expect(messagesOf(troubles)).toMatch(
+      /10.0.0.1:7946: advertises 10.9.9.9:7946, as this node does/,
+    );
   }));
 
-test.each([{}, { secret: SECRET }, { label: "shop" }])("each kind of node names a seed of the other kind: %j", (wire) =>
-  GossipStage.run(wire, async (stage) => {
-    const { cluster } = stage;
-    await stage.start("n0");
-    const reports: HearsayError[] = [];
-    const member = cluster.createNode({ name: "member", seeds: ["n0"], ...wire });
-    member.on("trouble", ({ error }) => reports.push(error));
-    await member.start();
-    const { troubles } = await stage.start("n1", { seeds: ["member"] });
-    await cluster.sleep("30s");
-    expect(messagesOf(reports)).toMatch(/10.0.0.1:7946: .*a node of createGossip/);
-    expect(messagesOf(troubles)).toMatch(/10.0.0.2:7946: is a node of createNode/);
-  }),
+test.each([{}, { secret: SECRET }, { label: "shop" }])(
+  "each kind of node names a seed of the other kind: %j",
+  (wire) =>
+    GossipStage.run(wire, async (stage) => {
+      const { cluster } = stage;
+      await stage.start("n0");
+      const reports: HearsayError[] = [];
+      const member = cluster.createNode({ name: "member", seeds: ["n0"], ...wire });
+      member.on("trouble", ({ error }) => reports.push(error));
+      await member.start();
+      const { troubles } = await stage.start("n1", { seeds: ["member"] });
+      await cluster.sleep("30s");
+      expect(messagesOf(reports)).toMatch(/10.0.0.1:7946: .*a node of createGossip/);
+      expect(messagesOf(troubles)).toMatch(/10.0.0.2:7946: is a node of createNode/);
+    }),
 );

@@ -78,7 +78,9 @@ const CHECKERS = {
       if (run.reports.length === 0) continue;
       // The count of `createNode` can include history, as docs/messaging.md says.
       const sinceMs = history.plan.api === "createGossip" ? run.startMs - AGE_SLACK_MS : 0;
-      const missing = missingAt(run, history.accepted).filter(({ call }) => call.settledMs >= sinceMs);
+      const missing = missingAt(run, history.accepted).filter(
+        ({ call }) => call.settledMs >= sinceMs,
+      );
       for (const origin of new Set(run.reports.map((report) => report.origin))) {
         const count = Math.max(...run.topics.map((topic) => reportedCount(run, topic, origin)));
         const { length } = missing.filter(({ publisher }) => publisher.name === origin);

@@ -62,7 +62,8 @@ export function hasLongSeparation({ faults }: GossipHistory): boolean {
 /** Whether a run may have had no reachable peer throughout the minute before `atMs`. */
 export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number): boolean {
   const isAloneAt = (ms: number): boolean =>
-    history.runs.every((other) => other === run || ms < other.readyMs || Math.min(other.closeMs, other.exitMs) <= ms) ||
-    faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause");
+    history.runs.every(
+      (other) => other === run || ms < other.readyMs || Math.min(other.closeMs, other.exitMs) <= ms,
+    ) || faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause");
   return Array.from({ length: 60 }, (_, second) => atMs - second * 1000).every(isAloneAt);
 }

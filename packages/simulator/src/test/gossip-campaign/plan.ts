@@ -64,14 +64,24 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
   // Omitting some kinds makes long sequences of the remaining kinds likely.
   const some = (kinds: readonly StepKind[]): StepKind[] => kinds.filter(() => oneIn(2));
   const kinds: readonly StepKind[] = isGossip
-    ? ["publish", "job", ...(isForgetful ? (["join", "jobs end together"] as const) : []), ...some(TRAFFIC), ...some(CHURN), ...(oneIn(4) ? [] : some(FAULTS))]
+    ? [
+        "publish",
+        "job",
+        ...(isForgetful ? (["join", "jobs end together"] as const) : []),
+        ...some(TRAFFIC),
+        ...some(CHURN),
+        ...(oneIn(4) ? [] : some(FAULTS)),
+      ]
     : AGED_SCENE;
   const longestMs = pick([5000, 5000, 15_000, 15_000, 45_000, 45_000, 90_000, 180_000]);
   const steps = Array.from({ length: 6 + rng.below(16) }, (): GossipStep => {
     const kind = pick(kinds);
     return {
       kind,
-      afterMs: isForgetful && oneIn(3) ? 55_000 + rng.below(15_000) : rng.below(oneIn(15) ? longestMs : pick([1, 30, 300, 3000])),
+      afterMs:
+        isForgetful && oneIn(3)
+          ? 55_000 + rng.below(15_000)
+          : rng.below(oneIn(15) ? longestMs : pick([1, 30, 300, 3000])),
       count: kind === "burst" ? pick([10, 30, 100]) : 2 + rng.below(7),
       bytes: Math.min(pick([2000, 20_000, 300_000]), (options.repair?.maxBytes ?? Infinity) / 2),
       forMs: longestMs / pick([1, 1, 3]),

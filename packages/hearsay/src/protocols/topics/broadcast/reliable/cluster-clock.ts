@@ -38,8 +38,12 @@ export class ClusterClock {
     if (stamp === 0 || stamp > LAST_STAMP / 2) return 0;
     if (!this.isSynchronized) {
       // The cluster's time decides what is history, unless this host's clock is consistent with it.
-      const startIfReadAt = (at: Instant): number => stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
-      this.startStamp = Math.max(startIfReadAt(now), Math.min(this.startStamp, startIfReadAt(askedAt)));
+      const startIfReadAt = (at: Instant): number =>
+        stamp - Math.ceil((at - this.#startedAt) / TICK_MS);
+      this.startStamp = Math.max(
+        startIfReadAt(now),
+        Math.min(this.startStamp, startIfReadAt(askedAt)),
+      );
       this.isSynchronized = true;
     }
     const jump = Math.max(0, stamp - this.stampAt(now));

@@ -48,7 +48,11 @@ export function withEviction(marks: EvictionMarks, number: number, stamp: number
 }
 
 /** Adds what `others` say about these numbers. */
-export function withMarksOf(marks: EvictionMarks, others: EvictionMarks, numbers: Ranges): EvictionMarks {
+export function withMarksOf(
+  marks: EvictionMarks,
+  others: EvictionMarks,
+  numbers: Ranges,
+): EvictionMarks {
   const all = [...marks];
   for (const other of others) {
     const described = between(numbers, other.first, other.last);

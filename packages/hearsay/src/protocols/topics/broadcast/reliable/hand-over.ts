@@ -75,6 +75,8 @@ export class HandOver {
   hasSilentSeed: boolean;
   /** Whether the last search has found that all known peers have exited. */
   isAlone = false;
+  /** The stamp of the oldest unconfirmed message in the latest offer of such messages. */
+  offeredSince = 0;
   readonly #shared: SharedState;
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
@@ -196,20 +198,25 @@ export class HandOver {
     if (this.deadline !== NEVER) this.deadline = now;
   }
 
-  onReceipt({ ticket, isConfirmed }: Receipt, context: InputContext): void {
+  onReceipt({ ticket, isConfirmed, hasAll }: Receipt, context: InputContext): void {
     const [peer, attempt] = [...this.attempts].find(([, one]) => one.ticket === ticket) ?? [];
     if (peer === undefined || attempt === undefined) return context.effects.drop("lateReply");
     this.attempts.delete(peer);
-    if (!isConfirmed) return;
     const { log } = this.#shared;
-    const [first] = attempt.rows;
-    const isOwn = first?.origin === log.own.origin && (first.numbers[0] ?? 0) <= log.confirmed + 1;
+    const obligations = this.#obligations;
+    // A publisher whose only peers are short jobs must not stall. It keeps the duty to pass its messages on.
+    const isStalling =
+      obligations.phase === "open" && this.flushed <= log.confirmed && log.confirmed < this.awaited;
+    if (!isConfirmed && !(hasAll && isStalling)) return;
+    const first = attempt.rows[0] as Row;
+    const isOwn = first.origin === log.own.origin && (first.numbers[0] ?? 0) <= log.confirmed + 1;
     if (isOwn && highestOf(first.numbers) > log.confirmed) {
       log.confirm(highestOf(first.numbers));
       context.effects.notify({ type: "publicationsConfirmed" });
     }
-    // Otherwise the peer may have passed the same messages back since.
-    if (attempt.version === this.#obligations.version) this.#obligations.discharge(attempt.rows);
+    if (!isConfirmed) obligations.owe(first);
+    // With another version, the peer may have passed the same messages back since.
+    else if (attempt.version === obligations.version) obligations.discharge(attempt.rows);
     this.waitMs = FIRST_WAIT_MS;
     if (this.deadline !== NEVER) this.deadline = context.now;
   }
@@ -292,13 +299,15 @@ export class HandOver {
       return;
     }
     const oldest = own.get(confirmed + 1) ?? own.oldest;
+    const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
+    this.offeredSince = unconfirmedSince || this.offeredSince;
     const isOverdue = now - (oldest?.since ?? now) >= RESPONSE_MS;
     effects.sendLinked(peer, {
       type: "offer",
       ticket,
       fetches: attempt.isNew || isClosing || confirmed < this.flushed || isOverdue,
       closing: isClosing ? own.origin : "",
-      unconfirmedSince: unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0,
+      unconfirmedSince,
       rows: page.items,
     });
   }

@@ -15,7 +15,15 @@ import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import type { InputContext, SharedState } from "./context.ts";
 import { lastBefore, lastPerhapsBefore, markOf, numbersOf } from "./eviction-marks.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
-import { intersection, between, countOf, highestOf, NO_RANGES, span, without } from "./number-ranges.ts";
+import {
+  intersection,
+  between,
+  countOf,
+  highestOf,
+  NO_RANGES,
+  span,
+  without,
+} from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import type { PublisherRecord } from "./publisher-record.ts";
@@ -91,7 +99,12 @@ export class Losses {
   limitGaps(record: PublisherRecord, context: InputContext): void {
     while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
       const [, last = 0, next = 0] = record.settled;
-      this.#giveUp(record, span(last + 1, next - 1), [markOf(last + 1, next - 1, record.stamp)], context);
+      this.#giveUp(
+        record,
+        span(last + 1, next - 1),
+        [markOf(last + 1, next - 1, record.stamp)],
+        context,
+      );
     }
   }
 
@@ -110,6 +123,11 @@ export class Losses {
     this.suspect(stamp, origin, context);
   }
 
+  /** Like `suspectEverywhere`, for all nodes but this one. */
+  relay(stamp: number): void {
+    this.lostUntil = Math.max(this.lostUntil, stamp);
+  }
+
   #evictedOf(row: Row): Ranges {
     if (row.marks.length === 0) return NO_RANGES;
     return intersection(this.lackingOf(row), numbersOf(row.marks));
@@ -126,14 +144,22 @@ export class Losses {
     if (old.length > 0) log.recall(record, old, marks, now);
 
     const certain = Math.max(lastBefore(marks, clock.startStamp), record.lastOfHistory);
-    const perhaps = Math.max(certain, Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1));
+    const perhaps = Math.max(
+      certain,
+      Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1),
+    );
     let history = between(without(evicted, old), 1, perhaps);
     // A segment spans this node's start. Its last missing message stands for the unknown loss.
     if (highestOf(history) > certain) history = between(history, 1, highestOf(history) - 1);
     if (history.length > 0) record.skip(history, marks, now);
   }
 
-  #giveUp(record: PublisherRecord, lost: Ranges, marks: EvictionMarks, context: InputContext): void {
+  #giveUp(
+    record: PublisherRecord,
+    lost: Ranges,
+    marks: EvictionMarks,
+    context: InputContext,
+  ): void {
     record.skip(lost, marks, context.now);
     const event: MessagesMissed = {
       type: "messagesMissed",

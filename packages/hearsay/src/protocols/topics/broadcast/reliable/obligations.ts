@@ -53,7 +53,8 @@ export class Obligations {
 
   onOffer(offer: Offer, peer: PeerId, context: InputContext): void {
     this.fetching.delete(peer);
-    if (!this.#accepts(offer.closing)) return this.#answer(offer, peer, context);
+    const isRefused = offer.closing !== "" && !this.#accepts(offer.closing);
+    if (isRefused) return this.#answer(offer, peer, context);
     const { unconfirmedSince, rows } = offer;
     // No peer can confirm these messages any more, and the publisher may exit now.
     if (unconfirmedSince > 0 && unconfirmedSince <= this.#shared.log.horizon) {
@@ -83,13 +84,20 @@ export class Obligations {
 
   /** Returns whether this node has the messages. If so, it takes over the duty to pass them on. */
   confirm(rows: readonly Row[], closing: string): boolean {
-    // What the sender has evicted, this node reports, and so do the nodes that it passes the row to.
-    const isHad = (row: Row): boolean =>
-      without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0;
-    if (!this.#accepts(closing) || !rows.every(isHad)) return false;
+    if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
     this.version++;
-    for (const row of rows) this.#owe(row);
+    for (const row of rows) this.owe(row);
     return true;
+  }
+
+  owe(row: Row): void {
+    if (row.numbers.length === 0) return;
+    const key = publisherKey(row.origin, row.epoch);
+    const earlier = this.owed.get(key) ?? { ...row, marks: NO_MARKS };
+    const marks = withMarksOf(earlier.marks, row.marks, row.numbers);
+    // Old ranges have left the logs long before there are so many.
+    const numbers = union(earlier.numbers, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
+    this.owed.set(key, { ...row, numbers, marks, stamp: Math.max(earlier.stamp, row.stamp) });
   }
 
   /** A peer has confirmed these rows. */
@@ -109,22 +117,20 @@ export class Obligations {
     for (const [key, { stamp }] of this.owed) if (stamp <= until) this.owed.delete(key);
   }
 
+  /** What the sender has evicted, this node reports, and so do the nodes to which it passes the rows. */
+  #hasAll(rows: readonly Row[]): boolean {
+    return rows.every(
+      (row) => without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0,
+    );
+  }
+
   #accepts(closing: string): boolean {
     if (this.phase !== "closing") return this.phase === "open";
     return closing !== "" && closing < this.#shared.log.own.origin;
   }
 
   #answer({ ticket, rows, closing }: Offer, peer: PeerId, { effects }: InputContext): void {
-    effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed: this.confirm(rows, closing) });
-  }
-
-  #owe(row: Row): void {
-    if (row.numbers.length === 0) return;
-    const key = publisherKey(row.origin, row.epoch);
-    const earlier = this.owed.get(key) ?? { ...row, marks: NO_MARKS };
-    const marks = withMarksOf(earlier.marks, row.marks, row.numbers);
-    // Old ranges have left the logs long before there are so many.
-    const numbers = union(earlier.numbers, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
-    this.owed.set(key, { ...row, numbers, marks, stamp: Math.max(earlier.stamp, row.stamp) });
+    const isConfirmed = this.confirm(rows, closing);
+    effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed, hasAll: this.#hasAll(rows) });
   }
 }

@@ -488,7 +488,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { log } = this;
     const { horizon, cutoff, isFinal } = theirs;
     this.#meet(theirs.time, context);
-    this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
+    // A node has lost nothing if the cluster has dropped that node's own message.
+    if (theirs.lostUntil === this.handOver.offeredSince) this.#losses.relay(theirs.lostUntil);
+    else this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
     if (horizon < log.horizon) {
       // Only the node that remembers more can compare.
       const period = { horizon: log.horizon, cutoff: Math.max(cutoff, log.horizon) };

@@ -7,7 +7,7 @@
  *     08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]              fetch
  *     08 id e8 [ticket, last, [[origin, epoch, number, topic, hops, payload, age, stamp], …]]    fetched
  *     08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]    offer
- *     08 id ea [ticket, confirmed]                                               receipt
+ *     08 id ea [ticket, confirmed, has all]                                      receipt
  *
  * A row is `[origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]`. Only a summary can
  * be a datagram. A node of 0.5 closes a link at an unknown message, so the others go only to peers
@@ -137,7 +137,10 @@ export interface Offer {
 export interface Receipt {
   readonly type: "receipt";
   readonly ticket: number;
+  /** Whether the sender has the messages, and will pass them on when it closes. */
   readonly isConfirmed: boolean;
+  /** A closing node can have the messages without confirming them. */
+  readonly hasAll: boolean;
 }
 
 export type ReliableMessage = Summary | Compare | Differences | Fetch | Fetched | Offer | Receipt;
@@ -151,7 +154,12 @@ const SELECTION_FIELDS = {
   epoch: PUBLICATION_ID_FIELDS.epoch,
   numbers: ranges(),
 };
-const MARK = record<EvictionMark>({ first: uint32(), last: uint32(), firstStamp: stamp(), lastStamp: stamp() });
+const MARK = record<EvictionMark>({
+  first: uint32(),
+  last: uint32(),
+  firstStamp: stamp(),
+  lastStamp: stamp(),
+});
 
 export const RANGE_TALLY: Field<RangeTally> = record<RangeTally>({
   from: position(),
@@ -209,7 +217,11 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
       unconfirmedSince: stamp(),
       rows,
     }),
-    channelMessage<Receipt>(channel, 0xea, "receipt", { ticket, isConfirmed: bool() }),
+    channelMessage<Receipt>(channel, 0xea, "receipt", {
+      ticket,
+      isConfirmed: bool(),
+      hasAll: bool(),
+    }),
   ];
 }
 
