@@ -3,9 +3,9 @@ import type { GossipNode, GossipOptions } from "hearsay/gossip";
 import { VirtualCluster } from "hearsay/sim";
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
-import { gossipNodeOf } from "./simulated.mjs";
+import { gossipOf } from "./simulated.mjs";
 
-const OldGossipNode = await gossipNodeOf("0.5");
+const { GossipNode: OldGossipNode } = await gossipOf("0.5");
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
 
 interface Instance {

@@ -44,9 +44,8 @@ export async function nodesOf(version) {
 
 /**
  * @param {string} version 0.5 or later
- * @returns {Promise<typeof import("hearsay/gossip").GossipNode>}
+ * @returns {Promise<typeof import("hearsay/gossip")>}
  */
-export async function gossipNodeOf(version) {
-  const { GossipNode } = await import(pathToFileURL(join(await distOf(version), "gossip.js")).href);
-  return GossipNode;
+export async function gossipOf(version) {
+  return import(pathToFileURL(join(await distOf(version), "gossip.js")).href);
 }

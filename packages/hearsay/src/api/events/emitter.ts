@@ -19,7 +19,7 @@ interface Typed {
 export interface EventBuffer {
   /**
    * The maximum number of buffered events. Beyond it, the oldest events are dropped, and the reader
-   * gets a `missed` event.
+   * gets a `missed` event. A topic's history, and a burst for a waiting reader, do not count.
    */
   readonly maxEvents: number;
   /** Bytes that the buffered events may use. Each event counts as 256 bytes plus its payload. */

@@ -111,9 +111,9 @@ export const TRACED_PUBLICATION_FIELDS: RecordTable<
 };
 
 /** The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps. */
-export const LAST_STAMP = 0x1ff_ffff_ffff;
+export const GREATEST_STAMP = 0x1ff_ffff_ffff;
 
-export const STAMP: Field<number | undefined> = optional(int(1, LAST_STAMP));
+export const STAMP: Field<number | undefined> = optional(int(1, GREATEST_STAMP));
 
 /** A publication's key in a `Map`. The number is first, because keys differ there. */
 export function keyOf({ origin, epoch, number }: PublicationId): string {

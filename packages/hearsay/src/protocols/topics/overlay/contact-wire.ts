@@ -7,7 +7,7 @@
  * The number is random, so only a node that sees the probe can answer it.
  * @module
  */
-import { bool, channelMessage, list, text, uint32 } from "../../../core/codec/index.ts";
+import { bool, channelMessage, list, optional, text, uint32 } from "../../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { PEER_ENTRY } from "./peer-entry.ts";
@@ -20,8 +20,8 @@ export interface ContactProbe {
   readonly type: "probe";
   readonly number: number;
   readonly sender: PeerEntry;
-  /** The name of the node that the sender knows at this address. Empty if any node may answer. */
-  readonly target: string;
+  /** The name of the node that the sender knows at this address. @default any node may answer */
+  readonly target?: string | undefined;
 }
 
 export interface ProbeReply {
@@ -43,7 +43,7 @@ export function contactMessages(channel: Channel): readonly MessageType<ContactM
       channel,
       0xe0,
       "probe",
-      { ...fields, target: text(MAX_NAME_BYTES) },
+      { ...fields, target: optional(text(MAX_NAME_BYTES)) },
       undefined,
       1,
     ),

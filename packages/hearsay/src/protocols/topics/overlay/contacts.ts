@@ -184,9 +184,9 @@ export class Contacts {
   #probe(target: Target, rng: Rng, effects: Effects): void {
     const number = (target.number ??= rng.below(0x1_0000_0000));
     target.unanswered++;
-    const { address, expects = "" } = target;
+    const { address, expects } = target;
     // Where UDP is blocked, the node needs a peer at this address to send the probe on a link.
-    const peer = expects === "" ? NO_PEER : this.#peers.intern(expects, address);
+    const peer = expects === undefined ? NO_PEER : this.#peers.intern(expects, address);
     effects.sendTo(
       address,
       { type: "probe", number, sender: this.#self, target: expects },

@@ -34,7 +34,7 @@ export class Referrals {
     }
     const isBusy = now - (visitors.at(-MAX_REFERRALS)?.at ?? -Infinity) < BUSY_MS;
     // A probe for an earlier node at this address may come from an unrelated overlay.
-    const isVisitor = target === "" || target === this.#self.name;
+    const isVisitor = target === undefined || target === this.#self.name;
     if (isVisitor && visitors.push({ entry: sender, at: now }) > MAX_VISITORS) visitors.shift();
     return { type: "probeReply", number, sender: this.#self, isBusy, referrals: [...referrals] };
   }

@@ -59,7 +59,7 @@ export interface PlumtreeConfig {
   readonly maxMissing: number;
   /**
    * The maximum number of tracked publishers. Messages from further publishers are ignored
-   * (`tooManyOrigins`).
+   * (`tooManyOrigins`). In a gossip node, it limits only the number of trees.
    * @default 4096
    */
   readonly maxOrigins: number;

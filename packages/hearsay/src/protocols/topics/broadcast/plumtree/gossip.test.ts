@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { channelMessage } from "../../../../core/codec/index.ts";
 import { encode } from "../../../../core/kernel/index.ts";
-import { LAST_STAMP, PUBLICATION_FIELDS } from "../publication.ts";
+import { GREATEST_STAMP, PUBLICATION_FIELDS } from "../publication.ts";
 import { GOSSIP_FIELDS } from "./gossip.ts";
 import type { Gossip } from "./gossip.ts";
 import { BATCH_FIELDS } from "./batch.ts";
@@ -23,7 +23,7 @@ const gossips: fc.Arbitrary<Gossip> = fc.record({
   tree: fc.string({ maxLength: 20 }),
   askAfterMs: uint32,
   ageMs: fc.option(uint32, { nil: undefined }),
-  stamp: fc.option(fc.integer({ min: 1, max: LAST_STAMP }), { nil: undefined }),
+  stamp: fc.option(fc.integer({ min: 1, max: GREATEST_STAMP }), { nil: undefined }),
 });
 
 test("what is written out by hand says what the table says", () => {

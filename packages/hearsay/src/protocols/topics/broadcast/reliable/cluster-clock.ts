@@ -7,7 +7,7 @@
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { LAST_STAMP } from "../publication.ts";
+import { GREATEST_STAMP } from "../publication.ts";
 
 /** The unit of a stamp. Messages share a batch only if they share a stamp. */
 export const TICK_MS = 10;
@@ -35,7 +35,7 @@ export class ClusterClock {
    */
   observe(stamp: number, now: Instant, askedAt: Instant): number {
     // Half of the range stays free, so that no peer can make the clock overflow.
-    if (stamp === 0 || stamp > LAST_STAMP / 2) return 0;
+    if (stamp === 0 || stamp > GREATEST_STAMP / 2) return 0;
     if (!this.isSynchronized) {
       // The cluster's time decides what is history, unless this host's clock is consistent with it.
       const startIfReadAt = (at: Instant): number =>

@@ -14,7 +14,7 @@
  */
 import { RESPONSE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../../../core/kernel/index.ts";
-import type { InputContext, SharedState } from "./context.ts";
+import type { RepairContext, RepairState } from "./context.ts";
 import type { Losses } from "./losses.ts";
 import { POSITIONS_PER_STAMP } from "./publisher-record.ts";
 import type { Progress } from "./publisher-record.ts";
@@ -43,14 +43,14 @@ const STALLED_MS = RESPONSE_MS;
 const ABANDONED_MS = 10 * RESPONSE_MS;
 
 export class Comparisons {
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   readonly #losses: Losses;
   private readonly running = new Map<PeerId, Comparison>();
   /** Linked peers that differ. They take turns, so that each message is fetched only once. */
   private readonly waiting = new Map<PeerId, Period>();
   private tickets = 0;
 
-  constructor(shared: SharedState, losses: Losses) {
+  constructor(shared: RepairState, losses: Losses) {
     this.#shared = shared;
     this.#losses = losses;
   }
@@ -60,7 +60,7 @@ export class Comparisons {
   }
 
   /** The peer's summary differs from this node's. */
-  begin(peer: PeerId, period: Period, context: InputContext): void {
+  begin(peer: PeerId, period: Period, context: RepairContext): void {
     const { links } = this.#shared;
     const { now, effects } = context;
     if (this.running.has(peer)) return;
@@ -82,7 +82,7 @@ export class Comparisons {
     else links.open(peer, now, effects);
   }
 
-  onLinkUp(peer: PeerId, context: InputContext): void {
+  onLinkUp(peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined || comparison.ranges !== undefined) return;
     const { log, peers } = this.#shared;
@@ -92,7 +92,7 @@ export class Comparisons {
     this.#proceed(peer, comparison, context, own);
   }
 
-  onDifferences({ ticket, parts, rows }: Differences, peer: PeerId, context: InputContext): void {
+  onDifferences({ ticket, parts, rows }: Differences, peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison?.ticket !== ticket) return context.effects.drop("lateReply");
     for (const row of rows) {
@@ -104,14 +104,14 @@ export class Comparisons {
   }
 
   /** A part of the answer to a fetch has been delivered. */
-  onFetched(ticket: number, isLast: boolean, peer: PeerId, context: InputContext): void {
+  onFetched(ticket: number, isLast: boolean, peer: PeerId, context: RepairContext): void {
     const comparison = this.running.get(peer);
     if (comparison === undefined) return;
     comparison.heardAt = context.now;
     if (isLast && comparison.ticket === ticket) this.#proceed(peer, comparison, context);
   }
 
-  end(peer: PeerId, context: InputContext): void {
+  end(peer: PeerId, context: RepairContext): void {
     this.running.delete(peer);
     this.waiting.delete(peer);
     const [next] = this.waiting;
@@ -124,21 +124,21 @@ export class Comparisons {
   }
 
   /** Ends the comparisons whose question or answer was dropped from a full link. */
-  endAbandoned(context: InputContext): void {
+  endAbandoned(context: RepairContext): void {
     for (const [peer, { heardAt }] of this.running) {
       const isSilent = context.now - heardAt >= ABANDONED_MS;
       if (isSilent && context.effects.isReceiving?.(peer) !== true) this.end(peer, context);
     }
   }
 
-  #isBusy({ now, effects }: InputContext): boolean {
+  #isBusy({ now, effects }: RepairContext): boolean {
     for (const [peer, { heardAt }] of this.running) {
       if (now - heardAt < STALLED_MS || effects.isReceiving?.(peer) === true) return true;
     }
     return false;
   }
 
-  #proceed(peer: PeerId, comparison: Comparison, context: InputContext, known?: Progress[]): void {
+  #proceed(peer: PeerId, comparison: Comparison, context: RepairContext, known?: Progress[]): void {
     const { log, pageBytes } = this.#shared;
     const { now, effects } = context;
     const { horizon, cutoff, ranges = [] } = comparison;
@@ -162,7 +162,7 @@ export class Comparisons {
 }
 
 /** Answers a peer's question. The answer needs no state. */
-export function differencesTo(question: Compare, { log, pageBytes }: SharedState): Differences {
+export function differencesTo(question: Compare, { log, pageBytes }: RepairState): Differences {
   const all = log.progress(question.horizon, question.cutoff);
   const parts: RangeTally[] = [];
   const rows = new Page(ROW, pageBytes / 2);

@@ -15,7 +15,7 @@ import type { LinkLeases } from "./link-leases.ts";
 import type { MessageLog } from "./message-log.ts";
 import type { ReliableMessage } from "./wire.ts";
 
-export interface SharedState {
+export interface RepairState {
   readonly log: MessageLog;
   readonly clock: ClusterClock;
   readonly links: LinkLeases;
@@ -25,7 +25,7 @@ export interface SharedState {
 }
 
 /** The input that is being handled. */
-export interface InputContext {
+export interface RepairContext {
   readonly now: Instant;
   readonly rng: Rng;
   readonly effects: TenantEffects<ReliableMessage | RepairMessage> & RouteEffects;

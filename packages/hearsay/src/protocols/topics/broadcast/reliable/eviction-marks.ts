@@ -6,7 +6,7 @@
  * @see Datar et al. 2002, Maintaining Stream Statistics over Sliding Windows (exponential histograms)
  * @module
  */
-import { between, eachRange, highestOf, NO_RANGES, span, union, without } from "./number-ranges.ts";
+import { clipped, eachRange, highestOf, NO_RANGES, span, union, without } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 
 /** The messages from `first` to `last` have stamps from `firstStamp` to `lastStamp`. */
@@ -41,7 +41,9 @@ export function withEviction(marks: EvictionMarks, number: number, stamp: number
   // The common case, which runs for each message of a busy topic.
   if (latest?.last === number - 1 && latest.lastStamp === stamp) {
     const { first, firstStamp } = latest;
-    return marks.with(-1, { first, last: number, firstStamp, lastStamp: stamp });
+    const extended = marks.slice();
+    extended[marks.length - 1] = { first, last: number, firstStamp, lastStamp: stamp };
+    return extended;
   }
   if (number > (latest?.last ?? 0)) return thinned([...marks, markOf(number, number, stamp)]);
   return withMarksOf(marks, [markOf(number, number, stamp)], [number, number]);
@@ -55,7 +57,7 @@ export function withMarksOf(
 ): EvictionMarks {
   const all = [...marks];
   for (const other of others) {
-    const described = between(numbers, other.first, other.last);
+    const described = clipped(numbers, other.first, other.last);
     const hull = span(described[0] ?? 1, highestOf(described));
     eachRange(without(hull, numbersOf(all)), (first, last) => all.push({ ...other, first, last }));
   }
@@ -73,7 +75,7 @@ export function lastPerhapsBefore(marks: EvictionMarks, stamp: number): number {
 }
 
 /** An upper bound of the stamp of an evicted number. */
-export function stampOf(marks: EvictionMarks, number: number): number {
+export function latestStampOf(marks: EvictionMarks, number: number): number {
   return marks.find(({ last }) => last >= number)?.lastStamp ?? 0;
 }
 

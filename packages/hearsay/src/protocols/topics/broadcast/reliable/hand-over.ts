@@ -25,12 +25,12 @@ import type {
   StreamFailure,
 } from "../../../../core/kernel/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
-import type { InputContext, SharedState } from "./context.ts";
-import { between, highestOf } from "./number-ranges.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import { clipped, highestOf } from "./number-ranges.ts";
 import type { Obligations } from "./obligations.ts";
 import type { PeersOf05 } from "./peers-of-0.5.ts";
 import { Page, READS_SUMMARIES, ROW, rowOf } from "./wire.ts";
-import type { Receipt, Row } from "./wire.ts";
+import type { Receipt, PublisherRow } from "./wire.ts";
 
 /** A peer that the overlay remembers. */
 export interface KnownPeer {
@@ -51,7 +51,7 @@ export interface HandOverOptions {
 interface Attempt {
   /** 0 until the link is up. */
   ticket: number;
-  rows: readonly Row[];
+  rows: readonly PublisherRow[];
   /** The version of the obligations at the time of the offer. */
   version: number;
   startedAt: Instant;
@@ -68,7 +68,7 @@ const FIRST_WAIT_MS = 20;
 /** An offer or its receipt can be dropped from a full link. */
 const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
 
-export class HandOver {
+export class HandOverSearch {
   deadline: Instant = NEVER;
   hasHadPeer = false;
   /** Whether a seed has neither answered nor refused, so that it may be alive. */
@@ -77,7 +77,7 @@ export class HandOver {
   isAlone = false;
   /** The stamp of the oldest unconfirmed message in the latest offer of such messages. */
   offeredSince = 0;
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
   readonly #oldPeers: PeersOf05;
@@ -90,7 +90,7 @@ export class HandOver {
   private exited = new Set<string>();
 
   constructor(
-    shared: SharedState,
+    shared: RepairState,
     options: HandOverOptions,
     obligations: Obligations,
     oldPeers: PeersOf05,
@@ -107,7 +107,7 @@ export class HandOver {
   }
 
   /** The application waits for the confirmation of the messages so far. */
-  hurry(isFlush: boolean, context: InputContext): void {
+  hurry(isFlush: boolean, context: RepairContext): void {
     this.awaited = highestOf(this.#shared.log.own.settled);
     if (isFlush) {
       this.flushed = this.awaited;
@@ -120,7 +120,7 @@ export class HandOver {
   }
 
   /** Makes the next offers. */
-  search(context: InputContext): void {
+  search(context: RepairContext): void {
     const { now, rng, effects } = context;
     const { log, peers } = this.#shared;
     const obligations = this.#obligations;
@@ -168,7 +168,7 @@ export class HandOver {
     this.waitMs = Math.min(2 * this.waitMs, ROUND_TRIP_MS);
   }
 
-  onNeighbour(peer: PeerId, context: InputContext): void {
+  onNeighbour(peer: PeerId, context: RepairContext): void {
     this.onSignOfLife(peer);
     if (this.#hasUnconfirmed || this.#obligations.phase === "closing") {
       this.#begin(peer, { isNew: true, isSeed: false }, context);
@@ -181,12 +181,12 @@ export class HandOver {
     if (this.exited.size > 0) this.exited.delete(this.#keyOf(peer));
   }
 
-  onLinkUp(peer: PeerId, context: InputContext): void {
+  onLinkUp(peer: PeerId, context: RepairContext): void {
     const attempt = this.attempts.get(peer);
     if (attempt?.ticket === 0) this.#offer(peer, attempt, context);
   }
 
-  onLinkDown(peer: PeerId, reason: StreamFailure | "closed", { now }: InputContext): void {
+  onLinkDown(peer: PeerId, reason: StreamFailure | "closed", { now }: RepairContext): void {
     const attempt = this.attempts.get(peer);
     if (attempt === undefined) return;
     this.attempts.delete(peer);
@@ -198,7 +198,7 @@ export class HandOver {
     if (this.deadline !== NEVER) this.deadline = now;
   }
 
-  onReceipt({ ticket, isConfirmed, hasAll }: Receipt, context: InputContext): void {
+  onReceipt({ ticket, isConfirmed, hasAll }: Receipt, context: RepairContext): void {
     const [peer, attempt] = [...this.attempts].find(([, one]) => one.ticket === ticket) ?? [];
     if (peer === undefined || attempt === undefined) return context.effects.drop("lateReply");
     this.attempts.delete(peer);
@@ -208,7 +208,7 @@ export class HandOver {
     const isStalling =
       obligations.phase === "open" && this.flushed <= log.confirmed && log.confirmed < this.awaited;
     if (!isConfirmed && !(hasAll && isStalling)) return;
-    const first = attempt.rows[0] as Row;
+    const first = attempt.rows[0] as PublisherRow;
     const isOwn = first.origin === log.own.origin && (first.numbers[0] ?? 0) <= log.confirmed + 1;
     if (isOwn && highestOf(first.numbers) > log.confirmed) {
       log.confirm(highestOf(first.numbers));
@@ -226,12 +226,12 @@ export class HandOver {
     return highestOf(own.settled) > confirmed;
   }
 
-  #finish({ effects }: InputContext): void {
+  #finish({ effects }: RepairContext): void {
     this.#obligations.phase = "closed";
     effects.notify({ type: "handedOver" });
   }
 
-  #offerLazily(context: InputContext): void {
+  #offerLazily(context: RepairContext): void {
     const { own, confirmed } = this.#shared.log;
     const { since = -Infinity } = own.get(confirmed + 1) ?? {};
     if (!this.#hasUnconfirmed || context.now - since < IN_FLIGHT_MS) return;
@@ -244,7 +244,7 @@ export class HandOver {
     candidates: readonly KnownPeer[],
     count: number,
     remembered: readonly KnownPeer[],
-    context: InputContext,
+    context: RepairContext,
   ): number {
     const { peers } = this.#shared;
     let left = count;
@@ -258,7 +258,7 @@ export class HandOver {
     return left;
   }
 
-  #begin(peer: PeerId, kind: Pick<Attempt, "isNew" | "isSeed">, context: InputContext): boolean {
+  #begin(peer: PeerId, kind: Pick<Attempt, "isNew" | "isSeed">, context: RepairContext): boolean {
     if (this.attempts.has(peer)) return false;
     const { links } = this.#shared;
     const attempt: Attempt = { ticket: 0, rows: [], version: 0, startedAt: context.now, ...kind };
@@ -268,7 +268,7 @@ export class HandOver {
     return true;
   }
 
-  #offer(peer: PeerId, attempt: Attempt, context: InputContext): void {
+  #offer(peer: PeerId, attempt: Attempt, context: RepairContext): void {
     const { log, peers, pageBytes } = this.#shared;
     const { own, confirmed } = log;
     const { now, effects } = context;
@@ -277,7 +277,7 @@ export class HandOver {
     // Later messages of a busy publisher are still in flight, and must not delay the confirmation.
     const last =
       attempt.isNew || isClosing ? Infinity : isAwaited ? this.awaited : this.#lastSettled(now);
-    const unconfirmed = between(own.settled, confirmed + 1, last);
+    const unconfirmed = clipped(own.settled, confirmed + 1, last);
     const page = new Page(ROW, pageBytes);
     if (unconfirmed.length > 0) {
       const stamp = own.get(highestOf(unconfirmed))?.stamp ?? own.stamp;
@@ -295,7 +295,7 @@ export class HandOver {
     });
     if (!peers.understands(peer, READS_SUMMARIES)) {
       // A node of 0.5 answers for one range of one publisher at a time.
-      attempt.rows = [this.#oldPeers.inquire(peer, ticket, page.items[0] as Row, context)];
+      attempt.rows = [this.#oldPeers.inquire(peer, ticket, page.items[0] as PublisherRow, context)];
       return;
     }
     const oldest = own.get(confirmed + 1) ?? own.oldest;

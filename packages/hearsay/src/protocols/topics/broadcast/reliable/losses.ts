@@ -12,12 +12,12 @@
  */
 import { CONVERGENCE_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
-import type { InputContext, SharedState } from "./context.ts";
+import type { RepairContext, RepairState } from "./context.ts";
 import { lastBefore, lastPerhapsBefore, markOf, numbersOf } from "./eviction-marks.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
 import {
   intersection,
-  between,
+  clipped,
   countOf,
   highestOf,
   NO_RANGES,
@@ -28,7 +28,7 @@ import type { Ranges } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import type { PublisherRecord } from "./publisher-record.ts";
 import { MAX_NUMBER_RANGES } from "./wire.ts";
-import type { Row } from "./wire.ts";
+import type { PublisherRow } from "./wire.ts";
 
 /** Messages will never be delivered on this node. */
 export interface MessagesMissed extends NodeEvent {
@@ -47,18 +47,21 @@ const MAX_PENDING_LOSSES = 16_384;
 export class Losses {
   /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
   lostUntil = 0;
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   /** The last report of a possible loss covers the messages up to this stamp. */
   private reportedUntil = 0;
   /** By publisher, the earliest first. */
-  private readonly pending = new Map<string, { readonly row: Row; readonly dueAt: Instant }>();
+  private readonly pending = new Map<
+    string,
+    { readonly row: PublisherRow; readonly dueAt: Instant }
+  >();
 
-  constructor(shared: SharedState) {
+  constructor(shared: RepairState) {
     this.#shared = shared;
   }
 
   /** Learns what a peer has settled. Returns the messages that this node still lacks. */
-  learn(row: Row, { now }: InputContext): Ranges {
+  learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const known = this.#shared.log.find(row.origin, row.epoch);
     // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
     if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
@@ -74,7 +77,7 @@ export class Losses {
   }
 
   /** The messages of a row that this node has not settled, and could still deliver. */
-  lackingOf({ origin, epoch, numbers, stamp }: Row): Ranges {
+  lackingOf({ origin, epoch, numbers, stamp }: PublisherRow): Ranges {
     const { log } = this.#shared;
     const record = log.find(origin, epoch);
     if (record === undefined) return stamp > log.horizon ? numbers : NO_RANGES;
@@ -82,7 +85,7 @@ export class Losses {
   }
 
   /** Reports the evicted messages that no other peer has sent in time. */
-  reportDue(context: InputContext): void {
+  reportDue(context: RepairContext): void {
     const { now } = context;
     for (const [key, { row, dueAt }] of this.pending) {
       if (dueAt > now) return;
@@ -96,7 +99,7 @@ export class Losses {
   }
 
   /** Gives up the oldest gap of a publisher with too many gaps. */
-  limitGaps(record: PublisherRecord, context: InputContext): void {
+  limitGaps(record: PublisherRecord, context: RepairContext): void {
     while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
       const [, last = 0, next = 0] = record.settled;
       this.#giveUp(
@@ -109,7 +112,7 @@ export class Losses {
   }
 
   /** Messages up to this stamp may be lost for this node. */
-  suspect(stamp: number, origin: string, { now, effects }: InputContext): void {
+  suspect(stamp: number, origin: string, { now, effects }: RepairContext): void {
     const { clock } = this.#shared;
     if (stamp < clock.startStamp || stamp <= this.reportedUntil) return;
     this.reportedUntil = Math.max(stamp, clock.stampAt(now));
@@ -117,7 +120,7 @@ export class Losses {
   }
 
   /** Messages up to this stamp may be lost for any node. */
-  suspectEverywhere(stamp: number, origin: string, context: InputContext): void {
+  suspectEverywhere(stamp: number, origin: string, context: RepairContext): void {
     if (stamp <= this.lostUntil) return;
     this.lostUntil = stamp;
     this.suspect(stamp, origin, context);
@@ -128,19 +131,19 @@ export class Losses {
     this.lostUntil = Math.max(this.lostUntil, stamp);
   }
 
-  #evictedOf(row: Row): Ranges {
+  #evictedOf(row: PublisherRow): Ranges {
     if (row.marks.length === 0) return NO_RANGES;
     return intersection(this.lackingOf(row), numbersOf(row.marks));
   }
 
   /** Settles the evicted messages from before the horizon or before this node's start. */
-  #settleHarmless(row: Row, now: Instant): void {
+  #settleHarmless(row: PublisherRow, now: Instant): void {
     const { log, clock } = this.#shared;
     const { marks } = row;
     const evicted = this.#evictedOf(row);
     const record = log.open(row, now);
 
-    const old = between(evicted, 1, lastPerhapsBefore(marks, record.horizon + 1));
+    const old = clipped(evicted, 1, lastPerhapsBefore(marks, record.horizon + 1));
     if (old.length > 0) log.recall(record, old, marks, now);
 
     const certain = Math.max(lastBefore(marks, clock.startStamp), record.lastOfHistory);
@@ -148,9 +151,9 @@ export class Losses {
       certain,
       Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1),
     );
-    let history = between(without(evicted, old), 1, perhaps);
+    let history = clipped(without(evicted, old), 1, perhaps);
     // A segment spans this node's start. Its last missing message stands for the unknown loss.
-    if (highestOf(history) > certain) history = between(history, 1, highestOf(history) - 1);
+    if (highestOf(history) > certain) history = clipped(history, 1, highestOf(history) - 1);
     if (history.length > 0) record.skip(history, marks, now);
   }
 
@@ -158,7 +161,7 @@ export class Losses {
     record: PublisherRecord,
     lost: Ranges,
     marks: EvictionMarks,
-    context: InputContext,
+    context: RepairContext,
   ): void {
     record.skip(lost, marks, context.now);
     const event: MessagesMissed = {

@@ -37,7 +37,7 @@ export function includes(ranges: Ranges, number: number): boolean {
 }
 
 /** The numbers of `ranges` from `lowest` to `highest`. */
-export function between(ranges: Ranges, lowest: number, highest: number): Ranges {
+export function clipped(ranges: Ranges, lowest: number, highest: number): Ranges {
   const result: number[] = [];
   eachRange(ranges, (first, last) => {
     result.push(...span(Math.max(first, lowest), Math.min(last, highest)));

@@ -7,28 +7,28 @@
  * @module
  */
 import type { PeerId } from "../../../../core/kernel/index.ts";
-import type { InputContext, SharedState } from "./context.ts";
+import type { RepairContext, RepairState } from "./context.ts";
 import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
 import { union, without } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import { MAX_NUMBER_RANGES, rowOf } from "./wire.ts";
-import type { Offer, Row } from "./wire.ts";
+import type { OfferMessage, PublisherRow } from "./wire.ts";
 
 export class Obligations {
   phase: "open" | "closing" | "closed" = "open";
   /** Counts the confirmations that this node has given. */
   version = 0;
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   readonly #losses: Losses;
   /** By publisher. */
-  private readonly owed = new Map<string, Row>();
+  private readonly owed = new Map<string, PublisherRow>();
   /** The offers that wait for their messages, with the ticket of the fetch. */
-  private readonly fetching = new Map<PeerId, { offer: Offer; ticket: number }>();
+  private readonly fetching = new Map<PeerId, { offer: OfferMessage; ticket: number }>();
   /** Odd numbers, because the fetches of comparisons have even numbers. */
   private tickets = 1;
 
-  constructor(shared: SharedState, losses: Losses) {
+  constructor(shared: RepairState, losses: Losses) {
     this.#shared = shared;
     this.#losses = losses;
   }
@@ -42,7 +42,7 @@ export class Obligations {
   }
 
   /** What this node must pass on, with the latest knowledge of evictions. */
-  *rows(): Iterable<Row> {
+  *rows(): Iterable<PublisherRow> {
     const { log, pageBytes } = this.#shared;
     for (const row of this.owed.values()) {
       const { marks = NO_MARKS } = log.find(row.origin, row.epoch) ?? {};
@@ -51,7 +51,7 @@ export class Obligations {
     }
   }
 
-  onOffer(offer: Offer, peer: PeerId, context: InputContext): void {
+  onOffer(offer: OfferMessage, peer: PeerId, context: RepairContext): void {
     this.fetching.delete(peer);
     const isRefused = offer.closing !== "" && !this.#accepts(offer.closing);
     if (isRefused) return this.#answer(offer, peer, context);
@@ -60,9 +60,10 @@ export class Obligations {
     if (unconfirmedSince > 0 && unconfirmedSince <= this.#shared.log.horizon) {
       this.#losses.suspectEverywhere(unconfirmedSince, rows[0]?.origin ?? "", context);
     }
-    const wanted = rows
-      .map((row) => ({ ...row, numbers: this.#losses.learn(row, context) }))
-      .filter(({ numbers }) => numbers.length > 0);
+    const wanted = rows.flatMap((row) => {
+      const numbers = this.#losses.learn(row, context);
+      return numbers.length === 0 ? [] : { origin: row.origin, epoch: row.epoch, numbers };
+    });
     if (!offer.fetches || wanted.length === 0) return this.#answer(offer, peer, context);
     const ticket = (this.tickets += 2);
     const isBusy = context.effects.isReceiving?.() === true;
@@ -71,7 +72,7 @@ export class Obligations {
   }
 
   /** The last answer to a fetch has been delivered. */
-  onFetched(ticket: number, peer: PeerId, context: InputContext): void {
+  onFetched(ticket: number, peer: PeerId, context: RepairContext): void {
     const waiting = this.fetching.get(peer);
     if (waiting?.ticket !== ticket) return;
     this.fetching.delete(peer);
@@ -83,14 +84,14 @@ export class Obligations {
   }
 
   /** Returns whether this node has the messages. If so, it takes over the duty to pass them on. */
-  confirm(rows: readonly Row[], closing: string): boolean {
+  confirm(rows: readonly PublisherRow[], closing: string): boolean {
     if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
     this.version++;
     for (const row of rows) this.owe(row);
     return true;
   }
 
-  owe(row: Row): void {
+  owe(row: PublisherRow): void {
     if (row.numbers.length === 0) return;
     const key = publisherKey(row.origin, row.epoch);
     const earlier = this.owed.get(key) ?? { ...row, marks: NO_MARKS };
@@ -101,7 +102,7 @@ export class Obligations {
   }
 
   /** A peer has confirmed these rows. */
-  discharge(rows: readonly Row[]): void {
+  discharge(rows: readonly PublisherRow[]): void {
     for (const { origin, epoch, numbers } of rows) {
       const key = publisherKey(origin, epoch);
       const owed = this.owed.get(key);
@@ -118,7 +119,7 @@ export class Obligations {
   }
 
   /** What the sender has evicted, this node reports, and so do the nodes to which it passes the rows. */
-  #hasAll(rows: readonly Row[]): boolean {
+  #hasAll(rows: readonly PublisherRow[]): boolean {
     return rows.every(
       (row) => without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0,
     );
@@ -129,7 +130,7 @@ export class Obligations {
     return closing !== "" && closing < this.#shared.log.own.origin;
   }
 
-  #answer({ ticket, rows, closing }: Offer, peer: PeerId, { effects }: InputContext): void {
+  #answer({ ticket, rows, closing }: OfferMessage, peer: PeerId, { effects }: RepairContext): void {
     const isConfirmed = this.confirm(rows, closing);
     effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed, hasAll: this.#hasAll(rows) });
   }

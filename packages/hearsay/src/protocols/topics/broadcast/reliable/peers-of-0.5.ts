@@ -15,12 +15,12 @@ import { isWanted, MAX_RUNS } from "../repair/recent-log.ts";
 import type { Kept, LogDigest, OriginDigest } from "../repair/recent-log.ts";
 import { MAX_DIGESTED } from "../repair/wire.ts";
 import type { RepairDigest } from "../repair/wire.ts";
-import type { InputContext, SharedState } from "./context.ts";
+import type { RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
-import { between, span, without } from "./number-ranges.ts";
+import { clipped, span, without } from "./number-ranges.ts";
 import type { PublisherId } from "./publisher-record.ts";
-import type { Row } from "./wire.ts";
+import type { PublisherRow } from "./wire.ts";
 
 /** Asks the node to put an inquiry to a peer of 0.5, and to answer with the command `receipt`. */
 export interface InquiryWanted extends NodeEvent, PublisherId {
@@ -39,14 +39,14 @@ const NUMBER_BYTES = 5;
 
 export class PeersOf05 {
   readonly deltas: DeltaSender;
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   readonly #losses: Losses;
   readonly #packetBytes: number;
   private firstDigestAt: Instant = NEVER;
   /** Where the next digest begins. */
   private cursor = 0;
 
-  constructor(shared: SharedState, losses: Losses, packetBytes: number) {
+  constructor(shared: RepairState, losses: Losses, packetBytes: number) {
     this.#shared = shared;
     this.#losses = losses;
     this.#packetBytes = packetBytes;
@@ -55,12 +55,12 @@ export class PeersOf05 {
   }
 
   /** The peer answers with the messages of the last seconds. */
-  onNeighbour(peer: PeerId, { effects }: InputContext): void {
+  onNeighbour(peer: PeerId, { effects }: RepairContext): void {
     const digest = this.#nextDigest(this.#shared.pageBytes);
     effects.sendLinked(peer, { type: "digest", asks: false, isNew: true, ...digest });
   }
 
-  onDigest(digest: RepairDigest, peer: PeerId, context: InputContext): void {
+  onDigest(digest: RepairDigest, peer: PeerId, context: RepairContext): void {
     const { now, effects } = context;
     for (const row of digest.origins) this.#noteEvictions(row, context);
     if (digest.isNew) this.deltas.sendRecent(digest, peer, now, effects);
@@ -75,7 +75,7 @@ export class PeersOf05 {
   }
 
   /** Makes the peer fetch the first range of a row, and asks whether it has that range. Returns the range's row. */
-  inquire(peer: PeerId, ticket: number, row: Row, context: InputContext): Row {
+  inquire(peer: PeerId, ticket: number, row: PublisherRow, context: RepairContext): PublisherRow {
     const {
       origin,
       epoch,
@@ -99,12 +99,12 @@ export class PeersOf05 {
     return { ...row, numbers: span(first, last) };
   }
 
-  #send(peer: PeerId, asks: boolean, digest: LogDigest, { effects }: InputContext): void {
+  #send(peer: PeerId, asks: boolean, digest: LogDigest, { effects }: RepairContext): void {
     effects.send(peer, { type: "digest", asks, isNew: false, ...digest });
   }
 
   /** A digest has no times, so evictions count as history if they are known soon after the join. */
-  #noteEvictions({ origin, epoch, floor }: OriginDigest, context: InputContext): void {
+  #noteEvictions({ origin, epoch, floor }: OriginDigest, context: RepairContext): void {
     const { log, clock } = this.#shared;
     if (this.firstDigestAt === NEVER) this.firstDigestAt = context.now;
     const record = log.find(origin, epoch);
@@ -134,7 +134,7 @@ export class PeersOf05 {
       const { settled = [], oldest } = this.#shared.log.find(origin, epoch) ?? {};
       const floor =
         settled[0] === 1 ? Math.min(settled[1] ?? 0, (oldest?.number ?? Infinity) - 1) : 0;
-      const ranges = between(settled, floor + 1, Infinity).slice(0, 2 * MAX_RUNS);
+      const ranges = clipped(settled, floor + 1, Infinity).slice(0, 2 * MAX_RUNS);
       room -= utf8Size(origin) + ROW_BYTES + ranges.length * NUMBER_BYTES;
       if (room < 0 && origins.length > 0) break;
       origins.push({ origin, epoch, floor, ranges });

@@ -10,9 +10,9 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Kept } from "../repair/recent-log.ts";
-import { NO_MARKS, stampOf, withEviction, withMarksOf } from "./eviction-marks.ts";
+import { NO_MARKS, latestStampOf, withEviction, withMarksOf } from "./eviction-marks.ts";
 import type { EvictionMarks } from "./eviction-marks.ts";
-import { between, countOf, eachRange, highestOf, includes, union } from "./number-ranges.ts";
+import { clipped, countOf, eachRange, highestOf, includes, union } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import { addHashes, hashOfPair, hashOfText, subtractHashes } from "./tally.ts";
 import type { Tally } from "./tally.ts";
@@ -63,7 +63,7 @@ export class PublisherRecord implements PublisherId {
   /** The highest received number that was published before this node's start. */
   lastOfHistory = 0;
   /** The lowest received number that was published after this node's start. */
-  firstAfterStart = Infinity;
+  firstAfterStart: number = Infinity;
   #settled: number[] = [];
   /** By number. The slots before `#head` are free. */
   #kept: (LogEntry | undefined)[] = [];
@@ -95,7 +95,7 @@ export class PublisherRecord implements PublisherId {
   /** Settles messages that this node will never deliver. The marks must cover them. */
   skip(numbers: Ranges, marks: EvictionMarks, now: Instant): void {
     this.marks = withMarksOf(this.marks, marks, numbers);
-    this.#settle(numbers, stampOf(marks, highestOf(numbers)), now);
+    this.#settle(numbers, latestStampOf(marks, highestOf(numbers)), now);
   }
 
   raiseStamp(stamp: number): void {
@@ -163,7 +163,7 @@ export class PublisherRecord implements PublisherId {
     while (index >= this.#head && (this.#kept[index] as LogEntry).stamp > cutoff) index--;
     const { number = 0, stamp = 0 } = this.#kept[index] ?? {};
     const { last = 0, lastStamp = 0 } = this.marks.findLast((one) => one.lastStamp <= cutoff) ?? {};
-    const settled = between(this.#settled, 1, Math.max(number, last));
+    const settled = clipped(this.#settled, 1, Math.max(number, last));
     return this.#progressOf(settled, Math.max(stamp, lastStamp));
   }
 

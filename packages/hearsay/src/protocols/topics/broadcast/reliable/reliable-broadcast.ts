@@ -55,9 +55,9 @@ import type { RepairMessage } from "../repair/wire.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { Period } from "./comparison.ts";
-import type { InputContext, SharedState } from "./context.ts";
+import type { RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
-import { HandOver } from "./hand-over.ts";
+import { HandOverSearch } from "./hand-over.ts";
 import type { HandOverOptions } from "./hand-over.ts";
 import { LinkLeases } from "./link-leases.ts";
 import { Losses } from "./losses.ts";
@@ -70,7 +70,7 @@ import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.
 import { compareTallies, minus } from "./tally.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
-import type { Receipt, ReliableMessage, Summary } from "./wire.ts";
+import type { Receipt, ReliableMessage, SummaryMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
   /** The origin of this run, which no other run has. */
@@ -117,19 +117,19 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly wire: TenantWire;
   readonly log: MessageLog;
   readonly clock: ClusterClock;
-  readonly handOver: HandOver;
+  readonly handOver: HandOverSearch;
   readonly #options: ReliableBroadcastOptions;
   readonly #inner: Inner;
   readonly #innerEffects: LeasingEffects;
   readonly #ownTypes: ReadonlySet<string>;
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   readonly #losses: Losses;
   readonly #comparisons: Comparisons;
   readonly #uploads: Uploads;
   readonly #obligations: Obligations;
   readonly #oldPeers: PeersOf05;
   /** Set for the current input. */
-  #context!: InputContext;
+  #context!: RepairContext;
   /** The message that the inner protocol is being given to spread. */
   #spreading: LogEntry | undefined;
   private roundAt: Instant = NEVER;
@@ -166,7 +166,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#uploads = new Uploads(shared);
     this.#obligations = new Obligations(shared, this.#losses);
     this.#oldPeers = new PeersOf05(shared, this.#losses, repair.packetBytes);
-    this.handOver = new HandOver(shared, options, this.#obligations, this.#oldPeers);
+    this.handOver = new HandOverSearch(shared, options, this.#obligations, this.#oldPeers);
     this.#innerEffects = new LeasingEffects(
       (event) => this.#onInnerEvent(event),
       (peer) => links.open(peer, this.#context.now, this.#context.effects),
@@ -196,7 +196,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     rng: Rng,
     effects: TenantEffects,
   ): void {
-    const context: InputContext = { now, rng, effects };
+    const context: RepairContext = { now, rng, effects };
     const { links } = this.#shared;
     this.#context = context;
     this.#innerEffects.to(effects);
@@ -242,7 +242,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
   }
 
-  #onCommand(command: ReliableCommand, context: InputContext): void {
+  #onCommand(command: ReliableCommand, context: RepairContext): void {
     switch (command.type) {
       case "publish":
         return this.#publish(command, context);
@@ -262,7 +262,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
   }
 
-  #onMessage(message: OwnMessage, peer: PeerId, carrier: Carrier, context: InputContext): void {
+  #onMessage(message: OwnMessage, peer: PeerId, carrier: Carrier, context: RepairContext): void {
     const { effects } = context;
     if (peer === NO_PEER) return effects.drop("stranger");
     const isDigest = message.type === "summary" || message.type === "digest";
@@ -297,7 +297,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
   }
 
-  #onTimeout(context: InputContext): void {
+  #onTimeout(context: RepairContext): void {
     const { now, rng } = context;
     const { view, repair } = this.#options;
     if (now >= this.roundAt) {
@@ -311,7 +311,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     else if (now >= this.handOver.deadline) this.handOver.search(context);
   }
 
-  #sweep(context: InputContext): void {
+  #sweep(context: RepairContext): void {
     const { now, effects } = context;
     this.sweepAt = later(now, SWEEP_MS);
     this.#losses.reportDue(context);
@@ -330,7 +330,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
 
   // Messages: published here, spread by the inner protocol, or fetched.
 
-  #publish({ topic, payload }: PublishCommand, context: InputContext): void {
+  #publish({ topic, payload }: PublishCommand, context: RepairContext): void {
     const { own } = this.log;
     const { origin, epoch } = own;
     const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
@@ -344,7 +344,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 
   /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
-  #meet(time: number, context: InputContext, askedAt = context.now): void {
+  #meet(time: number, context: RepairContext, askedAt = context.now): void {
     const jump = this.clock.observe(time, context.now, askedAt);
     if (!this.isIsolated) return;
     this.isIsolated = false;
@@ -395,7 +395,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   #onFetched(
     message: Arrival & { readonly ageMs: number },
     hops: number,
-    context: InputContext,
+    context: RepairContext,
   ): void {
     const { log, clock } = this;
     const { origin, epoch, number, stamp } = message;
@@ -432,7 +432,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return entry;
   }
 
-  #spread(entry: LogEntry, { now, rng }: InputContext): void {
+  #spread(entry: LogEntry, { now, rng }: RepairContext): void {
     const { topic, payload = new Uint8Array(0), hops } = entry;
     this.#spreading = entry;
     try {
@@ -453,7 +453,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   // Summaries: two nodes that lack nothing exchange nothing else.
 
   /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
-  #onNeighbour(peer: PeerId, context: InputContext): void {
+  #onNeighbour(peer: PeerId, context: RepairContext): void {
     this.handOver.onNeighbour(peer, context);
     if (this.#options.peers.understands(peer, READS_SUMMARIES)) {
       this.#sendSummary(peer, this.#periodUntil(context.now), false, context);
@@ -465,12 +465,12 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return { horizon, cutoff: Math.max(horizon, this.clock.stampAt(at)) };
   }
 
-  #sendSummary(peer: PeerId, period: Period, isFinal: boolean, context: InputContext): void {
+  #sendSummary(peer: PeerId, period: Period, isFinal: boolean, context: RepairContext): void {
     const { log, clock } = this;
     const { overlay, peers } = this.#options;
     if (overlay !== undefined && !peers.understands(peer, READS_SUMMARIES)) return;
     const { horizon, cutoff } = period;
-    const summary: Summary = {
+    const summary: SummaryMessage = {
       type: "summary",
       time: clock.stampAt(context.now),
       cutoff,
@@ -484,7 +484,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     else context.effects.sendLinked(peer, summary);
   }
 
-  #onSummary(theirs: Summary, peer: PeerId, context: InputContext): void {
+  #onSummary(theirs: SummaryMessage, peer: PeerId, context: RepairContext): void {
     const { log } = this;
     const { horizon, cutoff, isFinal } = theirs;
     this.#meet(theirs.time, context);

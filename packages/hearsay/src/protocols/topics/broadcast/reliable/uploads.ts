@@ -4,8 +4,8 @@
  */
 import type { PeerId } from "../../../../core/kernel/index.ts";
 import { ageSince, isLargePayload } from "../publication.ts";
-import type { InputContext, SharedState } from "./context.ts";
-import { between } from "./number-ranges.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import { clipped } from "./number-ranges.ts";
 import { FETCHED_MESSAGE, Page } from "./wire.ts";
 import type { Fetch, FetchedMessage, Selection } from "./wire.ts";
 
@@ -18,11 +18,11 @@ interface Upload extends Omit<Fetch, "wanted"> {
 const WINDOW_PAGES = 4;
 
 export class Uploads {
-  readonly #shared: SharedState;
+  readonly #shared: RepairState;
   /** At most two for each linked peer, the urgent one first. */
   private readonly queues = new Map<PeerId, Upload[]>();
 
-  constructor(shared: SharedState) {
+  constructor(shared: RepairState) {
     this.#shared = shared;
   }
 
@@ -31,7 +31,7 @@ export class Uploads {
   }
 
   /** A request replaces the peer's earlier request of the same urgency. */
-  onFetch(fetch: Fetch, peer: PeerId, context: InputContext): void {
+  onFetch(fetch: Fetch, peer: PeerId, context: RepairContext): void {
     const upload = { ...fetch, wanted: fetch.wanted.toReversed() };
     const earlier = this.queues.get(peer);
     const others = earlier?.filter(({ isUrgent }) => isUrgent !== fetch.isUrgent) ?? [];
@@ -39,7 +39,7 @@ export class Uploads {
     if (earlier === undefined) this.onLinkFree(peer, context);
   }
 
-  onLinkFree(peer: PeerId, context: InputContext): void {
+  onLinkFree(peer: PeerId, context: RepairContext): void {
     const queue = this.queues.get(peer);
     if (queue === undefined) return;
     const { effects } = context;
@@ -60,7 +60,7 @@ export class Uploads {
   }
 
   /** Messages are looked up only now, so that a slow peer keeps no evicted payload in memory. */
-  #nextPage({ wanted, isBusy }: Upload, { now }: InputContext): FetchedMessage[] {
+  #nextPage({ wanted, isBusy }: Upload, { now }: RepairContext): FetchedMessage[] {
     const { log, pageBytes } = this.#shared;
     const page = new Page(FETCHED_MESSAGE, pageBytes);
     for (let selection; (selection = wanted.pop()) !== undefined;) {
@@ -70,7 +70,7 @@ export class Uploads {
         if (isBusy && isLargePayload(payload)) continue;
         const ageMs = ageSince(since, now);
         if (page.add({ origin, epoch, number, topic, payload, hops, ageMs, stamp })) continue;
-        wanted.push({ origin, epoch, numbers: between(numbers, number, Infinity) });
+        wanted.push({ origin, epoch, numbers: clipped(numbers, number, Infinity) });
         return page.items;
       }
     }

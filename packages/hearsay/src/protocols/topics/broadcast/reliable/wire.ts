@@ -27,7 +27,7 @@ import {
 import type { Field } from "../../../../core/codec/index.ts";
 import { DecodeError, MAX_NAME_BYTES, registeredChannel } from "../../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../../core/kernel/index.ts";
-import { LAST_STAMP, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
+import { GREATEST_STAMP, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
 import type { Publication } from "../publication.ts";
 import { MAX_MARKS } from "./eviction-marks.ts";
 import type { EvictionMark, EvictionMarks } from "./eviction-marks.ts";
@@ -49,7 +49,7 @@ export const MAX_NUMBER_RANGES = 1024;
 /** Items in a list of a gossip node's repair. A message with more is invalid (`tooMany`). */
 export const MAX_REPAIR_ITEMS = 4096;
 
-export interface Summary extends LogSummary {
+export interface SummaryMessage extends LogSummary {
   readonly type: "summary";
   /** The sender's cluster clock. */
   readonly time: number;
@@ -76,7 +76,7 @@ export interface Selection extends PublisherId {
 }
 
 /** Messages that the sender has settled. */
-export interface Row extends Selection {
+export interface PublisherRow extends Selection {
   /** The stamp of the highest of these messages. */
   readonly stamp: number;
   readonly marks: EvictionMarks;
@@ -95,7 +95,7 @@ export interface Differences {
   readonly type: "differences";
   readonly ticket: number;
   readonly parts: readonly RangeTally[];
-  readonly rows: readonly Row[];
+  readonly rows: readonly PublisherRow[];
 }
 
 export interface Fetch {
@@ -122,7 +122,7 @@ export interface Fetched {
 }
 
 /** Asks the receiver to confirm that it has these messages. */
-export interface Offer {
+export interface OfferMessage {
   readonly type: "offer";
   readonly ticket: number;
   /** Whether the receiver should fetch what it lacks, instead of waiting for the broadcast. */
@@ -131,7 +131,7 @@ export interface Offer {
   readonly closing: string;
   /** The stamp of the sender's oldest message that no peer has confirmed, or 0. */
   readonly unconfirmedSince: number;
-  readonly rows: readonly Row[];
+  readonly rows: readonly PublisherRow[];
 }
 
 export interface Receipt {
@@ -143,9 +143,16 @@ export interface Receipt {
   readonly hasAll: boolean;
 }
 
-export type ReliableMessage = Summary | Compare | Differences | Fetch | Fetched | Offer | Receipt;
+export type ReliableMessage =
+  | SummaryMessage
+  | Compare
+  | Differences
+  | Fetch
+  | Fetched
+  | OfferMessage
+  | Receipt;
 
-const stamp = (): Field<number> => int(0, LAST_STAMP);
+const stamp = (): Field<number> => int(0, GREATEST_STAMP);
 const position = (): Field<number> => int(0);
 const TALLY_FIELDS = { count: int(), hash: int(0, HASHES - 1) };
 const TALLY = record<Tally>(TALLY_FIELDS);
@@ -167,7 +174,7 @@ export const RANGE_TALLY: Field<RangeTally> = record<RangeTally>({
   ...TALLY_FIELDS,
 });
 export const SELECTION: Field<Selection> = record<Selection>(SELECTION_FIELDS);
-export const ROW: Field<Row> = record<Row>({
+export const ROW: Field<PublisherRow> = record<PublisherRow>({
   ...SELECTION_FIELDS,
   stamp: stamp(),
   marks: list(MARK, MAX_MARKS),
@@ -175,14 +182,14 @@ export const ROW: Field<Row> = record<Row>({
 export const FETCHED_MESSAGE: Field<FetchedMessage> = record<FetchedMessage>({
   ...PUBLICATION_FIELDS,
   ageMs: int(0),
-  stamp: int(1, LAST_STAMP),
+  stamp: int(1, GREATEST_STAMP),
 });
 
 export function reliableMessages(channel: Channel): readonly MessageType<ReliableMessage>[] {
   const ticket = int(0);
   const [tallies, rows] = [list(RANGE_TALLY, MAX_REPAIR_ITEMS), list(ROW, MAX_REPAIR_ITEMS)];
   return [
-    channelMessage<Summary>(channel, 0xe4, "summary", {
+    channelMessage<SummaryMessage>(channel, 0xe4, "summary", {
       time: stamp(),
       cutoff: stamp(),
       horizon: stamp(),
@@ -210,7 +217,7 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
       isLast: bool(),
       messages: list(FETCHED_MESSAGE, MAX_REPAIR_ITEMS),
     }),
-    channelMessage<Offer>(channel, 0xe9, "offer", {
+    channelMessage<OfferMessage>(channel, 0xe9, "offer", {
       ticket,
       fetches: bool(),
       closing: text(MAX_NAME_BYTES),
@@ -227,11 +234,11 @@ export function reliableMessages(channel: Channel): readonly MessageType<Reliabl
 
 /** The row for some messages of a publisher. If a page is small, the row omits the last of many ranges. */
 export function rowOf(
-  { origin, epoch, marks }: Pick<Row, "origin" | "epoch" | "marks">,
+  { origin, epoch, marks }: Pick<PublisherRow, "origin" | "epoch" | "marks">,
   numbers: Ranges,
   newest: number,
   pageBytes: number,
-): Row {
+): PublisherRow {
   const count = Math.min(MAX_NUMBER_RANGES, Math.floor(pageBytes / 64));
   return { origin, epoch, numbers: numbers.slice(0, 2 * count), stamp: newest, marks };
 }

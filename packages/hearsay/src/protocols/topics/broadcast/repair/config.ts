@@ -24,7 +24,7 @@ export interface RepairOptions {
   readonly maxCount?: number;
   /** Bytes of messages that the log may hold. @default 16 MiB */
   readonly maxBytes?: number;
-  /** The maximum number of publishers in the log. @default 4096 */
+  /** The number of publishers that the node remembers. @default 4096 */
   readonly maxOrigins?: number;
   /** Bytes of the largest packet. @default 1200 */
   readonly packetBytes?: number;

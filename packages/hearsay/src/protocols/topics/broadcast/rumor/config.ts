@@ -84,7 +84,8 @@ export interface RumorConfig {
   readonly maxHot: number;
   /**
    * The maximum number of tracked publishers. At the limit, a publisher that has been silent for a
-   * minute is replaced; otherwise, new publishers are ignored (`tooManyOrigins`).
+   * minute is replaced; otherwise, new publishers are ignored (`tooManyOrigins`). A gossip node uses
+   * `repair.maxOrigins` instead.
    * @default 4096
    */
   readonly maxOrigins: number;
