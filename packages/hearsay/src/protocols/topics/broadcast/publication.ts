@@ -111,7 +111,7 @@ export const TRACED_PUBLICATION_FIELDS: RecordTable<
 };
 
 /** The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps. */
-export const GREATEST_STAMP = 0x1ff_ffff_ffff;
+export const GREATEST_STAMP = 0x1ff_ffff_fffe;
 
 export const STAMP: Field<number | undefined> = optional(int(1, GREATEST_STAMP));
 
@@ -154,9 +154,12 @@ export function storedSizeOf(payload: Uint8Array | undefined): number {
   return OVERHEAD_BYTES + (payload?.length ?? 0);
 }
 
-/** Rounded down: a message that was published after a topic was opened must not seem older. */
+/**
+ * Rounded down: a message that was published after a topic was opened must not seem older. The field on
+ * the wire has 32 bits, which a message in a quiet log exceeds after 49 days.
+ */
 export function ageSince(publishedAt: Instant, now: Instant): number {
-  return Math.max(0, Math.floor(now - publishedAt));
+  return Math.min(0xffff_ffff, Math.max(0, Math.floor(now - publishedAt)));
 }
 
 /** An option that counts up to what a counter on the wire can hold, or has no limit. */

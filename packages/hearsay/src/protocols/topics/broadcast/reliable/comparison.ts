@@ -198,7 +198,7 @@ function openingRanges(own: readonly Progress[], { horizon, cutoff }: Period): R
     if (count < own.length) bounds.push((own.at(-count - 1) as Progress).position + 1);
   }
   if (own.length > 0) bounds.push((own.at(-1) as Progress).position + 1);
-  bounds.push(Math.min((cutoff + 1) * POSITIONS_PER_STAMP, Number.MAX_SAFE_INTEGER));
+  bounds.push((cutoff + 1) * POSITIONS_PER_STAMP);
   // The peer's tallies are unknown, and no tally has a negative count.
   return bounds.slice(1).map((to, i) => ({ from: bounds[i] as number, to, count: -1, hash: 0 }));
 }

@@ -26,6 +26,7 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import type { RepairContext, RepairState } from "./context.ts";
+import type { Losses } from "./losses.ts";
 import { clipped, highestOf } from "./number-ranges.ts";
 import type { Obligations } from "./obligations.ts";
 import type { PeersOf05 } from "./peers-of-0.5.ts";
@@ -75,14 +76,14 @@ export class HandOverSearch {
   hasSilentSeed: boolean;
   /** Whether the last search has found that all known peers have exited. */
   isAlone = false;
-  /** The stamp of the oldest unconfirmed message in the latest offer of such messages. */
-  offeredSince = 0;
   readonly #shared: RepairState;
   readonly #options: HandOverOptions;
   readonly #obligations: Obligations;
+  readonly #losses: Losses;
   readonly #oldPeers: PeersOf05;
-  /** The application waits for the confirmation of this number, and is about to stop after that one. */
+  /** The application waits for the confirmation of the messages up to this number. */
   private awaited = 0;
+  /** The same for a flush, after which the application may stop the node. */
   private flushed = 0;
   private waitMs = FIRST_WAIT_MS;
   private tickets = 0;
@@ -93,11 +94,13 @@ export class HandOverSearch {
     shared: RepairState,
     options: HandOverOptions,
     obligations: Obligations,
+    losses: Losses,
     oldPeers: PeersOf05,
   ) {
     this.#shared = shared;
     this.#options = options;
     this.#obligations = obligations;
+    this.#losses = losses;
     this.#oldPeers = oldPeers;
     this.hasSilentSeed = !options.isStandalone;
   }
@@ -300,7 +303,7 @@ export class HandOverSearch {
     }
     const oldest = own.get(confirmed + 1) ?? own.oldest;
     const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
-    this.offeredSince = unconfirmedSince || this.offeredSince;
+    if (unconfirmedSince > 0) this.#losses.offeredSince = unconfirmedSince;
     const isOverdue = now - (oldest?.since ?? now) >= RESPONSE_MS;
     effects.sendLinked(peer, {
       type: "offer",

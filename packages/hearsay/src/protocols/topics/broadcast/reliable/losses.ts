@@ -47,6 +47,8 @@ const MAX_PENDING_LOSSES = 16_384;
 export class Losses {
   /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
   lostUntil = 0;
+  /** The stamp of the oldest unconfirmed message that this node has last offered. */
+  offeredSince = 0;
   readonly #shared: RepairState;
   /** The last report of a possible loss covers the messages up to this stamp. */
   private reportedUntil = 0;
@@ -123,12 +125,8 @@ export class Losses {
   suspectEverywhere(stamp: number, origin: string, context: RepairContext): void {
     if (stamp <= this.lostUntil) return;
     this.lostUntil = stamp;
-    this.suspect(stamp, origin, context);
-  }
-
-  /** Like `suspectEverywhere`, for all nodes but this one. */
-  relay(stamp: number): void {
-    this.lostUntil = Math.max(this.lostUntil, stamp);
+    // A node has lost nothing if the cluster has dropped that node's own message.
+    if (stamp !== this.offeredSince) this.suspect(stamp, origin, context);
   }
 
   #evictedOf(row: PublisherRow): Ranges {

@@ -3,7 +3,7 @@
  * that reliable in a cluster of any age.
  *
  *     arrival      the log decides whether a message is new              message-log.ts
- *     each round   a summary goes to one peer; if the peer's differs,
+ *     each round   a summary goes to one peer; if the peer's differs,   summaries.ts
  *                  both compare ranges and fetch what they lack          comparison.ts, uploads.ts
  *     evicted      what no peer can send any more is reported            losses.ts
  *     published    a peer confirms it, and passes it on when it closes   hand-over.ts, obligations.ts
@@ -19,7 +19,6 @@ import {
   later,
   NEVER,
   NO_PEER,
-  OUTAGE_MS,
   wiring,
 } from "../../../../core/kernel/index.ts";
 import type {
@@ -54,7 +53,6 @@ import { repairWire } from "../repair/wire.ts";
 import type { RepairMessage } from "../repair/wire.ts";
 import { ClusterClock } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
-import type { Period } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
 import { HandOverSearch } from "./hand-over.ts";
@@ -67,10 +65,10 @@ import { Obligations } from "./obligations.ts";
 import { PeersOf05 } from "./peers-of-0.5.ts";
 import { RUN_EPOCH } from "./publisher-record.ts";
 import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
-import { compareTallies, minus } from "./tally.ts";
+import { Summaries } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
-import type { Receipt, ReliableMessage, SummaryMessage } from "./wire.ts";
+import type { Receipt, ReliableMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
   /** The origin of this run, which no other run has. */
@@ -125,6 +123,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #shared: RepairState;
   readonly #losses: Losses;
   readonly #comparisons: Comparisons;
+  readonly #summaries: Summaries;
   readonly #uploads: Uploads;
   readonly #obligations: Obligations;
   readonly #oldPeers: PeersOf05;
@@ -165,8 +164,21 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#comparisons = new Comparisons(shared, this.#losses);
     this.#uploads = new Uploads(shared);
     this.#obligations = new Obligations(shared, this.#losses);
+    this.#summaries = new Summaries(
+      shared,
+      this.#losses,
+      this.#comparisons,
+      this.#obligations,
+      options.overlay !== undefined,
+    );
     this.#oldPeers = new PeersOf05(shared, this.#losses, repair.packetBytes);
-    this.handOver = new HandOverSearch(shared, options, this.#obligations, this.#oldPeers);
+    this.handOver = new HandOverSearch(
+      shared,
+      options,
+      this.#obligations,
+      this.#losses,
+      this.#oldPeers,
+    );
     this.#innerEffects = new LeasingEffects(
       (event) => this.#onInnerEvent(event),
       (peer) => links.open(peer, this.#context.now, this.#context.effects),
@@ -204,6 +216,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     if (input.type === "command") return this.#onCommand(input.command, context);
     if (input.type === "message") {
       links.renew(input.peer, now);
+      if (input.peer !== NO_PEER) this.handOver.onSignOfLife(input.peer);
       if (this.#ownTypes.has(input.message.type)) {
         return this.#onMessage(input.message as OwnMessage, input.peer, input.carrier, context);
       }
@@ -270,10 +283,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       if (!isDigest && message.type !== "delta") return effects.drop("misplacedType");
       if (isDigest && ++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
     }
-    this.handOver.onSignOfLife(peer);
     switch (message.type) {
       case "summary":
-        return this.#onSummary(message, peer, context);
+        this.#meet(message.time, context);
+        return this.#summaries.onSummary(message, peer, context);
       case "compare":
         return effects.sendLinked(peer, differencesTo(message, this.#shared));
       case "differences":
@@ -304,11 +317,24 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       this.roundAt = later(now, repair.intervalMs);
       this.answers = 0;
       for (const peer of view.sample(1, NO_PEER, rng)) {
-        this.#sendSummary(peer, this.#periodUntil(now - IN_FLIGHT_MS), false, context);
+        if (!this.#isOldNeighbour(peer)) this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
       }
     }
     if (now >= this.sweepAt) this.#sweep(context);
     else if (now >= this.handOver.deadline) this.handOver.search(context);
+  }
+
+  /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
+  #onNeighbour(peer: PeerId, context: RepairContext): void {
+    this.handOver.onNeighbour(peer, context);
+    if (this.#isOldNeighbour(peer)) this.#oldPeers.onNeighbour(peer, context);
+    else this.#summaries.begin(peer, context.now, context);
+  }
+
+  /** The version of a peer without a link is unknown, but an old peer ignores a summary in a datagram. */
+  #isOldNeighbour(peer: PeerId): boolean {
+    const { overlay, peers } = this.#options;
+    return overlay !== undefined && !peers.understands(peer, READS_SUMMARIES);
   }
 
   #sweep(context: RepairContext): void {
@@ -448,74 +474,6 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     } finally {
       this.#spreading = undefined;
     }
-  }
-
-  // Summaries: two nodes that lack nothing exchange nothing else.
-
-  /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
-  #onNeighbour(peer: PeerId, context: RepairContext): void {
-    this.handOver.onNeighbour(peer, context);
-    if (this.#options.peers.understands(peer, READS_SUMMARIES)) {
-      this.#sendSummary(peer, this.#periodUntil(context.now), false, context);
-    } else this.#oldPeers.onNeighbour(peer, context);
-  }
-
-  #periodUntil(at: number): Period {
-    const { horizon } = this.log;
-    return { horizon, cutoff: Math.max(horizon, this.clock.stampAt(at)) };
-  }
-
-  #sendSummary(peer: PeerId, period: Period, isFinal: boolean, context: RepairContext): void {
-    const { log, clock } = this;
-    const { overlay, peers } = this.#options;
-    if (overlay !== undefined && !peers.understands(peer, READS_SUMMARIES)) return;
-    const { horizon, cutoff } = period;
-    const summary: SummaryMessage = {
-      type: "summary",
-      time: clock.stampAt(context.now),
-      cutoff,
-      horizon,
-      startStamp: clock.startStamp,
-      lostUntil: this.#losses.lostUntil,
-      isFinal,
-      ...log.summary(horizon, cutoff),
-    };
-    if (overlay === undefined) context.effects.send(peer, summary);
-    else context.effects.sendLinked(peer, summary);
-  }
-
-  #onSummary(theirs: SummaryMessage, peer: PeerId, context: RepairContext): void {
-    const { log } = this;
-    const { horizon, cutoff, isFinal } = theirs;
-    this.#meet(theirs.time, context);
-    // A node has lost nothing if the cluster has dropped that node's own message.
-    if (theirs.lostUntil === this.handOver.offeredSince) this.#losses.relay(theirs.lostUntil);
-    else this.#losses.suspectEverywhere(theirs.lostUntil, "", context);
-    if (horizon < log.horizon) {
-      // Only the node that remembers more can compare.
-      const period = { horizon: log.horizon, cutoff: Math.max(cutoff, log.horizon) };
-      return this.#sendSummary(peer, period, false, context);
-    }
-    const { recent, old } = log.summary(horizon, cutoff);
-    if (compareTallies(recent, theirs.recent) !== 0) {
-      if (!isFinal) this.#sendSummary(peer, theirs, true, context);
-      const isWorthwhile = theirs.recent.count > 0 && this.#obligations.phase === "open";
-      if (isWorthwhile) this.#comparisons.begin(peer, theirs, context);
-      return;
-    }
-    this.#obligations.expire(Math.min(cutoff, this.clock.stampAt(context.now - OUTAGE_MS)));
-    if (old === undefined || theirs.old === undefined) return;
-    // Old messages cannot be repaired. The node with fewer reports a possible loss, and takes the
-    // other's tally. Before that, the other node checks whether it has had all of those fewer.
-    const order = compareTallies(old, theirs.old);
-    if (order > 0) {
-      const mayKnowMore = theirs.startStamp <= horizon && !log.hadOld(theirs.old);
-      if (mayKnowMore) this.#losses.suspectEverywhere(horizon, "", context);
-      this.#sendSummary(peer, theirs, true, context);
-    } else if (order < 0 && isFinal) {
-      this.#losses.suspect(horizon, "", context);
-      log.adopt(horizon, minus(theirs.old, old));
-    } else if (order < 0) this.#sendSummary(peer, theirs, false, context);
   }
 }
 

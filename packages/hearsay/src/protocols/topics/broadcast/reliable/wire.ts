@@ -154,7 +154,7 @@ export type ReliableMessage =
 
 const stamp = (): Field<number> => int(0, GREATEST_STAMP);
 const position = (): Field<number> => int(0);
-const TALLY_FIELDS = { count: int(), hash: int(0, HASHES - 1) };
+const TALLY_FIELDS = { count: int(-HASHES, HASHES), hash: int(0, HASHES - 1) };
 const TALLY = record<Tally>(TALLY_FIELDS);
 const SELECTION_FIELDS = {
   origin: PUBLICATION_ID_FIELDS.origin,
@@ -181,7 +181,7 @@ export const ROW: Field<PublisherRow> = record<PublisherRow>({
 });
 export const FETCHED_MESSAGE: Field<FetchedMessage> = record<FetchedMessage>({
   ...PUBLICATION_FIELDS,
-  ageMs: int(0),
+  ageMs: uint32(),
   stamp: int(1, GREATEST_STAMP),
 });
 
