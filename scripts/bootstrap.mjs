@@ -10,6 +10,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
+import { discardStaleBuildInfo } from "./build-info.mjs";
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -39,6 +40,7 @@ export function bootstrap(purpose = "development", parts = []) {
 export function install(purpose = "development") {
   requireNode(process.versions.node);
   installDependencies(purpose);
+  discardStaleBuildInfo(root);
 }
 
 /** @param {string} version */
