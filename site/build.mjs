@@ -5,7 +5,7 @@
  *     the entry points ──▶ TypeDoc ──▶ api-pages.mjs ──────┴▶ build/pages ──▶ VitePress ──▶ dist/, plain files for any web server
  *
  * The site's tools are installed here on the first run, apart from the repository's: they need an older TypeScript, and a clone
- * that runs tests does not need them.
+ * that runs tests does not need them. With `--if-missing`, an existing site is left as it is.
  * @module
  */
 import { spawnSync } from "node:child_process";
@@ -33,6 +33,9 @@ const tool = (/** @type {string} */ name) => join(site, "node_modules", ".bin", 
 // npm writes this file last.
 if (!existsSync(join(site, "node_modules", ".package-lock.json"))) {
   run("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error"]);
+}
+if (process.argv.includes("--if-missing") && existsSync(join(site, "dist", "index.html"))) {
+  process.exit(0);
 }
 rmSync(join(site, "build"), { recursive: true, force: true });
 run("npm", ["--prefix", "..", "run", "build", "--silent"]);
