@@ -11,10 +11,15 @@ import { MAX_NAMED_FAILURES } from "../scripts/summary-reporter.mjs";
  *   command: readonly string[],
  *   counts: boolean,
  *   needsPassed?: boolean,
+ *   projects?: readonly string[],
+ *   ignores?: readonly FileKind[],
  * }} Step
  *   `counts` when its output ends in a line `N passed, N failed` or `N files scanned, N failed`; otherwise only its
  *   exit status is known.
  *   `needsPassed` when `0 passed` is a failure: a test run that found no tests.
+ *   `projects` are the projects of vitest that the step runs.
+ *   `ignores` are the kinds of files that cannot affect the step.
+ * @typedef {"page" | "test" | "other"} FileKind A Markdown page, a test file, or any other file.
  * @typedef {{ passed: number, failed: number, scanned?: number }} Tally
  * @typedef {{ step: Step, code: number | null, output: string, seconds: number, cpuSeconds: number }} Result
  */

@@ -17,7 +17,8 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-latest
-    timeout-minutes: ${{ inputs.nightly && 150 || 60 }}
+    # Only for a run that hangs: a slow run must not fail.
+    timeout-minutes: 300
     # .ci/run installs Debian's packages, and tests make network namespaces: both need root.
     container:
       image: node:20-bookworm
