@@ -1,17 +1,17 @@
 /**
  * Runs the commands of docs/install.md as they are written: npm and pnpm, from git and from packs, each in an empty project that
- * then runs the example chat. The packs come from a fresh clone, which first runs `npm start`.
+ * then runs the example chat. It needs the registry.
  *
- * It tests the last commit, and needs the registry. Run it: `node checks/installs/ways.mjs`, or some ways: `… npm-git pnpm-packs`.
- * The gate shortens `npm-git` to one build. Name that way to run it in full.
+ * Without arguments, the gate installs packs of the existing build, and builds nothing. The nightly run, and ways that are named as in
+ * `node checks/installs/ways.mjs npm-git pnpm-packs`, build the last commit: from git, and in a fresh clone that first runs `npm start`.
  * @module
  */
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { hasTurn, isNightly } from "../../scripts/gate.mjs";
-import { manifestOf } from "../packages.mjs";
-import { each } from "../programs.mjs";
+import { manifestOf, pack, publishedFolders } from "../packages.mjs";
+import { describe, each, run } from "../programs.mjs";
 import { Assertions, reportFigure } from "../report.mjs";
 import { root } from "../sources.mjs";
 import { checkChat } from "./chat.mjs";
@@ -28,6 +28,8 @@ const asked = process.argv.slice(2);
 const assertions = new Assertions();
 const work = mkdtempSync(join(tmpdir(), "hearsay-ways-"));
 const clone = join(work, "clone");
+const buildsAgain = isNightly || asked.length > 0;
+const packs = buildsAgain ? join(clone, "dist", "packs") : join(work, "packs");
 
 /**
  * The shell blocks of a page that install from git or from packs, by way.
@@ -46,37 +48,53 @@ function commandsOf(page) {
 }
 
 /**
- * npm builds the same tarball for each use of the git address. The gate runs the line with `npm pack` first, and gives its tarball to
- * the other lines.
+ * npm builds the same tarball for each use of the git address. To save time, the line with `npm pack` runs first, and the other lines
+ * get its tarball.
  * @param {string} commands
  */
-function buildingOnce(commands) {
+function packingOnce(commands) {
   const packing = /^npm pack .*$/mu.exec(commands)?.[0];
   if (packing === undefined) throw new Error(`no line starts with npm pack:\n${commands}`);
   const tarball = `file:hearsay-${manifestOf(root).version}.tgz`;
   return `${packing}\nREPO=${tarball}\n${commands.replace(packing, "")}`;
 }
 
+/** @param {string} folder A clone. */
+async function checkDemo(folder) {
+  const started = performance.now();
+  const env = { ...process.env, npm_config_cache: join(work, "cache") };
+  const demo = new Service(["npm", "start"], folder, env);
+  const isUp = await Service.until([demo], () => demo.output.match(/ is up at /gu)?.length === 5);
+  const seconds = Math.round((performance.now() - started) / 1000);
+  await demo.stop("SIGTERM");
+  assertions.that(isUp, "npm start shows five nodes", demo.output);
+  if (folder === clone) reportFigure("npm start in a fresh clone", `${seconds} s`);
+  const hint = await run("npx", ["hearsay", "--version"], { cwd: folder, env, timeoutMs: 600_000 });
+  assertions.that(hint.code === 0, "the demo's hints work in the clone", describe(hint));
+}
+
+/** @returns {Promise<boolean>} Whether all packs were made. */
+async function checkExistingBuild() {
+  await checkDemo(root);
+  mkdirSync(packs);
+  for (const folder of publishedFolders()) {
+    if ((await pack(folder, packs, assertions)) === null) return false;
+  }
+  return true;
+}
+
 /** @returns {Promise<boolean>} Whether the clone has made its packs. */
 async function checkFreshClone() {
   const project = new Project(work, assertions);
   if (!(await project.runs("git clones", ["git", "clone", "--quiet", root, clone]))) return false;
-  const started = performance.now();
-  const env = { ...process.env, npm_config_cache: join(work, "cache") };
-  const demo = new Service(["npm", "start"], clone, env);
-  const isUp = await Service.until([demo], () => demo.output.match(/ is up at /gu)?.length === 5);
-  const seconds = Math.round((performance.now() - started) / 1000);
-  await demo.stop("SIGTERM");
-  assertions.that(isUp, "in a fresh clone, npm start shows five nodes", demo.output);
-  reportFigure("npm start in a fresh clone", `${seconds} s`);
-
+  await checkDemo(clone);
   const inClone = (/** @type {string} */ command) => ["sh", "-ec", `cd clone; ${command}`];
-  await project.runs("the demo's hints work in the clone", inClone("npx hearsay --version"));
   const hasPacks = await project.runs("npm run packs succeeds", inClone("npm run packs"));
   const installed = readFileSync(join(clone, "node_modules", ".package-lock.json"), "utf8");
   checkNoTestTools("a fresh clone", Object.keys(JSON.parse(installed).packages).join("\n"));
   if (isNightly) {
-    await project.runs("npm test installs the rest", inClone("npm test -- root-package"));
+    await project.runs("npm run build installs the rest", inClone("npm run build"));
+    await project.runs("npm test passes after it", inClone("npm test -- root-package"));
   }
   return hasPacks;
 }
@@ -103,17 +121,20 @@ async function checkWay(way, commands) {
   // Global installs stay in the temporary folder.
   project.env = {
     ...process.env,
-    REPO: `git+file://${root}`,
-    PACKS: join(clone, "dist", "packs"),
+    // For a folder, npm runs `prepare` and packs as it does for a git address, but finds the build up to date.
+    REPO: buildsAgain ? `git+file://${root}` : root,
+    PACKS: packs,
     PATH: [...globals, pnpm, process.env["PATH"]].join(delimiter),
     PNPM_HOME: join(home, "pnpm"),
     npm_config_prefix: join(home, "npm"),
     ...(isGit && { npm_config_cache: join(home, "cache") }),
   };
   const script =
-    way === "npm-git" && !hasTurn(5) && asked.length === 0 ? buildingOnce(commands) : commands;
+    way === "npm-git" && !hasTurn(5) && asked.length === 0 ? packingOnce(commands) : commands;
   if (!(await project.runs(`${way}: the commands succeed`, ["sh", "-ec", script]))) return;
-  if (isGit) checkNoTestTools(way, (await project.run(["npm", "cache", "ls"])).stdout);
+  if (isGit && buildsAgain) {
+    checkNoTestTools(way, (await project.run(["npm", "cache", "ls"])).stdout);
+  }
 
   const agent = join(globals[way.startsWith("npm") ? 0 : 1] ?? "", "hearsay");
   const version = new RegExp(`^${manifestOf(root).version}$`, "mu");
@@ -135,7 +156,7 @@ try {
   const needsPacks = chosen.some((way) => way.endsWith("packs"));
   // No other way runs beside the clone, because its time is reported.
   const isReady =
-    (!needsPacks || (await checkFreshClone())) &&
+    (!needsPacks || (await (buildsAgain ? checkFreshClone() : checkExistingBuild()))) &&
     (await new Project(join(work, "tools"), assertions).install([PNPM]));
   await each(isReady ? chosen : [], 2, async (way) => {
     const commands = documented.get(way);
