@@ -21,6 +21,13 @@ test("the gate has a few fixed seeds and patience; the nightly run has its own s
   expect(evaluate(all, { HEARSAY_NIGHTLY: "yes" }).stderr).toContain("must be a seed");
 });
 
+test("a seed that once failed runs in the gate and at night, but not in a run of chosen seeds", () => {
+  const all = "gate.seeds(2, 3, [71, 900])";
+  expect(evaluate(all).value).toEqual([1, 2, 71, 900]);
+  expect(evaluate(all, { HEARSAY_NIGHTLY: "70" }).value).toEqual([70, 71, 72, 900]);
+  expect(evaluate(all, { HEARSAY_NIGHTLY: "70", HEARSAY_SEEDS: "1" }).value).toEqual([70]);
+});
+
 test("the seed of a complete nightly run selects one group of the expensive tests", () => {
   const turns = "[0, 1, 2, 8].filter(gate.hasTurn)";
   expect(evaluate(turns).value).toEqual([]);

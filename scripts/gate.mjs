@@ -47,14 +47,18 @@ export function hasTurn(turn) {
 }
 
 /**
- * Seeds for a claim that must hold with every seed. `HEARSAY_SEEDS` overrides their number.
+ * Seeds for a claim that must hold with every seed. `HEARSAY_SEEDS` overrides their number, and
+ * leaves out the regressions, so that one seed can be repeated alone.
  * @param {number} gate How many the gate runs.
  * @param {number} nightly How many the nightly run does.
+ * @param {readonly number[]} [regressions] Seeds that once failed. The gate and the nightly run both add them.
  * @returns {number[]}
  */
-export function seeds(gate, nightly) {
-  const length = Number(process.env["HEARSAY_SEEDS"] ?? sized(gate, nightly));
-  return Array.from({ length }, (_, i) => SEED + i);
+export function seeds(gate, nightly, regressions = []) {
+  const count = process.env["HEARSAY_SEEDS"];
+  const length = Number(count ?? sized(gate, nightly));
+  const consecutive = Array.from({ length }, (_, i) => SEED + i);
+  return count === undefined ? [...new Set([...consecutive, ...regressions])] : consecutive;
 }
 
 /**
