@@ -82,8 +82,8 @@ class Scene extends GossipHistory {
   }
 
   /** A node that starts after the first message, and receives none. */
-  latecomer(readyMs: number): Run {
-    return Object.assign(this.start("d", 101_000), { readyMs });
+  latecomer(): Run {
+    return this.start("d", 101_000);
   }
 }
 
@@ -115,9 +115,23 @@ test.each<Case>([
     (s) => s.lose(Object.assign(s.a, { topics: ["news", "idle"] })).report(s.a, 2),
     SMALL_LOG,
   ],
-  ["nothing", "a low count before contact", (s) => s.report(s.latecomer(110_000), 1), SMALL_LOG],
-  ["lost", "no count before contact", (s) => s.latecomer(110_000), SMALL_LOG],
-  ["lost", "a low count after contact", (s) => s.report(s.latecomer(101_010), 1), SMALL_LOG],
+  [
+    "nothing",
+    "a low count of a gap across the start",
+    (s) => s.report(s.latecomer(), 1),
+    SMALL_LOG,
+  ],
+  ["lost", "no count of a gap across the start", (s) => s.latecomer(), SMALL_LOG],
+  [
+    "lost",
+    "a low count of a gap after the start",
+    (s) => {
+      const run = s.latecomer();
+      run.receipts.push({ id: 0, origin: "job", bytes: 16 });
+      s.report(run, 1);
+    },
+    SMALL_LOG,
+  ],
   [
     "nothing",
     "a possible loss after a long partition",

@@ -11,6 +11,8 @@ import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
 import { describeGossip } from "../test/gossip-campaign/report.ts";
 import { runGossip } from "../test/gossip-campaign/run.ts";
 
+const ONCE_FAILED = [252, 317, 532, 693, 798, 1358, 500_178, 500_310];
+
 /** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
 async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {
   const reached = new Map<string, boolean>(STEP_KINDS.map((kind) => [kind, false]));
@@ -26,7 +28,7 @@ async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]>
 }
 
 test("gossip nodes keep their guarantees through every kind of step and beyond every limit", async () => {
-  expect(await runAll("createGossip", seeds(56, 1000))).toEqual([]);
+  expect(await runAll("createGossip", seeds(56, 1000, ONCE_FAILED))).toEqual([]);
 });
 
 test("the topics of createNode keep their guarantees in aged clusters", async () => {

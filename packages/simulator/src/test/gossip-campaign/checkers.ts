@@ -3,7 +3,6 @@
  * @module
  */
 import {
-  contactMs,
   faultsAround,
   hasLongSeparation,
   mayHaveBeenAlone,
@@ -161,18 +160,20 @@ function unreported(history: GossipHistory, run: Run, owed: Publication[]): Map<
   return violations;
 }
 
-/** Before its first contact, a run cannot tell which messages of an older publisher preceded its start. */
-function leastCount(history: GossipHistory, run: Run, missing: Publication[]): number {
-  const countableMs = contactMs(history, run);
+/** In a gap that spans its start, a run cannot tell how many messages preceded the start. */
+function leastCount({ accepted }: GossipHistory, run: Run, missing: Publication[]): number {
+  const received = receivedBy(run);
   let count = 0;
   for (const publisher of new Set(missing.map((message) => message.publisher))) {
-    const isOlder = publisher.calls.some(
-      ({ method, calledMs }) => method === "publish" && calledMs <= run.startMs,
-    );
-    const countable = missing.filter(
-      (each) => each.publisher === publisher && (!isOlder || each.call.calledMs > countableMs),
-    );
-    count += Math.max(1, countable.length);
+    const published = accepted.filter((message) => message.publisher === publisher);
+    const last = published.findLast(({ call }) => call.calledMs <= run.startMs);
+    const gapEnd =
+      last === undefined || received.has(last.id)
+        ? -1
+        : (published.find(({ id }) => id > last.id && received.has(id))?.id ?? Infinity);
+    const own = missing.filter((message) => message.publisher === publisher);
+    const countable = own.filter(({ id }) => id > gapEnd);
+    count += Math.min(own.length, countable.length + 1);
   }
   return count;
 }

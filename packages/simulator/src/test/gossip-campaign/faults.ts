@@ -30,12 +30,6 @@ export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
   );
 }
 
-/** When a run first had contact with the whole cluster, and not only with its side of a partition. */
-export function contactMs(history: GossipHistory, run: Run): number {
-  const splits = faultsAround(history, run.startMs, run.readyMs).filter(isSplit);
-  return Math.max(run.readyMs, ...splits.map(recoveredMs));
-}
-
 /** The nodes that joined before a run closed, unless a partition hid them throughout the run. */
 export function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(

@@ -385,6 +385,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return {
       next: () => this.#spreading as LogEntry,
       has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
+      isHistory: (arrival) => this.#isHistory(arrival.origin, this.#stampOf(arrival)),
       see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
         if (this.#spreading !== undefined) return "new";
         const sighting = this.#classify(arrival);
@@ -411,6 +412,10 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return stamp ?? this.clock.stampAt(this.#context.now - ageMs);
   }
 
+  #isHistory(origin: string, stamp: number): boolean {
+    return stamp < this.clock.startStamp && origin !== this.log.own.origin;
+  }
+
   #onInnerEvent(event: NodeEvent): void {
     if (event.type !== "delivered") return this.#context.effects.notify(event);
     if (this.#spreading !== undefined) return;
@@ -423,7 +428,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     hops: number,
     context: RepairContext,
   ): void {
-    const { log, clock } = this;
+    const { log } = this;
     const { origin, epoch, number, stamp } = message;
     const sighting = this.#classify(message);
     if (sighting !== "new") {
@@ -436,7 +441,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
     // Rumors have no age, so an old message would look new if it were spread again.
     const isSpreadable = this.#options.overlay !== undefined || message.ageMs < IN_FLIGHT_MS;
-    if (isSpreadable && entry.stamp >= clock.startStamp) this.#spread(entry, context);
+    if (isSpreadable && !this.#isHistory(origin, entry.stamp)) this.#spread(entry, context);
   }
 
   #deliver(record: PublisherRecord, message: Delivered & Stamped): LogEntry {
@@ -445,7 +450,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { number, topic, payload, hops, ageMs = 0 } = message;
     const { origin, epoch } = record;
     const stamp = this.#stampOf(message);
-    const isHistory = stamp < this.clock.startStamp && record !== this.log.own;
+    const isHistory = this.#isHistory(origin, stamp);
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
     else record.firstAfterStart = Math.min(record.firstAfterStart, number);
     // The history that a newcomer fetches must not evict what it has received since its start.
