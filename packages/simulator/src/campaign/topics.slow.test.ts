@@ -75,7 +75,7 @@ describe("a planted fault is found:", () => {
 
   test("a loss is overstated", async () => {
     const { miss } = Topic.prototype;
-    vi.spyOn(Topic.prototype, "miss").mockImplementation(function (this: Topic, origin, count) {
+    vi.spyOn(Topic.prototype, "miss").mockImplementation(function (this: Topic, origin, count = 1) {
       miss.call(this, origin, 100 * count);
     });
     await expect(partitions(1)).rejects.toThrow("reported: ");

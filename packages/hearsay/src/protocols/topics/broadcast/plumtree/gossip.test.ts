@@ -67,7 +67,7 @@ test("payloads of versions with fewer or more fields are read", () => {
     askAfterMs: 0,
     ageMs: undefined,
   };
-  const old = channelMessage<Omit<Gossip, "tree" | "askAfterMs" | "ageMs">>(
+  const old = channelMessage<Omit<Gossip, "tree" | "askAfterMs" | "ageMs" | "stamp">>(
     PLUMTREE_CHANNEL,
     1,
     "gossip",

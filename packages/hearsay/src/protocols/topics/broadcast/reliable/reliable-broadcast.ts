@@ -65,7 +65,7 @@ import { Obligations } from "./obligations.ts";
 import { PeersOf05 } from "./peers-of-0.5.ts";
 import { RUN_EPOCH } from "./publisher-record.ts";
 import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
-import { Summaries } from "./summaries.ts";
+import { SummaryExchange } from "./summaries.ts";
 import { Uploads } from "./uploads.ts";
 import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
 import type { Receipt, ReliableMessage } from "./wire.ts";
@@ -123,7 +123,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   readonly #shared: RepairState;
   readonly #losses: Losses;
   readonly #comparisons: Comparisons;
-  readonly #summaries: Summaries;
+  readonly #summaries: SummaryExchange;
   readonly #uploads: Uploads;
   readonly #obligations: Obligations;
   readonly #oldPeers: PeersOf05;
@@ -164,7 +164,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     this.#comparisons = new Comparisons(shared, this.#losses);
     this.#uploads = new Uploads(shared);
     this.#obligations = new Obligations(shared, this.#losses);
-    this.#summaries = new Summaries(
+    this.#summaries = new SummaryExchange(
       shared,
       this.#losses,
       this.#comparisons,

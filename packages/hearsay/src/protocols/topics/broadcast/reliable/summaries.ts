@@ -16,7 +16,7 @@ import { compareTallies, minus } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 import type { SummaryMessage } from "./wire.ts";
 
-export class Summaries {
+export class SummaryExchange {
   readonly #shared: RepairState;
   readonly #losses: Losses;
   readonly #comparisons: Comparisons;
