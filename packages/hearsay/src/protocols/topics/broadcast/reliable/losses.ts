@@ -10,7 +10,7 @@
  * A timeout alone proves no loss, because the message may wait behind a partition.
  * @module
  */
-import { CONVERGENCE_MS, later } from "../../../../core/kernel/index.ts";
+import { CONVERGENCE_MS, later, OUTAGE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { lastBefore, lastPerhapsBefore, markOf, numbersOf } from "./eviction-marks.ts";
@@ -41,6 +41,8 @@ export interface MessagesMissed extends NodeEvent {
 
 /** The time in which other peers can send a message that one peer has evicted: five rounds of repair. */
 const GRACE_MS = 2 * CONVERGENCE_MS;
+/** The further time while delayed messages keep arriving: the message may be in the backlog of a slow link. */
+const BACKLOG_MS = 2 * OUTAGE_MS;
 /** Publishers whose lost messages wait for their report. Further losses are found by a later comparison. */
 const MAX_PENDING_LOSSES = 16_384;
 
@@ -49,6 +51,8 @@ export class Losses {
   lostUntil = 0;
   /** The stamp of the oldest unconfirmed message that this node has last offered. */
   offeredSince = 0;
+  /** When a message last arrived later than a broadcast should take. */
+  delayedArrivalAt: number = -Infinity;
   readonly #shared: RepairState;
   /** The last report of a possible loss covers the messages up to this stamp. */
   private reportedUntil = 0;
@@ -89,8 +93,9 @@ export class Losses {
   /** Reports the evicted messages that no other peer has sent in time. */
   reportDue(context: RepairContext): void {
     const { now } = context;
+    const backlogMs = now - this.delayedArrivalAt < GRACE_MS ? BACKLOG_MS : 0;
     for (const [key, { row, dueAt }] of this.pending) {
-      if (dueAt > now) return;
+      if (dueAt + backlogMs > now) return;
       this.pending.delete(key);
       if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
       const lost = this.#evictedOf(row);

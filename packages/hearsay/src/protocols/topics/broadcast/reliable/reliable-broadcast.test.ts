@@ -94,6 +94,20 @@ test("a publisher with too many gaps loses the oldest, with a report", () => {
   expect([gossip("p", 2, 100).length, gossip("p", 5, 100).length]).toEqual([0, 1]);
 });
 
+test("an evicted message is not given up while a slow link still brings older messages", () => {
+  const reportedAfter = (backlog: number) => {
+    const { gossip, handle, receive } = node();
+    const marks = [{ first: 1, last: 1, firstStamp: 100, lastStamp: 100 }];
+    const rows = [{ origin: "p", epoch: 1, numbers: [1, 1], stamp: 100, marks }];
+    receive({ type: "offer", ticket: 1, fetches: false, closing: "", unconfirmedSince: 0, rows });
+    for (let seconds = 1; ; seconds++) {
+      if (handle({ type: "timeout" }, 1000).length > 0) return seconds;
+      if (seconds <= backlog) gossip("q", seconds, 100);
+    }
+  };
+  expect([0, 40, Infinity].map(reportedAfter)).toEqual([11, 51, 131]);
+});
+
 test("no message of a peer makes the node throw, repeat a delivery or send what cannot be read", () => {
   const number = fc.constantFrom(0, 1, 2, 3, 9, 0xffff_ffff);
   const stamp = fc.constantFrom(0, 1, 100, 101, 5000, GREATEST_STAMP / 2, GREATEST_STAMP);

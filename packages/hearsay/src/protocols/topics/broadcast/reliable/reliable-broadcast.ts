@@ -453,6 +453,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const isHistory = this.#isHistory(origin, stamp);
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
     else record.firstAfterStart = Math.min(record.firstAfterStart, number);
+    if (stamp < this.clock.stampAt(now - IN_FLIGHT_MS)) this.#losses.delayedArrivalAt = now;
     // The history that a newcomer fetches must not evict what it has received since its start.
     const rank = isHistory ? stamp : this.clock.stampAt(now);
     const since = later(now, -ageMs);
