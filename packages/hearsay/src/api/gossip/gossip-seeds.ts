@@ -140,10 +140,13 @@ export class GossipSeeds {
       signal,
     } = this.#node;
     if (typeof seeds !== "function") return seeds;
-    const deadline = { clock, at: later(clock.now(), LIST_TIMEOUT_MS), onTimeout: () => undefined };
+    const onTimeout = (): never => {
+      throw new HearsayError("ERR_TIMEOUT", `no result within ${LIST_TIMEOUT_MS} ms`);
+    };
+    const deadline = { clock, at: later(clock.now(), LIST_TIMEOUT_MS), onTimeout };
     const listed = await within<unknown>(Promise.resolve(seeds()), { signal, deadline });
     if (Array.isArray(listed)) return checkSeeds(listed);
-    throw optionError("seeds", `an array of host[:port] within ${LIST_TIMEOUT_MS} ms`, listed);
+    throw optionError("seeds", "an array of host[:port]", listed);
   }
 
   async #contact(address: Address): Promise<Failures> {
