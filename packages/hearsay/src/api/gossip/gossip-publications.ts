@@ -135,8 +135,9 @@ export class GossipPublications {
     this.#cancelPoll = clock.wake(later(clock.now(), ms), () => {
       this.#cancelPoll = undefined;
       this.release();
-      const isOverdue = this.#queue.size > 0 && clock.now() - this.#sentAt >= ALONE_TIMEOUT_MS;
-      if (isOverdue && view.size === 0) this.#stopWaiting();
+      const { first } = this.#queue;
+      const isOverdue = first !== undefined && clock.now() - this.#sentAt >= ALONE_TIMEOUT_MS;
+      if (isOverdue && view.size === 0 && !this.#isInWindow(first.command)) this.#stopWaiting();
     });
   }
 
@@ -154,8 +155,16 @@ export class GossipPublications {
   }
 
   /** If there is no room, `release` runs when that may have changed. */
-  #hasRoom({ payload }: PublishCommand): boolean {
-    const { machine, options, repair, reliable, ports } = this.#node;
+  #hasRoom(command: PublishCommand): boolean {
+    const { machine, ports } = this.#node;
+    if (this.#isInWindow(command) && !machine.isWaitedFor(ports.clock.now())) return true;
+    if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
+    return false;
+  }
+
+  /** Whether few enough messages are unconfirmed. Asks for a confirmation before the window is full. */
+  #isInWindow({ payload }: PublishCommand): boolean {
+    const { options, repair, reliable } = this.#node;
     const { confirmed, unconfirmedBytes } = reliable.log;
     const { maxCount, maxBytes } = repair;
     const capacity =
@@ -164,10 +173,7 @@ export class GossipPublications {
     const fits = unconfirmedBytes + storedSizeOf(payload) <= maxBytes;
     const needsConfirmation = share >= WINDOW_SHARE / 2 || !fits;
     if (needsConfirmation && this.#requested <= confirmed) this.#confirm(this.#flushes > 0);
-    const isInWindow = (share < WINDOW_SHARE && fits) || this.#hasNoPeerToWaitFor();
-    if (isInWindow && !machine.isWaitedFor(ports.clock.now())) return true;
-    if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
-    return false;
+    return (share < WINDOW_SHARE && fits) || this.#hasNoPeerToWaitFor();
   }
 
   #hasNoPeerToWaitFor(): boolean {
