@@ -27,7 +27,7 @@ import {
 import type { Ranges } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
 import type { PublisherRecord } from "./publisher-record.ts";
-import { MAX_NUMBER_RANGES } from "./wire.ts";
+import { MAX_NUMBER_RANGES, mergedRows } from "./wire.ts";
 import type { PublisherRow } from "./wire.ts";
 
 /** Messages will never be delivered on this node. */
@@ -46,6 +46,13 @@ const BACKLOG_MS = 2 * OUTAGE_MS;
 /** Publishers whose lost messages wait for their report. Further losses are found by a later comparison. */
 const MAX_PENDING_LOSSES = 16_384;
 
+interface PendingLoss {
+  readonly row: PublisherRow;
+  readonly dueAt: Instant;
+  /** What peers have said since. It gets its own time, and its only source may have exited by then. */
+  next?: PublisherRow;
+}
+
 export class Losses {
   /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
   lostUntil = 0;
@@ -57,10 +64,7 @@ export class Losses {
   /** The last report of a possible loss covers the messages up to this stamp. */
   private reportedUntil = 0;
   /** By publisher, the earliest first. */
-  private readonly pending = new Map<
-    string,
-    { readonly row: PublisherRow; readonly dueAt: Instant }
-  >();
+  private readonly pending = new Map<string, PendingLoss>();
 
   constructor(shared: RepairState) {
     this.#shared = shared;
@@ -74,11 +78,7 @@ export class Losses {
       known.raiseStamp(row.stamp);
     }
     if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
-    const key = publisherKey(row.origin, row.epoch);
-    const hasRoom = !this.pending.has(key) && this.pending.size < MAX_PENDING_LOSSES;
-    if (hasRoom && this.#evictedOf(row).length > 0) {
-      this.pending.set(key, { row, dueAt: later(now, GRACE_MS) });
-    }
+    this.#expectLoss(row, now);
     return this.lackingOf(row);
   }
 
@@ -94,14 +94,13 @@ export class Losses {
   reportDue(context: RepairContext): void {
     const { now } = context;
     const backlogMs = now - this.delayedArrivalAt < GRACE_MS ? BACKLOG_MS : 0;
-    for (const [key, { row, dueAt }] of this.pending) {
+    for (const [key, { row, dueAt, next }] of this.pending) {
       if (dueAt + backlogMs > now) return;
       this.pending.delete(key);
       if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
       const lost = this.#evictedOf(row);
-      if (lost.length === 0) continue;
-      const record = this.#shared.log.open(row, now);
-      this.#giveUp(record, lost, row.marks, context);
+      if (lost.length > 0) this.#giveUp(this.#shared.log.open(row, now), lost, row.marks, context);
+      if (next !== undefined) this.#expectLoss(next, now);
     }
   }
 
@@ -132,6 +131,18 @@ export class Losses {
     this.lostUntil = stamp;
     // A node has lost nothing if the cluster has dropped that node's own message.
     if (stamp !== this.offeredSince) this.suspect(stamp, origin, context);
+  }
+
+  #expectLoss(row: PublisherRow, now: Instant): void {
+    const evicted = this.#evictedOf(row);
+    if (evicted.length === 0) return;
+    const key = publisherKey(row.origin, row.epoch);
+    const pending = this.pending.get(key);
+    if (pending !== undefined)
+      pending.next = mergedRows(pending.next, { ...row, numbers: evicted });
+    else if (this.pending.size < MAX_PENDING_LOSSES) {
+      this.pending.set(key, { row, dueAt: later(now, GRACE_MS) });
+    }
   }
 
   #evictedOf(row: PublisherRow): Ranges {

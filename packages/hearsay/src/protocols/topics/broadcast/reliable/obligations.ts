@@ -10,9 +10,9 @@ import type { PeerId } from "../../../../core/kernel/index.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
 import type { Losses } from "./losses.ts";
-import { union, without } from "./number-ranges.ts";
+import { without } from "./number-ranges.ts";
 import { publisherKey } from "./publisher-record.ts";
-import { MAX_NUMBER_RANGES, rowOf } from "./wire.ts";
+import { mergedRows, rowOf } from "./wire.ts";
 import type { OfferMessage, PublisherRow } from "./wire.ts";
 
 export class Obligations {
@@ -94,11 +94,7 @@ export class Obligations {
   owe(row: PublisherRow): void {
     if (row.numbers.length === 0) return;
     const key = publisherKey(row.origin, row.epoch);
-    const earlier = this.owed.get(key) ?? { ...row, marks: NO_MARKS };
-    const marks = withMarksOf(earlier.marks, row.marks, row.numbers);
-    // Old ranges have left the logs long before there are so many.
-    const numbers = union(earlier.numbers, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
-    this.owed.set(key, { ...row, numbers, marks, stamp: Math.max(earlier.stamp, row.stamp) });
+    this.owed.set(key, mergedRows(this.owed.get(key), row));
   }
 
   /** A peer has confirmed these rows. */

@@ -29,10 +29,10 @@ import { DecodeError, MAX_NAME_BYTES, registeredChannel } from "../../../../core
 import type { Channel, MessageType } from "../../../../core/kernel/index.ts";
 import { GREATEST_STAMP, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../publication.ts";
 import type { Publication } from "../publication.ts";
-import { MAX_MARKS } from "./eviction-marks.ts";
+import { MAX_MARKS, NO_MARKS, withMarksOf } from "./eviction-marks.ts";
 import type { EvictionMark, EvictionMarks } from "./eviction-marks.ts";
 import type { LogSummary } from "./message-log.ts";
-import { areRanges } from "./number-ranges.ts";
+import { areRanges, NO_RANGES, union } from "./number-ranges.ts";
 import type { Ranges } from "./number-ranges.ts";
 import type { PublisherId } from "./publisher-record.ts";
 import { HASHES } from "./tally.ts";
@@ -241,6 +241,14 @@ export function rowOf(
 ): PublisherRow {
   const count = Math.min(MAX_NUMBER_RANGES, Math.floor(pageBytes / 64));
   return { origin, epoch, numbers: numbers.slice(0, 2 * count), stamp: newest, marks };
+}
+
+/** The messages of two rows of one publisher. */
+export function mergedRows(earlier: PublisherRow | undefined, row: PublisherRow): PublisherRow {
+  const marks = withMarksOf(earlier?.marks ?? NO_MARKS, row.marks, row.numbers);
+  // Old ranges have left the logs long before there are so many.
+  const numbers = union(earlier?.numbers ?? NO_RANGES, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
+  return { ...row, numbers, marks, stamp: Math.max(earlier?.stamp ?? 0, row.stamp) };
 }
 
 /** Collects the items of one message, up to a number of bytes. The first item always fits. */
