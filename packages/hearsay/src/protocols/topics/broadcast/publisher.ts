@@ -25,8 +25,6 @@ export interface Sequencer {
   /** Classifies an arrival. The sequencer records a new publication when the protocol delivers it. */
   see(publication: PublicationId & Stamped, now: Instant): Sighting;
   has(origin: string, epoch: number, number: number): boolean;
-  /** Whether another node published it before this node's start. */
-  isHistory(publication: PublicationId & Stamped): boolean;
 }
 
 export class Publisher {
@@ -92,11 +90,6 @@ export class Publisher {
     this.seen ??= new SeenOrigins(this.#maxOrigins);
     const sighting = this.seen.see(id.origin, id.epoch, id.number, now);
     return sighting === "repeated" && this.isUndelivered?.(id) === true ? "new" : sighting;
-  }
-
-  /** Only a sequencer can tell. */
-  isHistory(publication: PublicationId & Stamped): boolean {
-    return this.#sequencer?.isHistory(publication) === true;
   }
 
   hasSeen({ origin, epoch, number }: PublicationId): boolean {

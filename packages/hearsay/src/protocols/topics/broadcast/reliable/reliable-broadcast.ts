@@ -385,7 +385,6 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     return {
       next: () => this.#spreading as LogEntry,
       has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
-      isHistory: (arrival) => this.#isHistory(arrival.origin, this.#stampOf(arrival)),
       see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
         if (this.#spreading !== undefined) return "new";
         const sighting = this.#classify(arrival);
@@ -439,7 +438,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     }
     const record = log.open(message, context.now);
     const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
-    // Rumors have no age, so an old message would look new if it were spread again.
+    // The rumor of an older message has ended, so repair brings it to the other nodes too.
     const isSpreadable = this.#options.overlay !== undefined || message.ageMs < IN_FLIGHT_MS;
     if (isSpreadable && !this.#isHistory(origin, entry.stamp)) this.#spread(entry, context);
   }

@@ -6,16 +6,16 @@
  * @module
  */
 import type { Traced } from "../../../../core/codec/index.ts";
-import { stateClass } from "../../../../core/kernel/index.ts";
+import { later, stateClass } from "../../../../core/kernel/index.ts";
 import type { Instant, Rng } from "../../../../core/kernel/index.ts";
-import { MAX_HOPS, withTraceOf } from "../publication.ts";
-import type { Publication, PublicationId, Stamped } from "../publication.ts";
+import { ageSince, MAX_HOPS, withTraceOf } from "../publication.ts";
+import type { FetchedPublication, PublicationId, Stamped } from "../publication.ts";
 import type { RumorConfig } from "./config.ts";
 import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
 import type { Rumor, Rumors } from "./wire.ts";
 
 export interface HotRumor {
-  /** As it is sent, except for the counter. */
+  /** As it is sent, except for the counter and the age. */
   readonly rumor: Rumor;
   /** Its size in a packet. */
   readonly bytes: number;
@@ -62,12 +62,12 @@ export class HotRumors {
 
   /** Adds a rumor that has crossed `hops`. Returns false if that has evicted another. */
   add(
-    publication: Publication & Traced & Stamped,
+    publication: FetchedPublication & Traced & Stamped,
     hops: number,
     bytes: number,
     now: Instant,
   ): boolean {
-    const { topic, origin, epoch, number, payload, stamp } = publication;
+    const { topic, origin, epoch, number, payload, stamp, ageMs = 0 } = publication;
     const next = Math.min(hops, MAX_HOPS - 1) + 1;
     const hot: HotRumor = {
       rumor: withTraceOf(publication, {
@@ -78,7 +78,7 @@ export class HotRumors {
         payload,
         hops: next,
         counter: 0,
-        ...(stamp !== undefined && { stamp }),
+        ...(stamp !== undefined && { stamp, ageMs }),
       }),
       bytes,
       learntAt: now,
@@ -112,8 +112,8 @@ export class HotRumors {
     if (this.rumors.length > 1) return this.fill(asks, received, now);
     if (!this.maySend(first, received, now)) return undefined;
     first.pushes++;
-    if (this.only?.asks !== asks || this.config.minimization) {
-      this.only = { type: "rumors", asks, rumors: [this.outgoing(first)] };
+    if (this.only?.asks !== asks || this.config.minimization || first.rumor.ageMs !== undefined) {
+      this.only = { type: "rumors", asks, rumors: [this.outgoing(first, now)] };
     }
     return this.only;
   }
@@ -138,12 +138,14 @@ export class HotRumors {
     }
     if (chosen.length === 0) return undefined;
     this.rumors = left.concat(chosen);
-    return { type: "rumors", asks, rumors: chosen.map((hot) => this.outgoing(hot)) };
+    return { type: "rumors", asks, rumors: chosen.map((hot) => this.outgoing(hot, now)) };
   }
 
   /** Counters are sent if they are compared. */
-  private outgoing({ rumor, counter }: HotRumor): Rumor {
-    return this.config.minimization ? { ...rumor, counter } : rumor;
+  private outgoing({ rumor, counter, learntAt }: HotRumor, now: Instant): Rumor {
+    const counted = this.config.minimization ? { ...rumor, counter } : rumor;
+    if (rumor.ageMs === undefined) return counted;
+    return { ...counted, ageMs: ageSince(later(learntAt, -rumor.ageMs), now) };
   }
 
   /** Counts a contact that did or did not need the rumor. */

@@ -27,6 +27,7 @@ import type {
   FetchedPublication,
   PublicationId,
   PublishCommand,
+  Stamped,
 } from "../publication.ts";
 import type { Sequencer } from "../publisher.ts";
 import { maxLinkedPayload, refuses } from "../refusal.ts";
@@ -99,11 +100,16 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     this.inner.consult(isUndelivered);
   }
 
-  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+  takeUp(
+    publication: FetchedPublication & Stamped,
+    hops: number,
+    now: Instant,
+    effects: Effects,
+  ): boolean {
     const { payload = OMITTED } = publication;
     this.requested.delete(keyOf(publication));
-    // Rumors carry no age, so a repaired publication would look new if it were spread again.
-    if (publication.ageMs !== undefined)
+    // A rumor without a stamp has no age, so a repaired publication would look new if it were spread again.
+    if (publication.ageMs !== undefined && publication.stamp === undefined)
       return this.inner.deliverOnly(publication, hops, now, effects);
     const rumor = { ...publication, payload: this.#inRumor(payload) };
     return this.inner.takeUp(rumor, hops, now, this.#delivering(payload, now, effects));
@@ -117,7 +123,7 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
         return this.#onMessage(input, now, rng, effects);
       case "linkUp":
       case "linkFree":
-        return this.transfers.sendQueued(input.peer, effects);
+        return this.transfers.sendQueued(input.peer, now, effects);
       case "linkDown":
         return this.transfers.linkDown(input.peer);
       default:

@@ -223,8 +223,6 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     effects: Effects,
   ): void {
     effects.notify(delivered(publication, hops));
-    // A rumor has no age. If each newcomer spread it again, it would look new for as long as nodes start.
-    if (this.publisher.isHistory(publication)) return;
     this.rumors ??= new HotRumors(this.#config);
     if (!this.rumors.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
     if (this.deadline === NEVER) this.deadline = later(now, this.#config.intervalMs);

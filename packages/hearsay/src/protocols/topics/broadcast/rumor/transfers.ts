@@ -2,15 +2,21 @@
  * Sends the payloads of large rumors to the peers that request them, on short-lived links.
  *
  *     08 72 06 [[[origin, epoch, number], …]]                     want   in a datagram
- *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?]      body   on a link
+ *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?, age?]      body   on a link
  *
  * @module
  */
-import { channelMessage, list, record } from "../../../../core/codec/index.ts";
-import { LazyMap } from "../../../../core/kernel/index.ts";
+import { channelMessage, list, optional, record, uint32 } from "../../../../core/codec/index.ts";
+import { later, LazyMap } from "../../../../core/kernel/index.ts";
 import type { Instant, MessageType, PeerId, TenantEffects } from "../../../../core/kernel/index.ts";
 import { KeptPublications } from "../kept.ts";
-import { MAX_HOPS, PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS, STAMP } from "../publication.ts";
+import {
+  ageSince,
+  MAX_HOPS,
+  PUBLICATION_FIELDS,
+  PUBLICATION_ID_FIELDS,
+  STAMP,
+} from "../publication.ts";
 import type { Delivered, Publication, PublicationId, Stamped } from "../publication.ts";
 import { MAX_RUMORS, RUMOR_CHANNEL } from "./wire.ts";
 
@@ -22,6 +28,8 @@ interface Want {
 interface Body extends Publication, Stamped {
   readonly type: "body";
   readonly hops: number;
+  /** As in a rumor. */
+  readonly ageMs?: number | undefined;
 }
 
 export type TransferMessage = Want | Body;
@@ -36,9 +44,9 @@ export function transferMessages(): readonly MessageType<TransferMessage>[] {
       RUMOR_CHANNEL,
       7,
       "body",
-      { ...PUBLICATION_FIELDS, stamp: STAMP },
+      { ...PUBLICATION_FIELDS, stamp: STAMP, ageMs: optional(uint32()) },
       undefined,
-      1,
+      2,
     ),
   ];
 }
@@ -59,9 +67,10 @@ export class Transfers {
   }
 
   keep(publication: Delivered & Stamped, now: Instant): void {
-    const { origin, epoch, number, topic, hops, payload, stamp } = publication;
+    const { origin, epoch, number, topic, hops, payload, stamp, ageMs = 0 } = publication;
     const next = Math.min(hops + 1, MAX_HOPS);
-    this.kept.add({ type: "body", origin, epoch, number, topic, hops: next, payload, stamp }, now);
+    const body: Body = { type: "body", origin, epoch, number, topic, hops: next, payload, stamp };
+    this.kept.add(body, later(now, -ageMs));
   }
 
   onWant(ids: readonly PublicationId[], peer: PeerId, effects: Effects): void {
@@ -77,13 +86,16 @@ export class Transfers {
   }
 
   /** The link is up, or has drained. */
-  sendQueued(peer: PeerId, effects: Effects): void {
+  sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
     const queue = this.queued.get(peer);
     if (queue === undefined) return;
     for (let bytes = 0; bytes < WINDOW_BYTES && queue.length > 0;) {
-      const body = this.kept.get(queue.shift() as PublicationId)?.publication;
-      if (body !== undefined) effects.sendLinked(peer, body);
-      bytes += body?.payload?.length ?? 0;
+      const kept = this.kept.get(queue.shift() as PublicationId);
+      if (kept === undefined) continue;
+      const { publication: body, since } = kept;
+      const ageMs = body.stamp === undefined ? undefined : ageSince(since, now);
+      effects.sendLinked(peer, { ...body, ageMs });
+      bytes += body.payload?.length ?? 0;
     }
     if (queue.length > 0) return effects.awaitLink(peer);
     this.queued.delete(peer);

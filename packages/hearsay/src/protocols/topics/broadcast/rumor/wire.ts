@@ -1,7 +1,7 @@
 /**
  * Rumor mongering on the wire, in datagrams.
  *
- *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?, stamp?], …]]     rumors
+ *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?, stamp?, age?], …]]     rumors
  *     08 72 02 [[[origin, epoch, number, verdict], …]]     feedback: needed 0 · needless 1 · excused 2
  *     08 72 03 []     call      may I contact you? Where contacts are limited
  *     08 72 04 []     accept
@@ -15,8 +15,10 @@ import {
   channelMessage,
   int,
   list,
+  optional,
   record,
   traceField,
+  uint32,
 } from "../../../../core/codec/index.ts";
 import type { Field, WireMessage, Traced } from "../../../../core/codec/index.ts";
 import { registeredChannel } from "../../../../core/kernel/index.ts";
@@ -37,6 +39,8 @@ export interface Rumor extends Publication, Traced, Stamped {
   readonly hops: number;
   /** How often its sender has sent it unnecessarily. */
   readonly counter: number;
+  /** The time since its publication, without the time in transit. Only a stamped rumor has it. */
+  readonly ageMs?: number | undefined;
 }
 
 export interface Rumors extends Message {
@@ -72,8 +76,14 @@ export type RumorMessage = Rumors | Feedback | Call;
 const MAX_COUNTED = 1_000_000;
 const COUNTER = int(0, MAX_COUNTED);
 const RUMOR = record<Rumor>(
-  { ...PUBLICATION_FIELDS, counter: COUNTER, trace: traceField(), stamp: STAMP },
-  2,
+  {
+    ...PUBLICATION_FIELDS,
+    counter: COUNTER,
+    trace: traceField(),
+    stamp: STAMP,
+    ageMs: optional(uint32()),
+  },
+  3,
 );
 const VERDICTS: Field<readonly Verdict[]> = list(
   record<Verdict>({ ...PUBLICATION_ID_FIELDS, verdict: int(0, 2) }),
@@ -97,7 +107,8 @@ export const RUMOR_MESSAGES: readonly MessageType<RumorMessage>[] = [
 export const PACKET_OVERHEAD: number =
   RUMORS.sizeOf({ type: "rumors", asks: false, rumors: [] }) + 4;
 
-/** Bytes that a rumor takes in a packet, with the largest hops and counter. */
+/** Bytes that a rumor takes in a packet, with the largest hops, counter and age. */
 export function rumorSize(rumor: Rumor): number {
-  return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MAX_COUNTED });
+  const ageMs = rumor.stamp === undefined ? undefined : 0xffff_ffff;
+  return RUMOR.sizeOf({ ...rumor, hops: MAX_HOPS, counter: MAX_COUNTED, ageMs });
 }
