@@ -162,6 +162,18 @@ test.each<Case>([
   ["falseAlarm", "a report about the history", (s) => s.lose(s.c).report(s.c, 2), SMALL_LOG],
   [
     "falseAlarm",
+    "a report about the history after a step of a clock",
+    (s) => s.lose(s.c).report(s.c, 2).performed.push("step clock"),
+    SMALL_LOG,
+  ],
+  [
+    "nothing",
+    "the same from a node that started in a partition",
+    (s) => s.lose(s.c).report(s.c, 2).fault("partition", 0, Infinity).performed.push("step clock"),
+    SMALL_LOG,
+  ],
+  [
+    "falseAlarm",
     "a possible loss after a short partition",
     (s) => s.report(s.a, 1, UNCERTAIN).fault("partition", 90_000, 110_000),
     FEW_ORIGINS,

@@ -6,6 +6,7 @@ import {
   faultsAround,
   hasLongSeparation,
   mayHaveBeenAlone,
+  mayHaveMetWrongClock,
   possiblePeers,
   spreadMs,
 } from "./faults.ts";
@@ -75,8 +76,10 @@ const CHECKERS = {
       if (!mayBeUncertain && run.reports.some(({ uncertain }) => uncertain))
         yield `${nameOf(run)} reported a possible loss without a cause`;
       if (run.reports.length === 0) continue;
-      // The count of `createNode` can include history, as docs/messaging.md says.
-      const sinceMs = history.plan.api === "createGossip" ? run.startMs - AGE_SLACK_MS : 0;
+      // In these two cases the count can include history, as docs/messaging.md and docs/gossip.md say.
+      const mayCountHistory =
+        history.plan.api === "createNode" || mayHaveMetWrongClock(history, run);
+      const sinceMs = mayCountHistory ? 0 : run.startMs - AGE_SLACK_MS;
       const missing = missingAt(run, history.accepted).filter(
         ({ call }) => call.settledMs >= sinceMs,
       );

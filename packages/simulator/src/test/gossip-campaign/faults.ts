@@ -22,6 +22,12 @@ export function faultsAround({ faults }: GossipHistory, fromMs: number, toMs = f
   return faults.filter((fault) => fault.fromMs <= toMs && fromMs <= recoveredMs(fault));
 }
 
+/** Whether the first peer of a run may have had another time than the rest of the cluster. */
+export function mayHaveMetWrongClock(history: GossipHistory, run: Run): boolean {
+  const splits = faultsAround(history, run.startMs, run.readyMs).filter(isSplit);
+  return history.performed.includes("step clock") && splits.length > 0;
+}
+
 /** When the cluster has had time to spread a message that one node had at `fromMs`. */
 export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
   return faults.reduce(

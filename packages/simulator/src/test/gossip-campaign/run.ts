@@ -194,7 +194,8 @@ class Operator {
     );
     if (!hasOtherSeed && SEED_NODES.includes(node.run.name)) {
       if (!this.#plan.mayLoseSeeds) return false;
-      if (!this.#active("no seed")) this.#begin("no seed");
+      const { side } = this.#active("no seed") ?? this.#begin("no seed");
+      for (const run of this.#history.runs) if (run.readyMs === Infinity) side.add(run);
     }
     return this.#available.delete(node);
   }
