@@ -38,7 +38,7 @@ import type {
 } from "../../../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcaster.ts";
 import { InterceptedEffects } from "../intercepted-effects.ts";
-import { delivered, MAX_HOPS } from "../publication.ts";
+import { ageSince, delivered, MAX_HOPS } from "../publication.ts";
 import type {
   Delivered,
   FetchedPublication,
@@ -464,18 +464,14 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   }
 
   #spread(entry: LogEntry, { now, rng }: RepairContext): void {
-    const { topic, payload = new Uint8Array(0), hops } = entry;
+    const { origin, topic, payload = new Uint8Array(0), hops, since } = entry;
+    const effects = this.#innerEffects;
     this.#spreading = entry;
     try {
-      if (entry.origin !== this.log.own.origin)
-        this.#inner.takeUp(entry, hops, now, this.#innerEffects);
-      else
-        this.#inner.handle(
-          { type: "command", command: { type: "publish", topic, payload } },
-          now,
-          rng,
-          this.#innerEffects,
-        );
+      if (origin === this.log.own.origin) {
+        const command = { type: "publish", topic, payload } as const;
+        this.#inner.handle({ type: "command", command }, now, rng, effects);
+      } else this.#inner.takeUp({ ...entry, ageMs: ageSince(since, now) }, hops, now, effects);
     } finally {
       this.#spreading = undefined;
     }

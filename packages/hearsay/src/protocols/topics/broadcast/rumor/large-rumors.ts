@@ -100,16 +100,11 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     this.inner.consult(isUndelivered);
   }
 
-  takeUp(
-    publication: FetchedPublication & Stamped,
-    hops: number,
-    now: Instant,
-    effects: Effects,
-  ): boolean {
+  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const { payload = OMITTED } = publication;
     this.requested.delete(keyOf(publication));
     // A rumor without a stamp has no age, so a repaired publication would look new if it were spread again.
-    if (publication.ageMs !== undefined && publication.stamp === undefined)
+    if (publication.ageMs !== undefined && (publication as Stamped).stamp === undefined)
       return this.inner.deliverOnly(publication, hops, now, effects);
     const rumor = { ...publication, payload: this.#inRumor(payload) };
     return this.inner.takeUp(rumor, hops, now, this.#delivering(payload, now, effects));
