@@ -100,9 +100,14 @@ const CHECKERS = {
     }
     if (history.faults.some(({ kind }) => kind === "pause")) return;
     for (const run of history.runs.filter(({ wantsHistory }) => !wantsHistory)) {
+      // An age omits the time in transit, and a message can wait in a connection until a partition ends.
+      const partitions = faultsAround(history, run.startMs).filter(
+        ({ kind }) => kind === "partition",
+      );
+      const sinceMs = Math.min(run.startMs, ...partitions.map(({ fromMs }) => fromMs));
       const old = run.receipts
         .flatMap(({ id }) => history.publications[id] ?? [])
-        .filter(({ call }) => call.settledMs < run.startMs - HISTORY_SLACK_MS);
+        .filter(({ call }) => call.settledMs < sinceMs - HISTORY_SLACK_MS);
       if (old.length > 0) yield `${nameOf(run)} wants no history, but received ${listOf(old)}`;
     }
   },

@@ -65,5 +65,6 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
     history.runs.every(
       (other) => other === run || ms < other.readyMs || Math.min(other.closeMs, other.exitMs) <= ms,
     ) || faultsAround(history, ms).some((fault) => isSplit(fault) || fault.kind === "pause");
-  return Array.from({ length: 60 }, (_, second) => atMs - second * 1000).every(isAloneAt);
+  // The minute of waiting begins with the last message, whose confirmation can take some seconds.
+  return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
 }
