@@ -11,7 +11,9 @@ import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
 import { describeGossip } from "../test/gossip-campaign/report.ts";
 import { runGossip } from "../test/gossip-campaign/run.ts";
 
-const ONCE_FAILED = [252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977];
+const ONCE_FAILED = [
+  252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977, 730_030, 730_781,
+];
 
 /** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */
 async function runAll(api: GossipPlan["api"], list: number[]): Promise<string[]> {

@@ -14,6 +14,7 @@ import {
   later,
   NEVER,
   NO_PEER,
+  OUTAGE_MS,
   RESPONSE_MS,
   ROUND_TRIP_MS,
 } from "../../../../core/kernel/index.ts";
@@ -303,8 +304,10 @@ export class HandOverSearch {
     }
     const oldest = own.get(confirmed + 1) ?? own.oldest;
     const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
-    if (unconfirmedSince > 0) this.#losses.offeredSince = unconfirmedSince;
-    const isOverdue = now - (oldest?.since ?? now) >= RESPONSE_MS;
+    const ageMs = now - (oldest?.since ?? now);
+    // A peer remembers a publisher for this time, so it does not drop a younger message.
+    if (unconfirmedSince > 0 && ageMs >= OUTAGE_MS) this.#losses.offeredSince = unconfirmedSince;
+    const isOverdue = ageMs >= RESPONSE_MS;
     effects.sendLinked(peer, {
       type: "offer",
       ticket,

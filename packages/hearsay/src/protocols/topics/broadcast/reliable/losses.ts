@@ -56,7 +56,7 @@ interface PendingLoss {
 export class Losses {
   /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
   lostUntil = 0;
-  /** The stamp of the oldest unconfirmed message that this node has last offered. */
+  /** The stamp of the oldest unconfirmed message that this node has last offered, if a peer may drop it. */
   offeredSince = 0;
   /** When a message last arrived later than a broadcast should take. */
   delayedArrivalAt: number = -Infinity;

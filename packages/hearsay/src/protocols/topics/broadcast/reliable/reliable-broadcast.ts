@@ -361,7 +361,8 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { origin, epoch } = own;
     const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
     const number = highestOf(own.settled) + 1;
-    if (this.handOver.hasHadPeer) this.#meet(0, context);
+    // A seed's answer brings the cluster's time, which the message of another peer may lack.
+    if (this.handOver.hasHadPeer && !this.handOver.hasSilentSeed) this.#meet(0, context);
     const entry = this.#deliver(
       own,
       delivered({ origin, epoch, number, topic, payload, stamp }, 0),
