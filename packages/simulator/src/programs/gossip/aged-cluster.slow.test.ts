@@ -29,11 +29,11 @@ async function catchUp(stage: GossipStage, nodes: Listener[], publishers: Listen
   }
   const [from, before] = [cluster.now(), late.gossip.stats().totalBytesReceived];
   cluster.repair();
-  await cluster.until(() => late.gossip.peers().length > 0 && late.got.has(values[0]!));
-  const firstMs = cluster.now() - from;
+  await cluster.until(() => late.gossip.peers().length > 0 && late.got.has(values.at(-1)!));
+  const newestMs = cluster.now() - from;
   await cluster.until(() => values.every((value) => late.got.has(value)));
   const bytes = late.gossip.stats().totalBytesReceived - before;
-  return { firstMs, ms: cluster.now() - from, bytes };
+  return { newestMs, ms: cluster.now() - from, bytes };
 }
 
 describe.each(PROTOCOLS)("%s", (protocol) => {
@@ -55,8 +55,8 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
     const runs = hasTurn(PROTOCOLS.indexOf(protocol)) ? 5000 : 300;
     const [young, aged] = [await measure(10), await measure(runs)];
     expect(aged.idle).toBeLessThan(1.2 * young.idle);
-    // The first message arrives when a probe has found the cluster again, whatever its age.
-    expect(aged.ms - aged.firstMs).toBeLessThan(100);
+    // The newest message arrives when a probe has found the cluster again, whatever its age.
+    expect(aged.ms - aged.newestMs).toBeLessThan(100);
     expect(aged.ms).toBeLessThan(2 * Math.max(young.ms, 2000));
     expect(aged.bytes).toBeLessThan(2 * young.bytes + 4000);
   });
@@ -167,6 +167,21 @@ describe.each(PROTOCOLS)("%s", (protocol) => {
       expect(late.missed).toMatchObject([{ origin: "n0", count: 24 }]);
     }));
 
+  test("two nodes keep up with each other while short jobs fill their views", () =>
+    GossipStage.run({ protocol, seeds: ["n0", "n1"] }, async (stage) => {
+      const nodes = await stage.form(2);
+      const history: [atMs: number, published: number][] = [];
+      for (let i = 0; i < 300; i++) {
+        const job = await stage.start(`job${i}`);
+        history.push([stage.cluster.now(), await stage.publish(job)]);
+        await job.gossip.close();
+        await stage.cluster.sleep(100);
+        const [, due = 0] = history.findLast(([at]) => at < stage.cluster.now() - 15_000) ?? [];
+        const late = range(due).filter((j) => nodes.some(({ got }) => !got.has(j + 1)));
+        expect(late).toEqual([]);
+      }
+    }));
+
   test("a large message arrives about once on slow links", () =>
     GossipStage.run({ protocol }, async (stage) => {
       const { cluster } = stage;
@@ -197,7 +212,7 @@ test("a node catches up with many publishers as fast as with one", async () => {
       return catchUp(stage, nodes, publishers);
     });
   const [one, all] = [await measure(1), await measure(Infinity)];
-  expect(all.ms - all.firstMs).toBeLessThan(100);
+  expect(all.ms - all.newestMs).toBeLessThan(100);
   expect(all.ms).toBeLessThan(2 * Math.max(one.ms, 2000));
 });
 

@@ -116,7 +116,7 @@ test("a seeds function that hangs is reported, and called again", () =>
     const { gossip, troubles } = await launch(cluster, "b", { seeds });
     await gossip.ready();
     expect(gossip.peers()).toMatchObject([{ name: "a" }]);
-    expect(troubles).toMatchObject([errorWith("ERR_JOIN", "an array of host[:port] within")]);
+    expect(troubles).toMatchObject([errorWith("ERR_JOIN", "seeds(): no result within 10000 ms")]);
   }));
 
 test("with peer sampling, an application's protocol sees the current number of peers", () =>

@@ -160,15 +160,6 @@ test(
   }),
 );
 
-test(
-  "a function of seeds that hangs is named in the report",
-  simulated(async (cluster) => {
-    const { troubles } = await launch(cluster, "a", { seeds: () => new Promise(() => {}) });
-    await cluster.until(() => troubles.length > 0);
-    expect(troubles[0]?.message).toContain("seeds(): no result within 10000 ms");
-  }),
-);
-
 test.each([
   [{ secret: `x${SECRET}` }, /secret/],
   [{ secret: SECRET, protocol: "push" }, /another protocol/],

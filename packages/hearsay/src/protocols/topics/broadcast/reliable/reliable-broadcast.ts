@@ -51,7 +51,7 @@ import type { RepairConfig } from "../repair/config.ts";
 import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
 import { repairWire } from "../repair/wire.ts";
 import type { RepairMessage } from "../repair/wire.ts";
-import { ClusterClock } from "./cluster-clock.ts";
+import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
 import { Comparisons, differencesTo } from "./comparison.ts";
 import type { RepairContext, RepairState } from "./context.ts";
 import { markOf } from "./eviction-marks.ts";
@@ -105,6 +105,8 @@ type Arrival = FetchedPublication & Stamped;
  * answered (`tooManyDigests`). On average, one arrives.
  */
 const MAX_SUMMARIES = 16;
+/** Rounds without a summary from an established peer, after which a node also asks a seed. */
+const QUIET_ROUNDS = 4;
 /** Larger messages of repair would delay others on their link. */
 const PAGE_BYTES: number = 64 << 10;
 /** The longest pause between two checks for losses, idle links and publishers to forget. */
@@ -134,6 +136,7 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
   private roundAt: Instant = NEVER;
   private sweepAt: Instant = NEVER;
   private answers = 0;
+  private quietRounds = 0;
   /** Until the node meets its cluster, its messages stay here, and their stamps can be corrected. */
   private isIsolated = true;
 
@@ -286,6 +289,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     switch (message.type) {
       case "summary":
         this.#meet(message.time, context);
+        if ((message.time - message.startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
+          this.quietRounds = 0;
+        }
         return this.#summaries.onSummary(message, peer, context);
       case "compare":
         return effects.sendLinked(peer, differencesTo(message, this.#shared));
@@ -319,9 +325,22 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
       for (const peer of view.sample(1, NO_PEER, rng)) {
         if (!this.#isOldNeighbour(peer)) this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
       }
+      if (++this.quietRounds > QUIET_ROUNDS) this.#compareWithSeed(context);
     }
     if (now >= this.sweepAt) this.#sweep(context);
     else if (now >= this.handOver.deadline) this.handOver.search(context);
+  }
+
+  /** Short jobs can fill a view without links, so that its random peers have nearly all exited. */
+  #compareWithSeed(context: RepairContext): void {
+    const { overlay, peers, remembered } = this.#options;
+    if (overlay !== undefined) return;
+    const seeds = remembered().filter(({ isSeed }) => isSeed === true);
+    const seed = seeds[context.rng.below(Math.max(1, seeds.length))];
+    if (seed === undefined) return;
+    const peer = peers.intern(seed.name, seed.address);
+    this.#summaries.begin(peer, context.now - IN_FLIGHT_MS, context);
+    peers.release(peer);
   }
 
   /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
