@@ -13,7 +13,7 @@ import { runGossip } from "../test/gossip-campaign/run.ts";
 
 const ONCE_FAILED = [
   252, 317, 532, 693, 798, 1358, 500_178, 500_310, 700_034, 710_505, 710_977, 730_030, 730_781,
-  721_530, 731_295,
+  721_530, 731_295, 740_035,
 ];
 
 /** Runs all seeds even after a failure, and returns the steps and the limits that they never reached. */

@@ -24,8 +24,9 @@ export function faultsAround({ faults }: GossipHistory, fromMs: number, toMs = f
 
 /** Whether the first peer of a run may have had another time than the rest of the cluster. */
 export function mayHaveMetWrongClock(history: GossipHistory, run: Run): boolean {
-  const splits = faultsAround(history, run.startMs, run.readyMs).filter(isSplit);
-  return history.performed.includes("step clock") && splits.length > 0;
+  const faults = faultsAround(history, run.startMs, run.readyMs);
+  const isCutOff = faults.some((fault) => isSplit(fault) || fault.kind === "pause");
+  return isCutOff && history.performed.includes("step clock");
 }
 
 /** When the cluster has had time to spread a message that one node had at `fromMs`. */

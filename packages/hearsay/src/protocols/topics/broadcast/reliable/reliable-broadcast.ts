@@ -469,6 +469,9 @@ export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
     const { number, topic, payload, hops, ageMs = 0 } = message;
     const { origin, epoch } = record;
     const stamp = this.#stampOf(message);
+    // A job with a fast clock may exit without a summary, and no comparison covers future stamps.
+    if (!this.isIsolated && stamp > this.clock.stampAt(now + IN_FLIGHT_MS))
+      this.#meet(stamp, context);
     const isHistory = this.#isHistory(origin, stamp);
     if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
     else record.firstAfterStart = Math.min(record.firstAfterStart, number);
