@@ -3,6 +3,7 @@
  * @module
  */
 import type { Fault, GossipHistory, Run } from "./history.ts";
+import { SEED_NODES } from "./instance.ts";
 
 /** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
 const SPREAD_MS = 15_000;
@@ -46,6 +47,8 @@ export function possiblePeers(history: GossipHistory, run: Run): Run[] {
     (other) =>
       other !== run &&
       other.readyMs <= run.exitMs &&
+      // A run that has never joined knows only its seeds.
+      (run.readyMs < Infinity || SEED_NODES.includes(other.name)) &&
       other.exitMs >= run.startMs &&
       splits.every(({ side }) => side.has(other) === side.has(run)),
   );
