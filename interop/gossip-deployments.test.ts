@@ -3,7 +3,7 @@ import { createGossip } from "hearsay/gossip";
 import type { GossipOptions } from "hearsay/gossip";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { gossipOf } from "../checks/promises/simulated.mjs";
-import { promptly, sized } from "../scripts/gate.mjs";
+import { isNightly, promptly, sized } from "../scripts/gate.mjs";
 
 const old = await gossipOf("0.5");
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
@@ -58,19 +58,25 @@ describe.each(["plumtree", "pushpull"] as const)("%s", (protocol) => {
     await expectAllDelivered(nodes);
   });
 
-  test("a node-by-node upgrade from 0.5 loses nothing", async () => {
-    const { startServer, runJob, expectAllDelivered } = deployment(protocol);
-    const nodes = [];
-    for (const _ of range(sized(4, 12))) nodes.push(await startServer(old.createGossip));
-    for (const i of nodes.keys()) {
-      for (const node of nodes) await node.publish();
-      await Promise.all([runJob(), runJob(old.createGossip)]);
-      const replaced = nodes[i]!;
-      nodes[i] = await startServer();
-      // A closing node of 0.5 passes on only its own messages.
+  // With rumors, a newcomer waits until a peer of 0.5 chooses it by chance. The gate simulates that upgrade.
+  test.runIf(protocol === "plumtree" || isNightly)(
+    "a node-by-node upgrade from 0.5 loses nothing",
+    async () => {
+      const { startServer, runJob, expectAllDelivered } = deployment(protocol);
+      const nodes = [];
+      for (const _ of range(sized(4, 12))) nodes.push(await startServer(old.createGossip));
+      for (const i of nodes.keys()) {
+        for (const node of nodes) await node.publish();
+        // One at a time: a closing job of 0.5 confirms messages, but does not pass them on.
+        await runJob();
+        await runJob(old.createGossip);
+        const replaced = nodes[i]!;
+        nodes[i] = await startServer();
+        // A closing node of 0.5 passes on only its own messages.
+        await expectAllDelivered(nodes);
+        await replaced.gossip.close();
+      }
       await expectAllDelivered(nodes);
-      await replaced.gossip.close();
-    }
-    await expectAllDelivered(nodes);
-  });
+    },
+  );
 });
