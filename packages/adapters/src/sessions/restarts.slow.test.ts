@@ -138,7 +138,7 @@ function withSite(size: number, seed: number, story: (site: Site) => Promise<voi
   });
 }
 
-test.each(seeds(4, 40))("logins and logouts hold when all instances restart, seed %i", (seed) => {
+test.each(seeds(4, 40, [830_007, 840_067]))("logins and logouts hold when all instances restart, seed %i", (seed) => {
   const size = SIZES[seed % SIZES.length]!;
   return withSite(size, seed, async (site) => {
     const { cluster } = site;
@@ -177,6 +177,32 @@ test("an instance that others have outlived waits for them, and names them", () 
     expect(site.troubles.join()).toMatch(new RegExp(`ERR_HALTED.*${site.nameOf(1)}`, "u"));
     await site.soon(Promise.all([first, site.start(2), site.start(1)]));
   }));
+
+test.each([
+  ["has a slow disk", 300, 0],
+  ["is paused for 3 s", 1, 3000],
+  ["is paused until the voter has exited", 1, 9000],
+])("the only voter closes while a restarted replica %s", (_, diskMs, pauseMs) =>
+  withSite(2, 1, async (site) => {
+    const { cluster } = site;
+    await Promise.all(Array.from({ length: MANY }, () => site.login()));
+    await cluster.sleep("7s");
+    await site.end(1, "close");
+    await site.soon(site.start(1, false, diskMs));
+    if (pauseMs > 0) cluster.pause(site.nameOf(1), pauseMs);
+    await site.end(0, "close");
+    await cluster.sleep("10s");
+    const [id] = await Promise.allSettled([site.login()]);
+    // Without the voter's disk, the replica may serve only if it has become the successor.
+    expect(id.status).toBe(pauseMs > 8000 ? "rejected" : "fulfilled");
+    await site.end(1, "kill");
+
+    const first = site.start(0);
+    await cluster.sleep("10s");
+    await site.soon(Promise.all([first, site.start(1)]));
+    await site.checkAll();
+  }),
+);
 
 test("an operator can release an outdated instance, and the loss is reported", async () => {
   const site = new Site(1);

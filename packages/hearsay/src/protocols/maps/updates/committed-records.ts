@@ -105,7 +105,10 @@ function keep(step: MapStep, store: MapStore, checkpoint: string): void {
 
 function askForSnapshot({ map, ring, effects }: MapStep, store: MapStore, isNew = true): void {
   const records = ring.ledger?.records.size ?? 0;
-  const isUrgent = isNew && ring.disk.isUsed && records * KEYS_PER_RECORD >= store.size;
+  // Until its snapshot has the checkpoint, a replica cannot vote or succeed a leader that leaves.
+  const awaitsAdmission = ring.ledger?.members.every(({ run }) => run !== ring.run) === true;
+  const isWorthIt = awaitsAdmission || records * KEYS_PER_RECORD >= store.size;
+  const isUrgent = isNew && ring.disk.isUsed && isWorthIt;
   effects.notify<UpdatesEvent>({ type: "snapshotWanted", store: map.name, isUrgent });
 }
 

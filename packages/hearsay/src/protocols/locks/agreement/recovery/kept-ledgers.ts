@@ -9,8 +9,8 @@
  */
 import { viewsOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
-import type { RingState } from "../ring-state.ts";
-import type { RingSuccessors, StoredCopy } from "../wire.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import type { MemberSettings, RingSuccessors, StoredCopy } from "../wire.ts";
 
 /** @param announced later successors than the voters of the ledger */
 export function storedCopyOf(
@@ -32,6 +32,21 @@ function isReopenedTooLate({ wanted, hasLeft, ledger, isCommitted, run }: RingSt
   // The decision stands while the last write is in flight.
   const isWanted = wanted.isEligible || hasLeft;
   return hasEnded && isWanted && ledger.prior?.some((one) => one.run === run) === true;
+}
+
+/**
+ * Whether a follower outside the view continues to run while the last members keep the ledger on their disks.
+ * It must not get their last ledger: it would discard its own ledger, and bootstrap a second ring.
+ * With an older ledger, it continues their history or waits for their disks.
+ */
+export function outlivesRing(
+  { ring, self }: RingStep,
+  name: string,
+  { isClosing, process }: MemberSettings,
+): boolean {
+  if (name === self || isClosing || process?.hasDisk !== true) return false;
+  if (ring.ledger === undefined || !isKeptOnDisks(ring)) return false;
+  return viewsOf(ring.ledger).every((view) => view.every((one) => one.process?.id !== process.id));
 }
 
 /** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
