@@ -234,6 +234,26 @@ test("tokens stay valid if only one instance opens the map again after a restart
     expect(await tokens("a").take("a")).toBe("ann");
   }));
 
+test.each([
+  ["the last replica", "b", "ann"],
+  ["an earlier replica", "a", "ann"],
+  ["an instance that was never a replica", "c", undefined],
+])("after all replicas with disks have closed the map, %s opens it", (_, name, expected) =>
+  run({}, async ({ cluster }) => {
+    const causes: unknown[] = [];
+    const tokens = (at: string) => cluster.node(at).map("tokens", { policy: "majority" });
+    await cluster.form(NAMES, { discovery: "auto", ...DISKS }, (node) => {
+      node.on("trouble", ({ error }) => causes.push(error.received));
+    });
+    for (const at of ["a", "b"]) await tokens(at).update(at, () => "ann");
+    await cluster.sleep("2s");
+    for (const at of ["a", "b"]) await tokens(at).close();
+    await cluster.sleep("15s");
+    expect(await tokens(name).take("b")).toBe(expected);
+    expect(causes).toEqual(expected === undefined ? ["takeRefused"] : []);
+  }),
+);
+
 test("with an arbiter, a returning leader restores lost updates, but replaces no later write", () =>
   run({ hasArbiter: true }, async (all) => {
     await all.start("a", "b");

@@ -85,8 +85,7 @@ const CHECKERS = {
   *"linearizable updates"(history) {
     const { level, isCareful } = history.plan;
     if (level !== "database" && !(isCareful && (level === "quorum" || !history.hasCrash))) return;
-    const calls = updatesOf(history).filter((call) => !isRefusedToken(call, history));
-    const illegal = firstIllegalCall(calls);
+    const illegal = firstIllegalCall(updatesOf(history));
     if (illegal !== undefined) yield `no order explains ${JSON.stringify(illegal)}`;
   },
 
@@ -128,22 +127,6 @@ function updatesOf({ updates }: LifecycleHistory): Call[] {
         : { ...update, process: instance, calledMs, returnedMs };
     },
   );
-}
-
-/** The manual: `take` can refuse older tokens after all replicas have closed the map. */
-function isRefusedToken(take: Call, { plan, vacatedMs, updates }: LifecycleHistory): boolean {
-  if (plan.level !== "quorum" || take.f !== "take" || take.seen !== 0) return false;
-  const sinceMs = vacatedMs.findLast((ms) => ms <= (take.returnedMs ?? Infinity));
-  if (sinceMs === undefined) return false;
-  return !updates.some(({ f, call: { outcome, wasOpen, calledMs, settledMs = Infinity } }) => {
-    return (
-      f === "update" &&
-      outcome === "resolved" &&
-      wasOpen &&
-      calledMs > sinceMs &&
-      settledMs < take.calledMs
-    );
-  });
 }
 
 function differences(a: MapContents, b: MapContents): string {

@@ -53,8 +53,6 @@ export class LifecycleHistory {
   readonly finalCopies: FinalCopy[] = [];
   /** `trouble` events, and exceptions that would end a process. */
   readonly troubles: SeenError[] = [];
-  /** When the last ready replica was removed, so that another instance may continue the map. */
-  readonly vacatedMs: number[] = [];
   readonly log: string[] = [];
   hasCrash = false;
   /** From this time, all instances run and have had time to recover. */

@@ -35,8 +35,11 @@ class Operator {
   readonly #instances = new Map<string, LifecycleInstance>();
   /** When a replica was last opened or removed. */
   #changedMs = 0;
-  #removals = 0;
   #crashedMs = -Infinity;
+  /** The machines on which the map has been ready. */
+  readonly #formerReplicas = new Set<string>();
+  /** The manual: tokens are refused if an instance that was never a replica continues a closed map. */
+  #areTokensValid = true;
 
   constructor(plan: LifecyclePlan, plant: PlantedMapBug | undefined) {
     this.#plan = plan;
@@ -53,13 +56,10 @@ class Operator {
       await this.#start(this.#plan.machines);
       for (const step of this.#plan.steps) {
         if (step.afterMs > 0) await this.#cluster.sleep(step.afterMs);
-        const removals = this.#removals;
+        for (const { node } of this.#ready) this.#formerReplicas.add(node.name);
         const result = this.#perform(step);
         // Steps without a delay share one synchronous block, as consecutive calls of a program do.
         if (result instanceof Promise) await result;
-        if (this.#removals > removals && this.#ready.length === 0 && !this.#reopens(step)) {
-          this.#history.vacatedMs.push(this.#cluster.now());
-        }
       }
       await this.#finish();
     };
@@ -86,12 +86,6 @@ class Operator {
 
   get #areAllRunning(): boolean {
     return this.#all.every(({ state }) => state === "running");
-  }
-
-  /** Whether the instances that the step has removed open the map again at once. */
-  #reopens({ verb, machine }: LifecycleStep): boolean {
-    if (verb === "reopen") return this.#instances.get(machine)?.replica !== undefined;
-    return this.#plan.opensAtStart && (verb === "restart all" || verb === "kill all");
   }
 
   /** Returns whether the step was possible. */
@@ -127,9 +121,11 @@ class Operator {
       case "restart all":
       case "kill all":
         return this.#restartAll(verb === "kill all");
+      case "take":
+        if (this.#plan.isCareful && !this.#areTokensValid) return false;
+        return this.#callerFor(instance, id).update(verb, id);
       case "add":
       case "update":
-      case "take":
       case "latest":
         return this.#callerFor(instance, id).update(verb, id);
       default:
@@ -176,6 +172,9 @@ class Operator {
     if (instance.state !== "running" || instance.replica !== undefined) return false;
     // The data may be only on the disk of a machine that is down.
     if (this.#plan.isCareful && this.#ready.length === 0 && !this.#areAllRunning) return false;
+    const isNewcomer =
+      this.#formerReplicas.size > 0 && !this.#formerReplicas.has(instance.node.name);
+    if (isNewcomer && this.#ready.length === 0) this.#areTokensValid = false;
     instance.open(this.#ready, this.#plant);
     this.#changedMs = this.#cluster.now();
     return true;
@@ -244,7 +243,6 @@ class Operator {
   }
 
   #removed(isCrash: boolean): void {
-    this.#removals++;
     this.#changedMs = this.#cluster.now();
     if (isCrash) this.#crashedMs = this.#changedMs;
     this.#history.hasCrash ||= isCrash;
