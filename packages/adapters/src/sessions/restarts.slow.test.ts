@@ -138,31 +138,34 @@ function withSite(size: number, seed: number, story: (site: Site) => Promise<voi
   });
 }
 
-test.each(seeds(4, 40, [830_007, 840_067]))("logins and logouts hold when all instances restart, seed %i", (seed) => {
-  const size = SIZES[seed % SIZES.length]!;
-  return withSite(size, seed, async (site) => {
-    const { cluster } = site;
-    const disks = Array.from({ length: size }, (_, disk) => disk);
-    const logins = site.pick([5, 5, MANY]);
-    await Promise.all(Array.from({ length: logins }, () => site.login()));
-    for (let round = 0; round < 3; round++) {
-      await cluster.sleep(site.pick([0, 1000, 7000]));
-      if (disks.length > 1 && cluster.random() < 0.25) {
-        const [gone] = disks.splice(disks.indexOf(site.pick(disks)), 1);
-        await site.during(site.end(gone!, "close"));
+test.each(seeds(4, 40, [830_007, 840_067]))(
+  "logins and logouts hold when all instances restart, seed %i",
+  (seed) => {
+    const size = SIZES[seed % SIZES.length]!;
+    return withSite(size, seed, async (site) => {
+      const { cluster } = site;
+      const disks = Array.from({ length: size }, (_, disk) => disk);
+      const logins = site.pick([5, 5, MANY]);
+      await Promise.all(Array.from({ length: logins }, () => site.login()));
+      for (let round = 0; round < 3; round++) {
+        await cluster.sleep(site.pick([0, 1000, 7000]));
+        if (disks.length > 1 && cluster.random() < 0.25) {
+          const [gone] = disks.splice(disks.indexOf(site.pick(disks)), 1);
+          await site.during(site.end(gone!, "close"));
+        }
+        const ways = site.pick([["close"], ["close"], ["kill"], ["close", "kill"]] as const);
+        site.troubles.length = 0;
+        await site.during(site.each(disks, (disk) => site.end(disk, site.pick(ways))));
+        if (ways.join() === "close") expect(site.troubles).toEqual([]);
+        await cluster.sleep(site.pick([100, 5000]));
+        const [isRenamed, diskMs] = [site.pick([false, true]), site.pick([1, 1, 10])];
+        await site.soon(site.each(disks, (disk) => site.start(disk, isRenamed, diskMs)));
+        await site.checkAll();
+        expect(site.troubles.filter((one) => one.startsWith("ERR_MEMORY_LOST"))).toEqual([]);
       }
-      const ways = site.pick([["close"], ["close"], ["kill"], ["close", "kill"]] as const);
-      site.troubles.length = 0;
-      await site.during(site.each(disks, (disk) => site.end(disk, site.pick(ways))));
-      if (ways.join() === "close") expect(site.troubles).toEqual([]);
-      await cluster.sleep(site.pick([100, 5000]));
-      const [isRenamed, diskMs] = [site.pick([false, true]), site.pick([1, 1, 10])];
-      await site.soon(site.each(disks, (disk) => site.start(disk, isRenamed, diskMs)));
-      await site.checkAll();
-      expect(site.troubles.filter((one) => one.startsWith("ERR_MEMORY_LOST"))).toEqual([]);
-    }
-  });
-});
+    });
+  },
+);
 
 test("an instance that others have outlived waits for them, and names them", () =>
   withSite(3, 1, async (site) => {

@@ -59,3 +59,23 @@ test("a loss excuses only what was acknowledged before it", () => {
   expect(census.lossesBetween(now + 1000, now + 2000)).toEqual([]);
   expect(census.lossesBetween(now - 2000, now - 1000)).toEqual([]);
 });
+
+test.each([
+  ["no new instance has run", "", false],
+  ["a new instance still runs", "start", true],
+  ["a new instance has served and exited", "start serve exit", true],
+  ["a new instance has exited before it served", "start exit", false],
+])(
+  "a disk returns, and %s: the census decides whether it may meet a rival",
+  (_, steps, mayMeetRival) => {
+    const { census, running, now } = play("majority", 1, "serve");
+    const [old] = running;
+    const fresh = { name: "new", isOld: false, memory: { isLost: false, isVolatile: false } };
+    census.exited(old!, false);
+    if (steps.includes("start")) census.started(fresh);
+    if (steps.includes("serve")) census.served(fresh, now);
+    if (steps.includes("exit")) census.exited(fresh, true);
+    census.started({ ...old! });
+    expect(census.losses.some(({ cause }) => cause === "rival")).toBe(mayMeetRival);
+  },
+);

@@ -22,7 +22,7 @@ export interface Counted {
 
 /** At one moment of this period, the ring may forget what it has acknowledged until then. */
 export interface Loss {
-  readonly cause: "majorityLost" | "allGone";
+  readonly cause: "majorityLost" | "allGone" | "rival";
   readonly fromMs: number;
   toMs: number;
   /** After a takeover through an arbiter: when a replica with the lost updates could first return. */
@@ -48,6 +48,8 @@ export class Census {
   readonly #keepers = new Set<Memory>();
   /** Disks that were offline while new instances could bootstrap a second ring. */
   readonly #bypassed = new Set<Memory>();
+  /** The instances that can have such a ring: they have run without those disks, and have served or still run. */
+  readonly #founders = new Set<Counted>();
   /** The instances of the last steady state. The fields below describe what has happened since. */
   #steady = new Set<Counted>();
   #departures: { readonly instance: Counted; isCrash: boolean }[] = [];
@@ -69,7 +71,8 @@ export class Census {
   started(instance: Counted): void {
     this.#present.set(instance, -Infinity);
     this.#unsettle(0);
-    if (this.#bypassed.delete(instance.memory)) this.#open.push(this.#lose("allGone"));
+    const meetsRival = this.#bypassed.delete(instance.memory) && this.#founders.size > 0;
+    if (meetsRival) this.#open.push(this.#lose("rival"));
     else this.#checkAllGone();
   }
 
@@ -169,6 +172,7 @@ export class Census {
   }
 
   #depart(instance: Counted): boolean {
+    if (this.#present.get(instance) === -Infinity) this.#founders.delete(instance);
     if (!this.#present.delete(instance)) return false;
     this.#departures.push({ instance, isCrash: false });
     for (const { survivors } of this.losses) survivors.delete(instance);
@@ -192,6 +196,7 @@ export class Census {
     const memories = present.length > 0 ? present : [...this.#keepers];
     if (this.#departures.length === 0 || memories.some((one) => this.#hasState(one))) return false;
     for (const memory of this.#keepers) this.#bypassed.add(memory);
+    for (const instance of this.#present.keys()) this.#founders.add(instance);
     this.#lose("allGone");
     return true;
   }

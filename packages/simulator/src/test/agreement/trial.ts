@@ -37,8 +37,8 @@ interface Watched {
   readonly hasTags: boolean;
   /** For each time that the ring has forgotten something, the losses that can explain it. */
   readonly lapses: Loss[][];
-  /** Whether any node has reported `ERR_MEMORY_LOST`. */
-  isReported: boolean;
+  /** When a node last reported `ERR_MEMORY_LOST`. */
+  reportedMs: number;
 }
 
 /** From the moment at which all nodes see each other. */
@@ -102,7 +102,7 @@ export class AgreementTrial implements Trial, Workplace {
         census: new Census(setup, now),
         hasTags: ring === "job" || ring === "work",
         lapses: [],
-        isReported: false,
+        reportedMs: -Infinity,
       });
     }
   }
@@ -124,7 +124,7 @@ export class AgreementTrial implements Trial, Workplace {
       this.#count("memoryLost");
       for (const [ring, watched] of this.#watched) {
         if (!error.message.includes(`ring ${ring} `)) continue;
-        watched.isReported = true;
+        watched.reportedMs = this.fleet.cluster.now();
         watched.census.lossReported(error.received === "restarted");
       }
     });
@@ -169,8 +169,8 @@ export class AgreementTrial implements Trial, Workplace {
     const watched = [...this.#watched.values()];
     const causes = watched.flatMap(({ census }) => census.losses.map(({ cause }) => cause));
     for (const cause of new Set(causes)) this.#count(cause);
-    const isExcused = watched.some(({ lapses }) => lapses.length > 0);
-    if (setup.policy !== "all") this.#count(isExcused ? "excused" : "judged");
+    if (watched.some(({ lapses }) => lapses.length > 0)) this.#count("forgot");
+    if (causes.length === 0) this.#count(`no loss permitted: ${setup.policy}`);
     for (const { f, returnedMs } of this.calls) this.#count(returnedMs === null ? "unknown" : f);
     this.#count("histories");
     this.#count("ticks", this.actorsOf("work").ticks.size);
@@ -342,12 +342,12 @@ export class AgreementTrial implements Trial, Workplace {
     this.#offend(`not linearizable: ${JSON.stringify(illegal)}; losses: ${times}`);
   }
 
-  /** A loss that had an effect must be reported, if an instance has survived it. */
+  /** A loss that had an effect must be reported, if an instance has survived it. An earlier report does not count. */
   #checkReports(): void {
-    for (const [ring, { lapses, isReported }] of this.#watched) {
-      const [silent] = isReported
-        ? []
-        : lapses.flatMap(([first]) => Array.from(first?.survivors ?? []));
+    for (const [ring, { lapses, reportedMs }] of this.#watched) {
+      const [silent] = lapses.flatMap(([first]) =>
+        first === undefined || first.fromMs <= reportedMs ? [] : [...first.survivors],
+      );
       if (silent !== undefined) this.#offend(`${silent.name} reports no lost memory of ${ring}`);
     }
   }
