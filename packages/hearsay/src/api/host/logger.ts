@@ -49,8 +49,10 @@ export class GuardedLogger implements Logger {
   }
 }
 
+/** winston's default logger is the module itself, whose `transports` has the classes of transports. */
 function isWinston(logger: Logger): boolean {
-  return "levels" in logger && "transports" in logger && Array.isArray(logger.transports);
+  if (!("transports" in logger)) return false;
+  return "createLogger" in logger || ("levels" in logger && Array.isArray(logger.transports));
 }
 
 /** winston has no serializer for errors in fields, and would write `{}`. */

@@ -32,10 +32,13 @@ test("pino gets the error itself, and then the message", async () => {
   expect(calls).toContainEqual([{ err: FAILURE }, expect.stringContaining("mailer")]);
 });
 
-test("winston gets one entry, with the error as plain data", async () => {
+test.each([
+  ["logger", { levels: {}, transports: [] }],
+  ["module", { createLogger: () => ({}), transports: { Console: Object } }],
+])("winston's %s gets one entry, with the error as plain data", async (_, shape) => {
   const calls: unknown[] = [];
   const logger = loggerOf((...given) => calls.push(JSON.parse(JSON.stringify(given))));
-  await runWith(Object.assign(logger, { levels: {}, transports: [] }));
+  await runWith(Object.assign(logger, shape));
   const err = { name: "Error", message: "no mail server", code: "EMAIL", stack: FAILURE.stack };
   expect(calls).toContainEqual([{ err, message: expect.stringContaining("mailer") }]);
 });
