@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
+import { secretsIn } from "../../api/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
 import type { NodeOptions } from "../../api/index.ts";
 import { keyOfSecret } from "../secret-key.ts";
@@ -124,6 +125,21 @@ describe("variables", () => {
     expect(chosen({ HEARSAY_SECRET_FILE: path }).secret).toContain(HEARSAY_SECRET);
     writeFileSync(path, HEARSAY_SECRET.repeat(10_000));
     expect(() => chosen({ HEARSAY_SECRET_FILE: path })).toThrow("at most 65536 bytes");
+  });
+
+  test.each<[string, (text: string) => Buffer]>([
+    ["UTF-8", (text) => Buffer.from(text)],
+    ["UTF-16", (text) => Buffer.from(`\uFEFF${text}`, "utf16le")],
+    ["UTF-16 without a mark", (text) => Buffer.from(text, "utf16le")],
+    ["big-endian UTF-16", (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
+  ])("a secret file from Windows in %s gives the agent's secret, and that of 0.5", (_, encode) => {
+    const path = join(top, "windows-secret");
+    const bytes = encode(`${HEARSAY_SECRET}\r\nQx7\r\n`);
+    writeFileSync(path, bytes);
+    expect(secretsIn(chosen({ HEARSAY_SECRET_FILE: path }).secret)).toEqual([
+      `${HEARSAY_SECRET}\nQx7`,
+      new TextDecoder().decode(bytes).trim(),
+    ]);
   });
 
   test.each([

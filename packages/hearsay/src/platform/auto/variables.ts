@@ -6,8 +6,10 @@ import fs from "node:fs";
 import { HearsayError, optionError } from "../../core/kernel/index.ts";
 import { secretsIn } from "../../api/index.ts";
 import type { NodeOptions } from "../../api/index.ts";
+import { fileText } from "../file-text.ts";
 import { systemCode } from "../socket-error.ts";
 import type { Variables } from "./platforms.ts";
+import { withSecretsOf05 } from "./secret-file-0.5.ts";
 
 /**
  * Bytes of the file that `HEARSAY_SECRET_FILE` names, as in the agent. A larger file is refused
@@ -43,14 +45,16 @@ export function withVariables<Options extends Partial<NodeOptions<never>>>(
 function secretOf(env: Variables): string | undefined {
   const path = env["HEARSAY_SECRET_FILE"];
   const given = env["HEARSAY_SECRET"];
-  const secret = given ?? (path ? readSecret(path) : undefined);
-  const variable = given === undefined ? "HEARSAY_SECRET_FILE" : "HEARSAY_SECRET";
-  if (secret !== undefined) secretsIn(secret, variable);
-  return secret;
+  if (given !== undefined) secretsIn(given, "HEARSAY_SECRET");
+  if (given !== undefined || !path) return given;
+  const bytes = readSecret(path);
+  const secret = fileText(bytes);
+  secretsIn(secret, "HEARSAY_SECRET_FILE");
+  return withSecretsOf05(secret, bytes);
 }
 
 /** A pipe or a device has no size and may have no end, so reading stops at the limit. */
-function readSecret(path: string): string {
+function readSecret(path: string): Uint8Array {
   const bytes = new Uint8Array(MAX_SECRET_FILE_BYTES + 1);
   let length = 0;
   try {
@@ -65,7 +69,7 @@ function readSecret(path: string): string {
   } catch (cause) {
     throw secretFileError("the path of a file that this user can read", systemCode(cause));
   }
-  if (length < bytes.length) return new TextDecoder().decode(bytes.subarray(0, length));
+  if (length < bytes.length) return bytes.subarray(0, length);
   throw secretFileError(`a file of at most ${MAX_SECRET_FILE_BYTES} bytes`, "a larger one");
 }
 

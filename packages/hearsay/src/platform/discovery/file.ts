@@ -6,6 +6,7 @@ import disk from "node:fs/promises";
 import { resolve } from "node:path";
 import { optionError } from "../../core/kernel/index.ts";
 import type { Discovery } from "../../core/kernel/index.ts";
+import { fileText } from "../file-text.ts";
 import { ServiceFailure } from "../services/service-failure.ts";
 import { systemCode } from "../socket-error.ts";
 
@@ -41,7 +42,7 @@ async function textOf(path: string): Promise<string> {
     // Opening a pipe would block a thread forever.
     const stats = await disk.stat(path);
     const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
-    if (isSound) return await disk.readFile(path, "utf8");
+    if (isSound) return fileText(await disk.readFile(path));
     received = stats.isFile() ? `${stats.size} bytes` : "no regular file";
   } catch (cause) {
     received = systemCode(cause);

@@ -1,0 +1,23 @@
+/**
+ * Decodes a file that a person has saved, exactly as the agent does, so that both derive the same
+ * key from one secret file. Windows PowerShell 5.1 saves UTF-16, with `\r\n` at the ends of lines.
+ * @module
+ */
+
+/** The text without a byte-order mark, and with `\n` at the ends of its lines. */
+export function fileText(bytes: Uint8Array): string {
+  try {
+    const text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes);
+    return text.replaceAll(/\r\n?/gu, "\n");
+  } catch {
+    // The agent refuses such a file. Programs may have a secret of raw bytes, or comments in Latin-1.
+    return new TextDecoder().decode(bytes);
+  }
+}
+
+/** Without a byte-order mark, UTF-16 shows in the zero byte of an initial ASCII character. */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
+  return "utf-8";
+}
