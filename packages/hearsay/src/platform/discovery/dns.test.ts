@@ -92,6 +92,20 @@ test("without servers it asks the system, which knows search domains", async () 
   expect(lookup).toHaveBeenCalledWith("app.test", expect.objectContaining({ all: true }));
 });
 
+test("a short name has no instances only if every search domain says so", async () => {
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(fs, "readFileSync").mockReturnValue("search svc.test other.test\n");
+  vi.spyOn(dns, "lookup").mockImplementation((async (name: string) => {
+    if (name === "back.svc.test.") return [{ address: "192.0.2.1" }];
+    const code = name === "silent.svc.test." ? "EAI_AGAIN" : "ENOTFOUND";
+    throw Object.assign(new Error(code), { code });
+  }) as never);
+  const find = (name: string) => dnsDiscovery(name).find(queryOf());
+  expect(await find("none")).toEqual([]);
+  expect(await find("back")).toEqual(["192.0.2.1"]);
+  await expect(find("silent")).rejects.toThrow("EAI_AGAIN");
+});
+
 test("an SRV name is completed by the search domains, past one that fails", async () => {
   const servers = await nameServer({
     "SRV _gossip._tcp.chat.broken.test": SERVFAIL,

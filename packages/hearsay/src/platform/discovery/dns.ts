@@ -54,15 +54,12 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
   if (servers !== undefined) resolverOf(servers);
   const { host, port } = split;
   const find = async (signal: AbortSignalLike): Promise<string[]> => {
-    if (!srv && servers === undefined) {
-      // Rings rely on the age of a list, so the answer to an earlier query must not count as new.
-      await within(afterLookup(host), { signal });
-      return withPort(await bySystem(host), port);
-    }
+    if (!srv && servers === undefined) return withPort(await bySearch(host, signal), port);
     const resolver = resolverOf(servers);
     signal.addEventListener("abort", () => resolver.cancel());
     if (!srv) return withPort(await byServers(resolver, host), port);
-    const records = await firstSrv(resolver, servers ? [host] : searchedNames(host), signal);
+    const names = servers ? [host] : searchedNames(host);
+    const records = await firstFound(names, (name) => orNone(resolver.resolveSrv(name)), signal);
     const clock = new NodeClock();
     const found = records.map(async ({ name, port: its }) => {
       // RFC 2782: the target "." says that there is no such service.
@@ -79,6 +76,23 @@ export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}):
   return { name: `the DNS name ${target}`, listsAll: true, find: ({ signal }) => find(signal) };
 }
 
+/**
+ * If the query with a search domain times out or is refused, glibc tries the bare name, and reports
+ * only that the bare name does not exist. So an empty answer counts once each domain confirms it.
+ */
+async function bySearch(host: string, signal: AbortSignalLike): Promise<readonly string[]> {
+  const lookUp = async (name: string): Promise<string[]> => {
+    // Rings rely on the age of a list, so the answer to an earlier query must not count as new.
+    await within(afterLookup(name), { signal });
+    return bySystem(name);
+  };
+  const found = await lookUp(host);
+  if (found.length > 0) return found;
+  const searched = searchedNames(host).filter((name) => name !== host);
+  // A final dot turns the search off.
+  return firstFound(searched, (name) => lookUp(name.replace(/\.?$/u, ".")), signal);
+}
+
 /** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
 async function bySystem(name: string): Promise<string[]> {
   const found = await orNone(lookUpName(name, { hints: ADDRCONFIG }));
@@ -86,15 +100,15 @@ async function bySystem(name: string): Promise<string[]> {
 }
 
 /** The records of the first name that has some. A failure counts only if no other name has records. */
-async function firstSrv(
-  resolver: Resolver,
+async function firstFound<T>(
   names: readonly string[],
+  lookUp: (name: string) => Promise<readonly T[]>,
   signal: AbortSignalLike,
-): Promise<readonly { name: string; port: number }[]> {
+): Promise<readonly T[]> {
   let failure: unknown;
   for (const name of names) {
     try {
-      const records = await orNone(resolver.resolveSrv(name));
+      const records = await lookUp(name);
       if (records.length > 0) return records;
     } catch (error) {
       if (signal.aborted) throw error;
