@@ -31,7 +31,7 @@ import { yieldName } from "../serf/name-vote.ts";
 import { Takeover } from "./takeover.ts";
 import { serveRpc } from "../serf/rpc-server.ts";
 import type { RpcServer } from "../serf/rpc-server.ts";
-import { readCredentials } from "./credentials.ts";
+import { readCredentials, unencryptedWarnings } from "./credentials.ts";
 import type { Credentials } from "./credentials.ts";
 import { openDatabase, openDurableMaps } from "./database.ts";
 import type { AgentDatabase } from "./database.ts";
@@ -195,7 +195,8 @@ async function run(flags: Flags, terminal: Terminal, signals: Signals): Promise<
   const reloading = new Reloading(settings, reread, applied);
   try {
     const ofFile = [...(file?.warnings ?? []), ...(file?.notices ?? [])];
-    for (const warning of [...warnings, ...ofFile]) logger.warn(warning);
+    const ofGossip = unencryptedWarnings(placed, credentials);
+    for (const warning of [...warnings, ...ofGossip, ...ofFile]) logger.warn(warning);
     if (!(await start(node, signals))) return EXIT.ok;
     await takeover.resume(node);
     if (settings.replay) await node.serf.replay();

@@ -3,7 +3,7 @@ import { agentSettings } from "../configuration/agent-settings.ts";
 import { clientSettings } from "../configuration/client-settings.ts";
 import type { Flags } from "../configuration/option-sources.ts";
 import { readToken } from "../secrets/token.ts";
-import { readCredentials } from "./credentials.ts";
+import { readCredentials, unencryptedWarnings } from "./credentials.ts";
 
 const KEY = "EREREREREREREREREREREQ==";
 const TOKEN = "0123456789abcdef";
@@ -106,4 +106,18 @@ describe("variables", () => {
     };
     expect(credentials({}, env).warnings).toEqual([]);
   });
+});
+
+it.each<[Flags, number]>([
+  [{}, 1],
+  [{ httpToken: TOKEN }, 1],
+  [{ encrypt: [KEY], httpToken: TOKEN, verifyOutgoing: "false" }, 1],
+  [{ encrypt: [KEY], httpToken: TOKEN }, 0],
+  [{ secret: "false" }, 0],
+  [{ bind: "127.0.0.1" }, 0],
+])("with %j, unencrypted gossip causes %i warnings", (flags, count) => {
+  const read = credentials(flags);
+  expect([...read.warnings, ...unencryptedWarnings(agentSettings(flags, {}), read)]).toEqual(
+    Array.from({ length: count }, () => expect.stringContaining("gossip")),
+  );
 });

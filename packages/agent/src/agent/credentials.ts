@@ -11,6 +11,7 @@
 import { UsageError } from "@hearsay/terminal";
 import type { Environment } from "@hearsay/terminal";
 import type { AgentConfig, AgentSettings } from "../configuration/agent-settings.ts";
+import { formatHostPort, isLoopback } from "../configuration/host-port.ts";
 import { variableWarnings } from "../configuration/variable-warnings.ts";
 import { exposure } from "../files/small-file.ts";
 import { readApiTokens } from "./api-tokens.ts";
@@ -77,6 +78,21 @@ export function readCredentials(
     encryption: encryptionOf(settings, hasKey),
     warnings,
   };
+}
+
+/** For the log of a starting agent, in place of the node's process warning. `--check` shows this with the port. */
+export function unencryptedWarnings(
+  { bind, verifyOutgoing = true }: AgentSettings,
+  { keys, secret, token }: Credentials,
+): string[] {
+  const hasKey = keys.length > 0 || typeof secret === "string";
+  // With a token, `unprotectedPortWarnings` already names the gossip port.
+  const isSettled = hasKey ? verifyOutgoing : token !== undefined;
+  if (isSettled || secret === false || isLoopback(bind.host)) return [];
+  const remedy = hasKey
+    ? "remove --verify-outgoing false once all members have the key"
+    : "give all members the same --secret-file or --encrypt-file (encrypt_key in Serf's files), or pass --secret false on a network that you trust";
+  return [`gossip on ${formatHostPort(bind)} is not encrypted: ${remedy} (HEARSAY_UNENCRYPTED)`];
 }
 
 function encryptionOf(settings: AgentSettings, hasKey: boolean): string {

@@ -123,7 +123,7 @@ export const AGENT_OPTIONS = [
     flags: "--secret <text>",
     variable: "HEARSAY_SECRET",
     description:
-      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; false to use --discovery or --database without a secret; prefer the variable",
+      "the cluster secret, a long string from which the keys are derived; new,old during a rotation; false on a trusted network, which --discovery and --database need without a secret; prefer the variable",
     secret: true,
   },
   {

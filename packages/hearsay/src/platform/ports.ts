@@ -19,7 +19,7 @@ import { closeOnSignals } from "./automatic-shutdown.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
-import { warnOfUnusedSecret } from "./unused-secret.ts";
+import { warnOfUnencrypted } from "./unencrypted.ts";
 import { nativeUtf8 } from "./utf8.ts";
 
 /** The platform of a node that runs on Node.js. */
@@ -49,7 +49,7 @@ export function nodePorts(): Ports {
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
-    onUnencrypted: warnOfUnusedSecret,
+    onUnencrypted: warnOfUnencrypted,
     onSignal: closeOnSignals,
     unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,

@@ -92,6 +92,10 @@ export interface UnencryptedNode {
   readonly bound: Address;
   /** Whether the program has given the option `transport`. */
   readonly hasOwnTransport: boolean;
+  /** Whether the program has said `secret: false`. */
+  readonly isIntended: boolean;
+  /** Whether the node has keys, which `verifyOutgoing: false` keeps it from using. */
+  readonly hasKeys: boolean;
 }
 
 /** What the host knows about the process of a node, and about other processes. No part contains `/`. @internal */
@@ -172,7 +176,7 @@ export interface Ports {
   readonly noise?: NoisePrimitives;
   /** Derives 32 bytes from a secret. Without this method, the option `secret` is refused. */
   readonly keyOfSecret?: (secret: string) => Uint8Array;
-  /** Lets the host warn if its environment asks for encryption. @internal */
+  /** Lets the host warn about a node that is open to the network. @internal */
   readonly onUnencrypted?: (node: UnencryptedNode) => void;
   /** Why the host has chosen the node's `discovery`, and the trouble if that cannot find all instances. @internal */
   readonly choice?: {

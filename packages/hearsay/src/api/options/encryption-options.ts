@@ -44,8 +44,9 @@ export interface EncryptionOptions {
 export interface WireOptions {
   /**
    * A string of at least 24 characters that all nodes share. It encrypts all traffic and keeps
-   * other processes out of the cluster. To rotate it, use `new,old`. With `false`, a node with
-   * `discovery` may listen on the network without a secret.
+   * other processes out of the cluster. To rotate it, use `new,old`. `false` says that you trust
+   * the network. Otherwise, an unencrypted node that listens beyond loopback prints a warning, or
+   * refuses to start if it has `discovery`.
    * @default `HEARSAY_SECRET` with `discovery`; otherwise none
    */
   readonly secret?: string | false | undefined;
@@ -95,6 +96,8 @@ export interface ResolvedWireOptions {
         readonly version: PayloadVersion;
       }
     | undefined;
+  /** Whether the program has said `secret: false`. @internal */
+  readonly refusesSecret?: boolean;
   readonly requireHandshake: boolean;
   readonly label: LabelRule;
   readonly compression: boolean;
@@ -164,6 +167,7 @@ export function resolveWireOptions(options: FilledWireOptions): ResolvedWireOpti
   }
   return {
     encryption,
+    ...(options.secret === false && { refusesSecret: true }),
     requireHandshake,
     label: label === undefined ? NO_LABEL : { label: labelBytes(label), skipInboundCheck },
     compression,

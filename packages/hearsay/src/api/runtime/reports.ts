@@ -24,7 +24,13 @@ export function reportStart(
 ): void {
   logger.info({ name, bound, address }, "node started");
   if (wire.encryption?.verifyOutgoing !== true) {
-    ports.onUnencrypted?.({ name, bound, hasOwnTransport: transport !== undefined });
+    ports.onUnencrypted?.({
+      name,
+      bound,
+      hasOwnTransport: transport !== undefined,
+      isIntended: wire.refusesSecret === true,
+      hasKeys: wire.encryption !== undefined,
+    });
   }
   const isChosen = advertise === undefined && address !== bound;
   if (isChosen) logChosenAddress(logger, ports, bound, address);
