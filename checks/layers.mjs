@@ -130,7 +130,7 @@ export const simulator = {
 const terminal = {
   sources: "packages/terminal/src",
   layers: [
-    ["encoding.ts", "lazy-pattern.ts"],
+    ["encoding.ts", "lazy-pattern.ts", "shortened.ts"],
     [
       "terminal.ts",
       "printable.ts",

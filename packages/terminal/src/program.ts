@@ -5,6 +5,7 @@
 import { Command, CommanderError, Option } from "commander";
 import { lazyPattern } from "./lazy-pattern.ts";
 import { formsOf, givenSecrets, redact, redactRefusedInput } from "./redaction.ts";
+import { shortened } from "./shortened.ts";
 import { EXIT, hasColour, isReported } from "./terminal.ts";
 import type { Terminal } from "./terminal.ts";
 import { MIN_COLUMNS, wrapLines } from "./wrapping.ts";
@@ -48,7 +49,7 @@ export async function runProgram(
   const report = (message: string, exitStatus: number): void => {
     const shown = redact(message, formsOf(givenSecrets(args, terminal.env)));
     terminal.stderr.write(
-      `hearsay: ${exitStatus === EXIT.usage ? redactRefusedInput(shown) : shown}\n`,
+      `hearsay: ${shortened(exitStatus === EXIT.usage ? redactRefusedInput(shown) : shown)}\n`,
     );
   };
   const program = createProgram(terminal, (message) => report(message, EXIT.usage));

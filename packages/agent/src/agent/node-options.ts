@@ -51,14 +51,20 @@ export function nodeOptions(
     serf: {
       ...file?.node?.serf,
       matchPattern,
+      ownPortFirst: file?.node !== undefined,
       coordinates: settings.coordinates || settings.rpcAddr !== undefined,
     },
     membership: file?.node?.membership ?? {},
-    secret,
+    // The agent warns in its own log. With discovery, the node still insists on a secret.
+    secret: secret ?? (keys.length === 0 && usesDiscovery(settings) ? undefined : false),
     requireHandshake: settings.requireHandshake,
     ...(keys.length > 0 && { encryption: { keys, verifyIncoming, verifyOutgoing } }),
     ...(cluster !== undefined && { cluster }),
     ...(label !== undefined && { label }),
     ...(allow.length > 0 && { allow }),
   };
+}
+
+function usesDiscovery({ discovery, database, databaseFile, join }: AgentSettings): boolean {
+  return discovery !== undefined || ((database ?? databaseFile) !== undefined && join.length === 0);
 }

@@ -2,6 +2,7 @@
  * Errors as the API answers them: `{"error": {"code", "message"}}` with the status that fits.
  * @module
  */
+import { shortened } from "@hearsay/terminal/shortened";
 import { HearsayError, RequestError } from "hearsay";
 import type { ErrorCode } from "hearsay";
 import type { ErrorJson } from "../answers/errors.ts";
@@ -114,7 +115,7 @@ export class ApiError extends Error {
   readonly code: ApiErrorCode;
 
   constructor(code: ApiErrorCode, message: string) {
-    super(message);
+    super(shortened(message));
     this.code = code;
   }
 }

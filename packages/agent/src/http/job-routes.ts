@@ -140,7 +140,7 @@ function lockRoute(
         if (query.policy === "all") {
           throw new ApiError(
             "ERR_QUERY",
-            "policy: expected a policy that lets at most one side of a partition hold the lock, got all",
+            "policy: expected a policy that lets at most one side of a partition hold the lock, got all. Start the agents with --database, and leave out the policy. Without a database, use majority with at least three agents",
           );
         }
         const { ring, release } = rings.holdExclusive(query.ring ?? LOCKS_RING, query, true);

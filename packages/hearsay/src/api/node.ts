@@ -39,6 +39,7 @@ import { inspection, showAs } from "./inspection.ts";
 import type { LibraryHook } from "./lifecycle/close-hooks.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
+import { SeedPorts } from "./discovery/seed-ports.ts";
 import { describeFailure, resolveAll } from "./discovery/seeds.ts";
 import type { JoinResult } from "./discovery/seeds.ts";
 import type {
@@ -53,6 +54,7 @@ import { NodeKeys } from "./methods/node-keys.ts";
 import type { NodeState } from "./state/node-state.ts";
 import { statsOf } from "./methods/node-stats.ts";
 import type { HearsayStats } from "./methods/node-stats.ts";
+import { checkNoValue } from "./methods/stray-value.ts";
 import { checkPayload, copyOf } from "./encoding/payload.ts";
 import { decodeMetadata, encodeMetadata, METADATA_TAG } from "./options/metadata.ts";
 import { NODE_OPTIONS } from "./options/node-options.ts";
@@ -117,7 +119,7 @@ export class HearsayNode<Metadata = unknown> {
     this.#clock.wake(later(this.#clock.now(), ms), callback),
   );
   readonly #life: Lifecycle;
-  readonly #resolver: Ports["resolver"];
+  readonly #ports: Pick<Ports, "resolver" | "ownHosts">;
   readonly #onCall: Ports["onCall"];
   #examining: Promise<NodeReport> | undefined;
 
@@ -125,7 +127,7 @@ export class HearsayNode<Metadata = unknown> {
     this.#options = options;
     this.#clock = ports.clock;
     this.#life = new Lifecycle(options, ports);
-    this.#resolver = ports.resolver;
+    this.#ports = ports;
     this.#onCall = ports.onCall;
     this.keys = new NodeKeys(
       this.#life.wire.keyring,
@@ -215,12 +217,14 @@ export class HearsayNode<Metadata = unknown> {
    */
   join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
     return this.#life.calls.abortable(async () => {
-      this.#life.need();
+      const seedPorts = SeedPorts.of(this.#options, this.#ports, this.address);
       const texts = typeof targets === "string" ? [targets] : targets;
       const { addresses, unresolved } = await this.#life.calls.detached(() =>
-        resolveAll(texts, this.#resolver),
+        resolveAll(texts, seedPorts ?? this.#ports.resolver),
       );
-      const result = await this.#life.joinAddresses(addresses);
+      const join = (some: readonly Address[]): Promise<JoinResult> =>
+        this.#life.joinAddresses(some);
+      const result = await (seedPorts?.join(addresses, join) ?? join(addresses));
       const failed = [...unresolved, ...result.failed];
       if (result.contacted.length > 0) return { contacted: result.contacted, failed };
       const reasons = failed.map(describeFailure).join("; ");
@@ -848,7 +852,9 @@ export class HearsayNode<Metadata = unknown> {
    * @throws HearsayError `ERR_OPTION`; `ERR_STATE` if the node has stopped before its first use of
    *   presence
    */
-  presence<Meta = unknown>(room: string): Presence<Meta> {
+  presence<Meta = unknown>(room: string): Presence<Meta>;
+  presence<Meta>(room: string, ...rest: unknown[]): Presence<Meta> {
+    checkNoValue("presence", rest);
     this.#onCall?.("presence");
     return new Presence(room, this.#life.subsystems.need("presence"));
   }
@@ -930,10 +936,12 @@ export class HearsayNode<Metadata = unknown> {
 
   /**
    * Opens a replicated set of strings. If an element is added and removed concurrently, the
-   * addition wins.
-   * @throws HearsayError as `map` does
+   * addition wins. To store a value under a key, use `map`.
+   * @throws HearsayError as `map` does; `ERR_OPTION` for a string as the second argument
    */
-  set(name: string): ReplicatedSet {
+  set(name: string): ReplicatedSet;
+  set(name: string, ...rest: unknown[]): ReplicatedSet {
+    checkNoValue("set", rest);
     this.#onCall?.("set");
     return this.#life.subsystems.need("maps").set(name);
   }
@@ -942,7 +950,9 @@ export class HearsayNode<Metadata = unknown> {
    * Opens a replicated counter. All additions count, including concurrent additions.
    * @throws HearsayError as `map` does
    */
-  counter(name: string): ReplicatedCounter {
+  counter(name: string): ReplicatedCounter;
+  counter(name: string, ...rest: unknown[]): ReplicatedCounter {
+    checkNoValue("counter", rest);
     this.#onCall?.("counter");
     return this.#life.subsystems.need("maps").counter(name);
   }

@@ -196,7 +196,7 @@ export class SnapshotFiles implements SnapshotStore {
       if ((error as NodeJS.ErrnoException).code !== "ERR_ACCESS_DENIED") throw error;
       if (this.#hasWarned) return;
       this.#hasWarned = true;
-      const message = `the permission model of Node.js disables fsync, so a power failure can undo the latest snapshots and votes in ${this.directory}. A crash of the process cannot. For full durability, run without --permission or use a database`;
+      const message = `the permission model of Node.js disables fsync, so a power failure can undo the latest snapshots and votes in ${this.directory}. A crash of the process cannot. For full durability, use a database or run without --permission`;
       process.emitWarning(message, { type: "HearsayWarning", code: "ERR_SNAPSHOT" });
     }
   }

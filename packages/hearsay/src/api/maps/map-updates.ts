@@ -214,7 +214,7 @@ export class MapUpdates {
         return true;
       }
       case "takeRefused": {
-        const message = `take() returns undefined for the older values of map ${JSON.stringify(shownName(event.store))}, because ring ${GROUP_PREFIX}${event.store} cannot prove that they were never taken. Issue new tokens with update(), or use a durable map`;
+        const message = `take() returns undefined for the older values of map ${JSON.stringify(shownName(event.store))}, because ring ${GROUP_PREFIX}${event.store} cannot prove that they were never taken. Use a durable map, or issue new tokens with update()`;
         this.#node.rings.host.trouble(
           new HearsayError("ERR_MEMORY_LOST", message, { received: "takeRefused" }),
         );

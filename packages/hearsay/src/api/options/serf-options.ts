@@ -45,11 +45,18 @@ export interface SerfOptions {
    * @default Infinity
    */
   readonly reapLeftMs?: number;
+  /**
+   * Whether `seeds` and `join` try an address without a port on the port of `bind`, as Serf does,
+   * before they try 7946.
+   * @default false
+   */
+  readonly ownPortFirst?: boolean;
 }
 
 export interface ResolvedSerfOptions {
   readonly config: Partial<SerfConfig>;
   readonly matchPattern: PatternMatcher | undefined;
+  readonly ownPortFirst?: boolean;
   /** Whether `members()` lists this member. */
   readonly isListed: (member: MemberView, now: Instant) => boolean;
 }
@@ -77,17 +84,20 @@ export const SERF_OPTIONS: OptionTable<AllSerfOptions> = optionTable<AllSerfOpti
     matchPattern: option.function(undefined),
     reapDeadMs: LISTED_MS,
     reapLeftMs: LISTED_MS,
+    ownPortFirst: option.boolean(false),
   },
   { needsObject: true, group: "serf", isQualified: true },
 );
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveSerfOptions(options: SerfOptions): ResolvedSerfOptions {
-  const { matchPattern, reapDeadMs, reapLeftMs, ...config } = SERF_OPTIONS.resolve(options);
+  const { matchPattern, reapDeadMs, reapLeftMs, ownPortFirst, ...config } =
+    SERF_OPTIONS.resolve(options);
   const listedMs = { alive: Infinity, suspect: Infinity, dead: reapDeadMs, left: reapLeftMs };
   return {
     config,
     matchPattern,
+    ownPortFirst,
     isListed: ({ state, stateChangedAt }, now) => now - stateChangedAt <= listedMs[state],
   };
 }

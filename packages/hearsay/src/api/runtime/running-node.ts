@@ -37,6 +37,7 @@ import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { BootstrapRunner } from "../discovery/bootstrap-runner.ts";
 import { ExitWitnesses } from "../discovery/exit-witnesses.ts";
 import type { Troubles } from "../events/troubles.ts";
+import { SeedPorts } from "../discovery/seed-ports.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "./readiness.ts";
 import { knowsOthers, noSeedAnswered, QUIET_START_MS, Seeds } from "../discovery/seeds.ts";
@@ -201,11 +202,12 @@ function recordedNode(
 /** Connects the node with its seeds, or with its `discovery`. */
 function seedSourceOf(
   options: Options,
-  { clock, resolver, rng }: Ports,
+  ports: Ports,
   { machine: { address }, membership, exchange, agreement }: MadeNode,
   driver: Driver,
   host: NodeHost,
 ): SeedSource {
+  const { clock, resolver, rng } = ports;
   const { readiness, troubles } = host;
   const commandMembership = (command: MembershipCommand): void => {
     driver.command(membership.name, command);
@@ -247,9 +249,12 @@ function seedSourceOf(
   }
   const startedAt = clock.now();
   const hasOthers = (): boolean => knowsOthers(membership);
+  const seedPorts = SeedPorts.of(options, { ...ports, resolver: shared.resolver }, address);
   return new Seeds({
     seeds,
     ...shared,
+    resolver: seedPorts ?? shared.resolver,
+    ask: (addresses) => ask(seedPorts?.toAsk(addresses, hasOthers()) ?? addresses),
     retryMs: seedRetryMs,
     logger,
     unanswered: (failed, retryMs) => {
@@ -263,8 +268,8 @@ function seedSourceOf(
     isFirst: () => readiness.become("first"),
     self: address,
     join: async (addresses) => {
-      setStateSeeds(addresses);
-      const result = await host.exchange(addresses);
+      setStateSeeds(seedPorts?.toAsk(addresses, true) ?? addresses);
+      const result = await (seedPorts?.join(addresses, host.exchange) ?? host.exchange(addresses));
       if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
       return result;
     },

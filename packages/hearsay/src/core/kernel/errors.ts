@@ -6,6 +6,7 @@
  * - A bug of hearsay throws an `Error` whose message starts with `BUG:`.
  * @module
  */
+import { shortened, shortenedValue } from "./shortened.ts";
 import { describeThrown } from "./thrown.ts";
 
 /** Every code that the library throws or rejects with. Codes are stable; messages are not. */
@@ -215,20 +216,20 @@ export class HearsayError extends Error {
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
     super(
-      withoutPasswords(message),
+      shortened(withoutPasswords(message)),
       details.cause === undefined ? undefined : { cause: details.cause },
     );
     // Loggers such as winston copy only the enumerable fields of an error.
     Object.defineProperty(this, "message", { enumerable: true });
     this.code = code;
-    this.option = details.option;
+    this.option = details.option && shortenedValue(details.option);
     this.expected = details.expected;
     const { received } = details;
     this.received = typeof received === "string" ? withoutPasswords(received) : received;
     // An uncaught error prints its fields, and a refused object such as a pool has a password in it.
-    if (code === "ERR_OPTION" && typeof received === "object" && received !== null) {
-      Object.defineProperty(this, "received", { enumerable: false });
-    }
+    const isObject = code === "ERR_OPTION" && typeof received === "object" && received !== null;
+    const isLong = typeof received === "string" && shortenedValue(received) !== received;
+    if (isObject || isLong) Object.defineProperty(this, "received", { enumerable: false });
   }
 
   /**
@@ -298,14 +299,23 @@ function withoutPasswords(text: string): string {
   );
 }
 
-/** Creates the error for an invalid option, which names the option, the rule and the value. */
-export function optionError(option: string, expected: string, received: unknown): HearsayError {
-  const shown = typeof received === "string" ? JSON.stringify(received) : String(received);
-  return new HearsayError("ERR_OPTION", `${option}: expected ${expected}, got ${shown}`, {
-    option,
-    expected,
-    received,
-  });
+/**
+ * Creates the error for an invalid option, which names the option, the rule and the value.
+ * @param remedy what to do, if the rule does not say so
+ */
+export function optionError(
+  option: string,
+  expected: string,
+  received: unknown,
+  remedy?: string,
+): HearsayError {
+  const shown =
+    typeof received === "string"
+      ? JSON.stringify(received)
+      : shortenedValue(withoutPasswords(String(received)));
+  const problem = `${shortenedValue(option)}: expected ${expected}, got ${shown}`;
+  const message = remedy === undefined ? problem : `${problem}. ${remedy}`;
+  return new HearsayError("ERR_OPTION", message, { option, expected, received });
 }
 
 /** Asserts an invariant of hearsay itself. Never use it to check input. */

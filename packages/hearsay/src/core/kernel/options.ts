@@ -12,6 +12,7 @@
  * @module
  */
 import { HearsayError, optionError } from "./errors.ts";
+import { shortenedValue } from "./shortened.ts";
 
 /** A row of an option table. */
 export interface OptionRow<T> {
@@ -191,9 +192,14 @@ export function checkNames(given: object, known: object, group?: string): void {
     const names = Object.keys(known);
     const nearest = nearestName(name, names);
     const path = group === undefined ? name : `${group}.${name}`;
+    const example =
+      nearest === "bind" ? ' It takes an address and a port, such as "0.0.0.0:7946"' : "";
     const advice =
-      nearest === undefined ? `the options are ${names.join(", ")}` : `did you mean ${nearest}?`;
-    throw new HearsayError("ERR_OPTION", `${path}: there is no such option; ${advice}`, {
+      nearest === undefined
+        ? `the options are ${names.join(", ")}`
+        : `did you mean ${nearest}?${example}`;
+    const message = `${shortenedValue(path)}: there is no such option; ${advice}`;
+    throw new HearsayError("ERR_OPTION", message, {
       option: path,
       expected: nearest ?? names.join(", "),
       received: name,
@@ -201,9 +207,13 @@ export function checkNames(given: object, known: object, group?: string): void {
   }
 }
 
+/** What other libraries call `bind`, or a part of it. By spelling, `port` is closest to `transport`. */
+const NAMES_OF_BIND = /^(?:(?:bind|listen)?(?:port|host|addr|address)|hostname|ip|listen)$/u;
+
 /** The one of `names` that is closest to a misspelt `name`, if any is close. */
 export function nearestName(name: string, names: readonly string[]): string | undefined {
   const wanted = name.toLowerCase();
+  if (NAMES_OF_BIND.test(wanted) && names.includes("bind")) return "bind";
   const ranked = names
     .map((known) => ({ known, distance: editDistance(wanted, known.toLowerCase()) }))
     .sort((a, b) => a.distance - b.distance);

@@ -125,6 +125,6 @@ export function claimInRing(
 function fullError(group: Group, { name }: Tick): HearsayError {
   const message =
     `ring ${group.name} has no room for the tick ${JSON.stringify(name)}, because it already remembers ${MAX_TICKS} keys. ` +
-    "Try again later, lower ttlMs, spread the keys over several rings, or use a database";
+    "Try again later, lower ttlMs, use a database, or spread the keys over several rings";
   return new HearsayError("ERR_QUEUE_FULL", message);
 }

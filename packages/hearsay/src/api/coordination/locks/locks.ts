@@ -218,9 +218,10 @@ export class Locks implements Subsystem {
     const { options: known, allowsLocks } = open ?? {};
     const chosen = policy ?? known?.policy ?? rings.defaultPolicy(ring);
     if (chosen === "all" && allowsLocks !== true) {
-      const expected =
-        'a policy that lets only one side of a partition act, such as "majority" or { arbiter }';
-      throw optionError("policy", expected, policy ?? known?.policy);
+      const expected = "a policy that lets only one side of a partition act";
+      const remedy =
+        'Give the node a database, such as postgres(pool) from "hearsay/postgres", and leave out the policy. Without a database, use "majority" with at least three instances';
+      throw optionError("policy", expected, policy ?? known?.policy, remedy);
     }
     // Comparing the options with those of the ring costs more than a claim.
     const isAsBefore = tags === undefined && chosen === known?.policy;

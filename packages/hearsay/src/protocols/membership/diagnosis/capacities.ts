@@ -29,7 +29,7 @@ const KINDS = new Map<string, readonly [unit: string, remedy: string]>([
   ["durableMapBytes", ["bytes for durable maps", "Delete keys, or raise `maps.maxBytes`."]],
   ["mapBytes", ["bytes in map", "Delete keys, or raise `maps.maxMapBytes`."]],
   ["mapKeys", ["keys in map", "Delete keys, or raise `maps.limits.maxEntries` on all nodes."]],
-  ["ticks", ["remembered ticks in ring", "Lower `ttlMs`, use several rings, or use a database."]],
+  ["ticks", ["remembered ticks in ring", "Lower `ttlMs`, use a database, or use several rings."]],
   [
     "claims",
     ["held or awaited locks, jobs and ticks in ring", "Limit concurrency, or use several rings."],

@@ -27,6 +27,7 @@ import {
   restoreState,
   saveState,
   wiring,
+  shortenedValue,
 } from "../../../core/kernel/index.ts";
 import type {
   Address,
@@ -842,7 +843,10 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   #other({ type, name }: { readonly type: string; readonly name: string }): Member {
     const member = this.table.get(name);
     if (member === undefined) {
-      throw new HearsayError("ERR_UNKNOWN_MEMBER", `${type}: no member is named ${name}`);
+      throw new HearsayError(
+        "ERR_UNKNOWN_MEMBER",
+        `${type}: no member is named ${shortenedValue(name)}`,
+      );
     }
     if (member === this.self.member)
       throw optionError("name", "a member other than this node", name);

@@ -29,6 +29,7 @@ import {
   HearsayError,
   retransmitLimit,
   Throttle,
+  shortenedValue,
 } from "../../../../core/kernel/index.ts";
 import type {
   Address,
@@ -524,7 +525,10 @@ export class Claims implements SuspicionEffects {
     const member = this.#table.get(name);
     const known = member ?? this.lost.get(name) ?? this.gone.get(name, now);
     if (known === undefined) {
-      throw new HearsayError("ERR_UNKNOWN_MEMBER", `forceLeave: no member is named ${name}`);
+      throw new HearsayError(
+        "ERR_UNKNOWN_MEMBER",
+        `forceLeave: no member is named ${shortenedValue(name)}`,
+      );
     }
     const { incarnation } = known;
     const claim = { type: "dead", incarnation, node: name, from: name } as const;
