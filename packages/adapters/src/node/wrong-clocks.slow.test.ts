@@ -96,6 +96,51 @@ describe.each([OFF_MS, -OFF_MS])("with a clock that is off by %i ms", (offMs) =>
   );
 });
 
+describe("a rate limit's window of an hour", () => {
+  /** Returns the totals of one more hit through each instance. */
+  async function totalsAfter(names: string, fault: (cluster: VirtualCluster) => unknown) {
+    const cluster = new VirtualCluster({ seed: 1 });
+    return cluster.run(async () => {
+      const nodes = await cluster.form([...names]);
+      const limits = nodes.map((node) => new SharedHits(programNode(node), "api"));
+      const hit = async (): Promise<number[]> => {
+        const totals: number[] = [];
+        for (const limit of limits) totals.push((await limit.add("ip", 3_600_000)).total);
+        return totals;
+      };
+      await hit();
+      await fault(cluster);
+      await limits[0]?.get("ip");
+      cluster.repair();
+      await cluster.sleep("30s");
+      return hit();
+    });
+  }
+  const step = (names: string, time: "2h" | "-2h" | "40m") => (cluster: VirtualCluster) => {
+    for (const name of names) cluster.stepClock(name, time);
+  };
+
+  test.each([
+    ["abc", "ab", "2h", [1, 2, 3]],
+    ["abc", "a", "2h", [4, 5, 6]],
+    ["ab", "a", "2h", [3, 4]],
+    ["abc", "abc", "-2h", [4, 5, 6]],
+    // A step counts once, although each instance follows it.
+    ["abc", "abc", "40m", [4, 5, 6]],
+  ] as const)("among %s, after %s step by %s, counts %j", async (names, stepped, time, totals) => {
+    expect(await totalsAfter(names, step(stepped, time))).toEqual(totals);
+  });
+
+  test("survives the step of a partitioned instance", async () => {
+    const totals = await totalsAfter("abc", async (cluster) => {
+      cluster.partition(["a"], ["b", "c"]);
+      await cluster.sleep("1m");
+      step("a", "2h")(cluster);
+    });
+    expect(totals).toEqual([4, 5, 6]);
+  });
+});
+
 test.each(["a", "b"])(
   "snapshots survive a full restart with the clock of %s ahead",
   async (name) => {

@@ -34,6 +34,8 @@ interface CountRequest {
 
 interface CountAnswer extends Outcome {
   readonly time?: WindowTime;
+  /** How far the instance's wall clock has stepped forward. Instances up to 0.5 never send it. */
+  readonly stepMs?: number | undefined;
 }
 
 /**
@@ -59,6 +61,8 @@ export class SharedHits {
   readonly #copies: WindowCopies;
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #reportedAt = new Map<ErrorCode, number>();
+  /** Resolves when the instances have answered whether their wall clocks have stepped too. */
+  #stepChecked: Promise<void> = Promise.resolve();
 
   constructor(program: ProgramNode, name: string) {
     this.name = name;
@@ -72,7 +76,8 @@ export class SharedHits {
     );
     const unhandle = program.node.handle<CountRequest, CountAnswer>(handlerOf(name), (request) => {
       this.#table.merge(request.key, request.known, this.#clock.heard(request.time));
-      return { ...this.#countHere(request), time: this.#clock.reading };
+      const stepMs = this.#clock.stepMs() || undefined;
+      return { ...this.#countHere(request), time: this.#clock.reading, stepMs };
     });
     this.#copies = new WindowCopies(program, adapter, this.#table, this.#clock);
     this.close = endWithNode(
@@ -142,7 +147,9 @@ export class SharedHits {
 
   /** Calls begin in their order, and `close` waits for them. */
   async #whenReady<T>(call: () => Promise<T>): Promise<T> {
-    const result = this.#copies.ready().then(call);
+    if (this.#clock.takeNewStep())
+      this.#stepChecked = this.#stepChecked.then(() => this.#followStep());
+    const result = Promise.all([this.#copies.ready(), this.#stepChecked]).then(call);
     this.#inFlight.add(result);
     try {
       return await result;
@@ -150,6 +157,16 @@ export class SharedHits {
       this.#inFlight.delete(result);
       await pause(this.#program.node);
     }
+  }
+
+  /** Moves the windows' clock as far as the wall clocks of a majority have stepped. */
+  async #followStep(): Promise<void> {
+    await this.#copies.ready();
+    const request: CountRequest = { key: "", step: { type: "read" }, run: this.#run };
+    const answers = await Promise.all(this.#copies.others.map((name) => this.#ask(name, request)));
+    if (this.#copies.isIncomplete) return;
+    const steps = [this.#clock.stepMs(), ...answers.map((answer) => answer?.stepMs ?? 0)];
+    this.#clock.follow(steps.toSorted((a, b) => b - a)[this.#copies.majority - 1] ?? 0);
   }
 
   async #apply(key: string, step: Step, mayEstimate = true): Promise<Hits | undefined> {
@@ -174,7 +191,7 @@ export class SharedHits {
   }
 
   /** `undefined` if the instance does not answer. */
-  async #ask(instance: string, request: CountRequest): Promise<Outcome | undefined> {
+  async #ask(instance: string, request: CountRequest): Promise<CountAnswer | undefined> {
     const { node } = this.#program;
     const handler = handlerOf(this.name);
     try {

@@ -3,7 +3,7 @@
  * @module
  */
 import type { AbortOptions, HearsayError, ReliableChannel } from "hearsay";
-import { CONVERGENCE_MS, RESPONSE_MS } from "hearsay/kernel";
+import { CONVERGENCE_MS, HOUR_MS, RESPONSE_MS } from "hearsay/kernel";
 import { readyWithin } from "../node/ready-wait.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -39,6 +39,8 @@ export class WindowCopies {
   #ready: Promise<void> | undefined;
   /** This one and all others. */
   #instances: readonly string[];
+  /** The most instances that have counted together before a recent loss. */
+  #peak = { size: 0, until: 0 };
   #knowsAll = false;
   #isClosed = false;
 
@@ -87,6 +89,20 @@ export class WindowCopies {
   /** How many instances count together. */
   get size(): number {
     return this.#instances.length;
+  }
+
+  /** The names of the other instances. */
+  get others(): readonly string[] {
+    return this.#instances.slice(1);
+  }
+
+  /** How many instances are a majority. As for maps, lost instances count for an hour, so a partitioned instance is no majority. */
+  get majority(): number {
+    return Math.floor(Math.max(this.size, this.#peakSize) / 2) + 1;
+  }
+
+  get #peakSize(): number {
+    return this.#program.platform.now() < this.#peak.until ? this.#peak.size : 0;
   }
 
   /**
@@ -138,9 +154,8 @@ export class WindowCopies {
 
   /** Hands the windows to those that count them next. From now on, this instance counts alone. */
   async close(): Promise<void> {
-    const before = this.#instances;
     this.#isClosed = true;
-    this.#instances = [this.#program.node.name];
+    const before = this.#replaceOthers([]);
     // The channel keeps what is published until the node knows its cluster.
     if (this.#knowsAll) await this.#handOver(before, this.#channel.members());
     else await this.#send(undefined, this.#table.keys());
@@ -157,9 +172,17 @@ export class WindowCopies {
 
   #rebalance(): void {
     if (this.#isClosed) return;
-    const before = this.#instances;
-    this.#instances = [this.#program.node.name, ...this.#channel.members()];
+    const before = this.#replaceOthers(this.#channel.members());
     void this.#handOver(before, this.#instances);
+  }
+
+  /** Returns the former instances. */
+  #replaceOthers(others: readonly string[]): readonly string[] {
+    const before = this.#instances;
+    this.#instances = [this.#program.node.name, ...others];
+    if (before.length > this.size && before.length >= this.#peakSize)
+      this.#peak = { size: before.length, until: this.#program.platform.now() + HOUR_MS };
+    return before;
   }
 
   /** Each instance that has a window sends it, so that it outlasts both that have counted it. */
