@@ -137,7 +137,6 @@ test("clear() of the store's map ends all sessions, even those that are read mea
     await logIn(a, 300);
     const b = await site.start("b", { database });
     const map = cluster.node("b").map(MAP);
-    expect(() => map.keys()).toThrow("use all() or clear() of the session store");
     await map.clear({ prefix: keyOf("user 0") });
     expect([await a.length(), await a.get("user 0")]).toEqual([299, null]);
     await Promise.all([map.clear(), ...Array.from({ length: 50 }, (_, i) => b.get(`user ${i}`))]);

@@ -99,6 +99,8 @@ export interface SharedPorts {
   isLinearizable(): boolean;
   /** @internal */
   isPartial?(): boolean;
+  /** @internal */
+  trouble?(error: HearsayError): void;
   /** @internal `undefined` if no database has the map. */
   scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
@@ -139,6 +141,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   #writes = 0;
   #changes = 0;
   #watchers = 0;
+  #hasReportedPartial = false;
   /** Why it cannot be written any more. */
   #ended: string | undefined;
 
@@ -325,11 +328,14 @@ export abstract class SharedValue<C extends { readonly type: string }> {
 
   /** @throws HearsayError `ERR_OPTION` */
   protected chosenKeys(options: KeyOptions): IterableIterator<string> {
-    if (this.isPartial) {
-      const message = `${JSON.stringify(this.name)} cannot be iterated, because only the database has its sessions: use all() or clear() of the session store`;
-      throw new HearsayError("ERR_OPTION", message);
+    const { prefix } = KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED));
+    // An exception would end a loop over `node.maps()`, which also visits the maps of adapters.
+    if (this.isPartial && !this.#hasReportedPartial) {
+      this.#hasReportedPartial = true;
+      const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
+      this.ports.trouble?.(new HearsayError("ERR_OPTION", message));
     }
-    return this.#keysWith(KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED)).prefix);
+    return this.#keysWith(prefix);
   }
 
   /** Deletes the chosen keys that are here now, except keys that are written meanwhile. */
