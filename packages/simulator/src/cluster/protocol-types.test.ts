@@ -73,6 +73,11 @@ test("a crowd infers its commands and events from its protocols", () => {
   expect(seen).toEqual(["hi", payload]);
 });
 
+test("a crowd refuses a function `tenants` that returns no array", () => {
+  const tenants = () => new Echo();
+  expect(() => new Crowd({ seed: 1, size: 1, tenants })).toThrow("returns an array of protocols");
+});
+
 test("the events of a cluster narrow, with and without further protocols", () => {
   const names: string[] = [];
   const plain = new Cluster({
@@ -144,6 +149,11 @@ void ((rumors: RumorMongering, isEcho: boolean): [Crowd<Echo | RumorMongering>, 
   const cluster = new Cluster({ seed: 1, tenants });
   expectTypeOf(crowd.tenant(FIRST, 0)).toEqualTypeOf<Echo | RumorMongering>();
   return [crowd, cluster];
+});
+
+void (<T extends Tenant>(tenant: T, crowd: Crowd<T>): [T, T, Crowd<T>] => {
+  const made = new Crowd({ seed: 1, size: 1, tenants: () => [tenant] });
+  return [crowd.tenant(FIRST, 0), made.tenant(FIRST, 0), made];
 });
 
 void ((driver: Driver<HyParView | Plumtree | Echo>, name: string, command: Command) => {

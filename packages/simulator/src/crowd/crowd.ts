@@ -77,6 +77,18 @@ export interface CrowdOptions<
   readonly onEvent?: (node: PeerId, event: EventOf<List[number]>) => void;
 }
 
+/**
+ * Accepts any result, because the compiler could not check the result of a function that refers to
+ * the crowd that is being created. The second member gives inline protocols their parameter types.
+ */
+type LazyTenants =
+  | ((context: CrowdContext) => void)
+  | ((context: CrowdContext) => readonly Tenant[]);
+
+type ProtocolOf<Make> = Make extends (context: CrowdContext) => readonly (infer T extends Tenant)[]
+  ? T
+  : never;
+
 const CROWD_OPTIONS = optionNames<CrowdOptions>({
   seed: "a whole number in 0..4294967295",
   size: "a whole number",
@@ -105,10 +117,14 @@ const PREFETCH_NODES = 16;
 /**
  * Runs protocols on up to a million nodes, without hosts or packets.
  *
- * `T` is the union of the protocols. Omit `List`: the compiler infers it from `tenants`, which may
+ * `T` is the union of the protocols. Omit `List` and `Make`: the compiler infers them from `tenants`, which may
  * return different protocols from different branches.
  */
-export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readonly T[]> {
+export class Crowd<
+  T extends Tenant = Tenant,
+  List extends readonly T[] = readonly T[],
+  Make extends LazyTenants = (context: CrowdContext) => List,
+> {
   readonly peers: CrowdPeers = new CrowdPeers();
   readonly #options: CrowdOptions;
   readonly #live = new LiveNodes();
@@ -135,9 +151,17 @@ export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readon
   #now = 0 as Instant;
   #events = 0;
 
+  /** Without `onEvent`, `tenants` may refer to the new crowd. @throws HearsayError `ERR_OPTION` */
+  constructor(
+    options: Omit<CrowdOptions, "tenants" | "onEvent"> & {
+      readonly tenants: Make;
+      readonly onEvent?: never;
+    },
+  );
   /** @throws HearsayError `ERR_OPTION` */
   constructor(options: CrowdOptions<T, List>);
-  constructor(options: CrowdOptions) {
+  constructor(given: object) {
+    const options = given as CrowdOptions;
     CROWD_OPTIONS.resolve(options);
     const { seed, size } = options;
     const root = rngOfSeed(seed);
@@ -196,10 +220,10 @@ export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readon
    * Returns the protocol at this index in a node's list. For a dead node, the protocol has its last
    * state.
    */
-  tenant(node: PeerId, index: number): List[number] {
+  tenant(node: PeerId, index: number): ProtocolOf<Make> {
     const tenant = this.#tenants.at(node, index);
     invariant(tenant !== undefined, `node ${node} has no tenant ${index}`);
-    return tenant as List[number];
+    return tenant as ProtocolOf<Make>;
   }
 
   /** Adds a node and starts it. */
@@ -226,8 +250,8 @@ export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readon
   /** Sends a command to the node's protocol with this name. */
   command<Name extends string, Type extends string>(
     node: PeerId,
-    tenant: NameArgument<List[number], Name>,
-    command: CommandArgument<List[number], Name, Type>,
+    tenant: NameArgument<ProtocolOf<Make>, Name>,
+    command: CommandArgument<ProtocolOf<Make>, Name, Type>,
   ): void;
   command(node: PeerId, tenant: string, command: Command): void {
     const index = this.#tenants.find(node, tenant);
@@ -341,6 +365,8 @@ export class Crowd<T extends Tenant = Tenant, List extends readonly T[] = readon
       now: this.#now,
       rng: this.#tenantsRng,
     });
+    if (this.#options.tenants !== undefined && !Array.isArray(tenants))
+      throw optionError("tenants", "a function that returns an array of protocols", tenants);
     this.#tenants.put(node, tenants ?? []);
     this.#deliverAll(node, { type: "start", channels: peers.channelsOf() });
   }
