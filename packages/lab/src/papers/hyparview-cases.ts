@@ -16,9 +16,13 @@ const CLOSE = { senders: "any", pauseMs: 20, spreadMs: 20, restCycles: 0 };
 /** Links break after the broadcast, and then membership has its cycle. */
 const CYCLES = { senders: "any", broadcasts: 4, brokenAfterMs: 2000 };
 
-const CLUSTERING =
-  "fewer triangles than in the paper, and as few as in a random graph of this degree (0.0004 at n = 10,000). The cause " +
-  "is how the random walks of joins end. Below 0.005 a broadcast is not affected";
+/**
+ * The paper's clustering coefficient, scaled to `n` nodes. A random graph of a fixed degree has the
+ * same number of triangles at every size, so its coefficient is proportional to 1/n.
+ */
+function paperClustering({ n }: { readonly n: number }): number {
+  return (0.00092 * PAPER.n) / n;
+}
 
 /** More messages if few nodes are left to send them. */
 function failures(quick: boolean): Record<string, object> {
@@ -88,11 +92,10 @@ export const HYPARVIEW_CASES: readonly PaperCase[] = [
       {
         what: "clustering coefficient",
         paper: "0.00092",
-        expected: 0.005,
+        expected: paperClustering(PAPER),
         tolerance: 0,
         bound: "most",
-        quick: { expected: 0.01, tolerance: 0 },
-        why: CLUSTERING,
+        quick: { expected: paperClustering(QUICK), tolerance: 0 },
         ours: single("clustering"),
       },
       {

@@ -40,10 +40,7 @@ class Overlay {
         const { name, self, peers } = context;
         const config = { shuffleIntervalMs: CYCLE_MS };
         const address = peers.addressOf(self);
-        return [
-          new HyParView({ rejoinMs: 0, self: { name, address }, peers, config }),
-          broadcaster(context),
-        ];
+        return [new HyParView({ self: { name, address }, peers, config }), broadcaster(context)];
       },
       onEvent: (_, event) => {
         if (event.type !== "delivered") return;
@@ -105,7 +102,8 @@ test("HyParView's links are symmetric, nearly all views full, the graph is one a
   expect(degrees.most).toBe(5);
   expect(graph.filter((view) => view.length === 5).length / N).toBeGreaterThan(0.99);
   expect(components(graph)).toEqual([N]);
-  expect(clustering(graph)).toBeLessThan(0.01);
+  // The paper has 0.00092 with 10,000 nodes, and clustering falls with 1/n.
+  expect(clustering(graph)).toBeLessThan((0.00092 * 10_000) / N);
   const starts = Array.from({ length: 50 }, (_, i) => 8 * i);
   expect(paths(graph, starts).mean).toBeCloseTo(4.1, 0);
 });

@@ -92,7 +92,8 @@ export function overlayOf(parameters: OverlayParameters, rng: Rng): Overlay {
   const { overlay, n, settleCycles, shuffleIntervalMs } = parameters;
   const settle = (crowd: Crowd): void => crowd.run(settleCycles * shuffleIntervalMs);
   if (overlay === "hyparview") {
-    const tenant = hyparviewTenants(parameters);
+    // The papers measure broadcasts on an overlay that does not probe its lost peers.
+    const tenant = hyparviewTenants(parameters, { rejoinMs: 0 });
     return {
       name: HYPARVIEW,
       size: 1,
@@ -128,12 +129,13 @@ export type OverlayJoinParameters = ParametersOf<typeof JOIN_OPTIONS>;
 /** Makes the tenants of all nodes, which share what never changes. */
 export function hyparviewTenants(
   parameters: HyParViewParameters,
+  options: { readonly rejoinMs?: number } = {},
 ): (context: CrowdContext) => Tenant {
   const names = Object.keys(HYPARVIEW_OPTIONS) as (keyof HyParViewConfig)[];
   const given = Object.fromEntries(names.map((option) => [option, parameters[option]]));
   const config = resolveHyParViewConfig(given);
   return ({ self, name, peers }) =>
-    new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config, rejoinMs: 0 });
+    new HyParView({ self: { name, address: peers.addressOf(self) }, peers, config, ...options });
 }
 
 /** Lets nodes join one after the other until there are `n`, and then lets the overlay settle. */
