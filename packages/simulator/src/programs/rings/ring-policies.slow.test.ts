@@ -5,9 +5,10 @@
 import { expect, test } from "vitest";
 import { isNightly, SEED } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode, RingPolicy } from "../../../../hearsay/src/api/index.ts";
+import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/protocols/membership/swim/index.ts";
 import { runCampaign } from "../../campaign/program-campaign.ts";
 import type { Trial } from "../../campaign/trial.ts";
-import { way } from "../../network/place.ts";
+import { around, way } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"] as const;
@@ -118,18 +119,41 @@ test("a node that is cut off while it is paused does not act when it continues",
   expect([...doubles]).toEqual([]);
 });
 
-test("lost packets alone stop no majority, and rarely a member", async () => {
+// The rules of docs/protocols/agreement.md, Leases.
+const HEARTBEAT_MS = MEMBERSHIP_PRESETS.local.probeIntervalMs / 2;
+const LEASE_MS = 10 * HEARTBEAT_MS;
+/**
+ * A timestamp needs one heartbeat for its quorum and one for its return, and is replaced by the
+ * third. The fourth heartbeat covers the latency.
+ */
+const LONGEST_STALL_MS = LEASE_MS - 4 * HEARTBEAT_MS;
+
+test("no lease lapses while a member's traffic stalls for less than its lease allows", async () => {
+  const { cluster, doubles, acting } = await startAgreed("majority", 5);
+  await cluster.sleep(LEASE_MS);
+  for (const name of NAMES) {
+    cluster.links.clog(around(name), LONGEST_STALL_MS);
+    // The extra step starts each stall at another point between two heartbeats.
+    for (let ms = 0; ms <= 2 * LEASE_MS; ms += HEARTBEAT_MS / NAMES.length) {
+      await cluster.sleep(HEARTBEAT_MS / NAMES.length);
+      expect(acting(), `${ms} ms after the stall of ${name} began`).toBe("abcde");
+    }
+  }
+  expect([...doubles]).toEqual([]);
+});
+
+// Retransmissions can stall a stream for any time, so no rule keeps a single lease under loss.
+test("lost packets stop no majority, and all members act again within a lease", async () => {
   const { cluster, doubles, acting } = await startAgreed("majority", 5);
   await cluster.sleep("5s");
   cluster.links.setLoss(0.2);
-  // Retransmissions can outlast one member's lease, as docs/internals/rings.md shows.
-  let lapses = 0;
   for (let i = 0; i < 60; i++) {
     await cluster.sleep("1s");
     expect(acting().length).toBeGreaterThan(NAMES.length / 2);
-    lapses += NAMES.length - acting().length;
   }
-  expect(lapses / (60 * NAMES.length)).toBeLessThanOrEqual(0.01);
+  cluster.links.setLoss(0);
+  await cluster.sleep(LEASE_MS);
+  expect(acting()).toBe("abcde");
   expect([...doubles]).toEqual([]);
 });
 
