@@ -2,15 +2,29 @@
 import { describe, expect, test } from "vitest";
 import { hasTurn, sized } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/protocols/membership/swim/index.ts";
 import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NODES = hasTurn(6) ? 150 : 30;
 const ZONES = 3;
 
+// The budgets of packets follow from docs/protocols/: directory.md, sessions.md and healing.md.
+const { lan } = MEMBERSHIP_PRESETS;
+/** Gossip, a probe with its indirect probes, and a summary of the maps with its reply. */
+const DATAGRAMS_PER_SECOND =
+  (lan.gossipNodes * 1000) / lan.gossipIntervalMs +
+  ((2 + 4 * lan.indirectChecks) * 1000) / lan.probeIntervalMs +
+  2;
+/** A node dials one link for each level of the multicast tree, and accepts as many. */
+const TREE_LEVELS = Math.log2(NODES);
+/** Two each for the handshake, the hellos, the sessions' pongs, the first comparison, and the end. */
+const CONNECTION_PACKETS = 10;
+
 /** Counts all datagrams and segments. Nodes have their numbers in the order of their start, and their zones in turn. */
 class Meter {
   packets = 0;
+  datagrams = 0;
   bytes = 0;
   crossingBytes = 0;
 
@@ -20,16 +34,20 @@ class Meter {
       this.bytes += bytes;
       if (from % ZONES !== to % ZONES) this.crossingBytes += bytes;
     };
-    watchTraffic("datagram", count);
+    watchTraffic("datagram", (from, to, bytes) => {
+      this.datagrams++;
+      count(from, to, bytes);
+    });
     watchTraffic("segment", count);
   }
 
   async during(
     act: () => Promise<unknown>,
-  ): Promise<Pick<Meter, "packets" | "bytes" | "crossingBytes">> {
-    this.packets = this.bytes = this.crossingBytes = 0;
+  ): Promise<Pick<Meter, "packets" | "datagrams" | "bytes" | "crossingBytes">> {
+    this.packets = this.datagrams = this.bytes = this.crossingBytes = 0;
     await act();
-    return { packets: this.packets, bytes: this.bytes, crossingBytes: this.crossingBytes };
+    const { packets, datagrams, bytes, crossingBytes } = this;
+    return { packets, datagrams, bytes, crossingBytes };
   }
 }
 
@@ -110,24 +128,38 @@ describe.each([10, NODES])("among %i holders", (count) => {
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
   story(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
-    expect(opening.packets / NODES).toBeLessThan(2 * NODES + 80);
+    // Each node gets a wave from each member, and sends its echo.
+    expect(opening.packets / NODES).toBeLessThan(
+      DATAGRAMS_PER_SECOND + 2 * NODES + TREE_LEVELS * CONNECTION_PACKETS,
+    );
     const links = nodes.reduce((sum, node) => sum + node.stats().links, 0) / NODES;
     expect(links).toBeLessThan(3 * Math.log2(NODES));
 
-    const busiestSecond = async (isOver: () => boolean): Promise<number> => {
-      let most = 0;
-      while (!isOver())
-        most = Math.max(most, (await meter.during(() => cluster.sleep("1s"))).packets);
-      return most / NODES;
+    /** The most datagrams and the most segments in a second, for each node. */
+    const busiestSecond = async (isOver: () => boolean) => {
+      const most = { datagrams: 0, segments: 0 };
+      while (!isOver()) {
+        const { packets, datagrams } = await meter.during(() => cluster.sleep("1s"));
+        most.datagrams = Math.max(most.datagrams, datagrams / NODES);
+        most.segments = Math.max(most.segments, (packets - datagrams) / NODES);
+      }
+      return most;
     };
     const hasAll = (): boolean => cluster.nodes.every((node) => node.map("m").size === NODES);
     cluster.partition(nodes.slice(0, NODES / 2), nodes.slice(NODES / 2));
     for (const node of nodes) await node.map("m").set(node.name, "x".repeat(100));
-    await cluster.sleep("40s");
-    cluster.repair();
-    // Each link across the partition delivers its stale frames at once, and each frame gets a
-    // reset. The links of a node grow with log n.
-    expect(await busiestSecond(hasAll)).toBeLessThan(90 + 12 * Math.log2(NODES));
+    const partitionSeconds = 40;
+    await cluster.sleep(partitionSeconds * 1000);
+    // Streams deliver what the partition has held back. A node lost half of its 2 log₂ n peers, and
+    // searched for each every 4 s, with one ping and through three relays, of which half were lost too.
+    const stale = (await meter.during(async () => cluster.repair())).packets / NODES;
+    expect(stale).toBeLessThan(TREE_LEVELS * (partitionSeconds / 4) * (1 + 3 / 2));
+    const healing = await busiestSecond(hasAll);
+    expect(healing.datagrams).toBeLessThan(DATAGRAMS_PER_SECOND);
+    // Stale frames get resets, and must not be amplified. A node also dials its tree again,
+    // exchanges state in one round of healing, and compares its map once.
+    const dials = TREE_LEVELS + lan.reconnectNodes + 1;
+    expect(healing.segments).toBeLessThan(stale + dials * CONNECTION_PACKETS);
 
     let isDeployed = false;
     const rate = busiestSecond(() => isDeployed);
@@ -143,10 +175,19 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
       await Promise.all([...batch, cluster.sleep("1s")]);
     }
     isDeployed = true;
-    // The directory's waves of each new process reach every node. With their echoes and
-    // acknowledgements and with gossip, a replacement costs each node about seven packets.
+    const deployment = await rate;
     const replacedPerSecond = NODES / 10;
-    expect(await rate).toBeLessThan(55 + 8 * replacedPerSecond);
+    // The first wave of a new process brings each node an `alive` claim.
+    expect(deployment.datagrams).toBeLessThan(DATAGRAMS_PER_SECOND + replacedPerSecond);
+    // The first wave, its one repetition, and the wave of the names each cost every node a copy,
+    // an echo and an acknowledgement.
+    const waveSegments = 3 * 3;
+    // The peers of the old process dial substitutes, and the new process gets its 2 log₂ n links. The
+    // hand-over, the check of the exit, the join and the first copy need one connection each.
+    const connectionSegments = ((2 * 2 * TREE_LEVELS + 4) * CONNECTION_PACKETS) / NODES;
+    expect(deployment.segments).toBeLessThan(
+      replacedPerSecond * (waveSegments + connectionSegments),
+    );
   }));
 
 test("writes and waves go round a holder that has failed", () =>
