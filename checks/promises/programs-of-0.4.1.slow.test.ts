@@ -16,7 +16,7 @@ test("a loop over node.maps() survives durable sessions, and reports that it mis
     await promisify(store.set.bind(store))("id", { cookie: {} } as never);
     await node.map("flags").set("dark", true);
     await cluster.sleep("12s");
-    const dump = () => node.maps().map(({ name }) => [name, [...node.map(name)]]);
+    const dump = () => node.maps().map(({ name }) => [name, Array.from(node.map(name))]);
     expect(dump()).toEqual([
       ["hearsay.sessions sessions", []],
       ["flags", [["dark", true]]],
