@@ -20,6 +20,7 @@ export type { MapOptions } from "./open-options.ts";
 export type { ReadyOptions } from "../options/ready-options.ts";
 export { NO_SNAPSHOTS } from "./snapshots.ts";
 export type { SnapshotStats } from "./snapshots.ts";
+export { separatedReplicas } from "./replica-checks.ts";
 export { RowCalls } from "./row-calls.ts";
 export type { MapFlush } from "./maps.ts";
 export { StrandedCalls } from "./stranded-calls.ts";

@@ -83,7 +83,7 @@ export function describeKind({ label }: KindNames): string {
   return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
 }
 
-function fullError(store: string, shortage?: Shortage): HearsayError {
+export function fullError(store: string, shortage?: Shortage): HearsayError {
   if (shortage !== undefined) {
     const { option, limit, used } = shortage;
     const message = `map ${shownName(store)} is incomplete on this node, which has no room for the writes of others: expected at most twice ${option} (${limit} bytes), got ${used} and more. ${adviceFor(shortage)}`;
@@ -91,6 +91,11 @@ function fullError(store: string, shortage?: Shortage): HearsayError {
   }
   const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node accepts no new keys from other nodes until some are deleted`;
   return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
+}
+
+export function tooLargeError(store: string, detail: string): HearsayError {
+  const message = `map ${shownName(store)} is incomplete on this node, which refuses a value or key of another node as too large (${detail}). Delete that key, or use the same maps.limits.maxValueBytes and maxKeyBytes on every node; agents have the default limits`;
+  return new HearsayError("ERR_MESSAGE_TOO_LARGE", message, { option: "limits.maxValueBytes" });
 }
 
 function separatedError(store: string, addedAgain: number): HearsayError {

@@ -29,6 +29,7 @@ import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import { copyOf } from "../encoding/payload.ts";
 import { SharedValue } from "./shared-value.ts";
+import type { ReplicaChecks } from "./replica-checks.ts";
 import type { SharedPorts } from "./shared-value.ts";
 import { callOwn } from "../calls/caller-frames.ts";
 
@@ -75,12 +76,14 @@ const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
  */
 export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChange<V>> {
   #form: MapForm<V>;
+  readonly #checks: ReplicaChecks | undefined;
   /** The calls that wait for an asynchronous schema, and the changes that do. */
   readonly #calls: ValidationQueue;
   readonly #changes: ValidationQueue;
 
-  constructor(name: string, form: MapForm<V>, ports: SharedPorts) {
+  constructor(name: string, form: MapForm<V>, ports: SharedPorts, checks?: ReplicaChecks) {
     super(name, ports, ["set", "delete"]);
+    this.#checks = checks;
     this.#form = form;
     this.#calls = new ValidationQueue(`map ${JSON.stringify(name)}`, ports.after);
     this.#changes = new ValidationQueue(`map ${JSON.stringify(name)}`, ports.after);
@@ -405,6 +408,11 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     const stored = this.contents?.values(key) ?? [];
     if (schema === undefined || stored.every((bytes) => schema.readNow(bytes))) return undefined;
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
+  }
+
+  /** @internal For backups. Every map of a node has them. @deprecated Internal. */
+  get checks(): ReplicaChecks {
+    return this.#checks as ReplicaChecks;
   }
 
   /** @internal For backups: the encoded value of a last-writer-wins key, and its expiry time. @deprecated Internal. */

@@ -6,7 +6,14 @@
  * A name has one kind. Opening it as another kind is an error; a node that shares it as another kind is reported.
  * @module
  */
-import { HearsayError, Latch, LazyMap, Waiters, within } from "../../core/kernel/index.ts";
+import {
+  HearsayError,
+  Latch,
+  LazyMap,
+  REPORT_INTERVAL_MS,
+  Waiters,
+  within,
+} from "../../core/kernel/index.ts";
 import type { NodeEvent, Rng } from "../../core/kernel/index.ts";
 import { resolveCrdtLimits } from "../../protocols/maps/crdt/index.ts";
 import type { CrdtLimits } from "../../protocols/maps/crdt/index.ts";
@@ -33,9 +40,11 @@ import type { BackendListener, BackendOptions, MapBackend } from "./map-backend.
 import { MapBackends } from "./map-backends.ts";
 import {
   describeKind,
+  fullError,
   leftError,
   MapReports,
   shownName,
+  tooLargeError,
   untransferredPart,
 } from "./map-reports.ts";
 import type { ResolvedMaps } from "../options/map-options.ts";
@@ -46,6 +55,8 @@ import { MapWrites } from "./map-writes.ts";
 import { ReplicatedMap } from "./map.ts";
 import { fitsAnyConflict, MAP_OPTIONS } from "./open-options.ts";
 import type { MapOptions } from "./open-options.ts";
+import { replicaChecks } from "./replica-checks.ts";
+import type { CheckedMap, ReplicaChecksPorts } from "./replica-checks.ts";
 import { ReplicatedSet } from "./set.ts";
 import type { MapView, SharedPorts } from "./shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
@@ -53,7 +64,8 @@ import type { RunningNode } from "../runtime/running-node.ts";
 import type { Calls } from "../calls/calls.ts";
 import type { Capacity } from "../../protocols/membership/diagnosis/index.ts";
 
-export interface MapsPorts extends ClosingPorts, Omit<DurablePorts, "host"> {
+export interface MapsPorts
+  extends ClosingPorts, Omit<DurablePorts, "host">, Pick<ReplicaChecksPorts, "separated"> {
   /** @internal */
   readonly calls: Calls;
   readonly options: ResolvedMaps;
@@ -73,13 +85,11 @@ export interface MapsPorts extends ClosingPorts, Omit<DurablePorts, "host"> {
 export type MapFlush = "begin" | "await" | "last";
 
 /** What an application holds, whatever its type. */
-type AnyShared = Pick<ReplicatedMap, "name" | "view" | "deliver" | "end"> &
+type AnyShared = Pick<ReplicatedMap, "name" | "ready" | "view" | "deliver" | "end"> &
   Partial<Pick<ReplicatedMap, "validating">>;
 
-interface OpenMap {
+interface OpenMap extends CheckedMap {
   readonly kind: KindNames;
-  /** Its name in the cluster. */
-  readonly store: string;
   readonly shared: AnyShared;
   ready: Latch;
   backend: MapBackend;
@@ -208,8 +218,9 @@ export class Maps implements Subsystem {
       map.form({ encoding, merge }, () => known.backend.configure(wanted));
       return map;
     }
-    const make = (ports: SharedPorts): ReplicatedMap<V> => {
-      return new ReplicatedMap<V>(name, { encoding, merge }, ports);
+    const make = (ports: SharedPorts, open: () => OpenMap): ReplicatedMap<V> => {
+      const checks = replicaChecks(this.#ports, open);
+      return new ReplicatedMap<V>(name, { encoding, merge }, ports, checks);
     };
     return this.#opened(kind, name, make, wanted);
   }
@@ -327,6 +338,12 @@ export class Maps implements Subsystem {
         // A node that has left detects no failures, so it would wait for a silent member for ever.
         this.#settle(event.map, leftError(event.map));
         return true;
+      case "mapFull":
+        if (event.isFull) this.#refused(event.map, fullError(event.map, event.shortage));
+        return this.#reports.report(event);
+      case "mapTooLarge":
+        this.#tooLarge(event.map, tooLargeError(event.map, event.detail));
+        return true;
       case "storesListed":
         this.#listed.resolve();
         return true;
@@ -428,7 +445,7 @@ export class Maps implements Subsystem {
   #opened<S extends AnyShared>(
     kind: KindNames,
     name: string,
-    make: (ports: SharedPorts) => S,
+    make: (ports: SharedPorts, open: () => OpenMap) => S,
     options: BackendOptions = {},
   ): S {
     const known = this.#named(name);
@@ -446,9 +463,19 @@ export class Maps implements Subsystem {
       );
     }
     const store = storeNameOf(kind, name);
-    const shared = make(this.#portsOf(name, kind, () => open));
+    const shared = make(
+      this.#portsOf(name, kind, () => open),
+      () => open,
+    );
     const backend = this.#backends.create(name, kind, options);
-    const open: OpenMap = { kind, store, shared, ready: new Latch(), backend };
+    const open: OpenMap = {
+      kind,
+      store,
+      shared,
+      ready: new Latch(),
+      blocked: new Latch(),
+      backend,
+    };
     this.#open.set(store, open);
     if (this.#ended !== undefined) {
       endMap(open, this.#ended);
@@ -462,6 +489,24 @@ export class Maps implements Subsystem {
       if (isHeld) this.#reports.kindDiffers(name, kind, other);
     }
     return shared;
+  }
+
+  #refused(store: string, error: HearsayError): void {
+    const { host } = this.#ports;
+    const open = this.#open.get(store);
+    if (open !== undefined)
+      open.refusal = { at: host.now(), error, replicas: host.replicasOf(store) };
+  }
+
+  /** Each comparison meets the value again, so only the first refusal after a pause is reported. */
+  #tooLarge(store: string, error: HearsayError): void {
+    const open = this.#open.get(store);
+    if (open === undefined) return;
+    const { at = -Infinity, error: last } = open.refusal ?? {};
+    this.#refused(store, error);
+    open.blocked.reject(error);
+    if (last?.code !== error.code || this.#ports.host.now() - at >= REPORT_INTERVAL_MS)
+      this.#ports.trouble(error);
   }
 
   #lend(store: string): void {

@@ -11,7 +11,7 @@ import { Aggregates } from "../aggregates/aggregates.ts";
 import type { Ports } from "../host/clock.ts";
 import { NodeChannels } from "../channels/node-channels.ts";
 import type { SubsystemHost } from "../runtime/subsystem-host.ts";
-import { Maps, RowCalls, StrandedCalls, withinHeap } from "../maps/index.ts";
+import { Maps, RowCalls, separatedReplicas, StrandedCalls, withinHeap } from "../maps/index.ts";
 import type { ResolvedMaps } from "../maps/index.ts";
 import { UPDATE_REQUESTS } from "../../protocols/maps/updates/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
@@ -170,6 +170,7 @@ function makeMaps(
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
     durableNode: database && host,
+    separated: (store) => separatedReplicas(host.need(), store, ports.clock.now()),
     soon: ports.clock.soon?.bind(ports.clock),
     snapshots: mapHost.snapshots,
     rng: ports.rng,

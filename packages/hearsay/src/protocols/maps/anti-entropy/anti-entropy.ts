@@ -216,6 +216,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#replicas.of(store).length > 0;
   }
 
+  /** The names of the replicas that were declared dead since the store last gained a replica. @internal */
+  lostReplicas(store: string, now: Instant): string[] {
+    return this.lost.namesOf(store, now);
+  }
+
   /** Returns the store with this name, for reading. */
   store(name: string): Store | undefined {
     return this.hosted.get(name)?.store;

@@ -114,6 +114,13 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return this.state.maps.get(map)?.isReady === true;
   }
 
+  /** Whether the table has all rows that were committed before the latest command `poll`. */
+  isCaughtUp(map: string): boolean {
+    const { maps, missing, polling } = this.state;
+    if (polling.isBusy || polling.isBehind || polling.cursor === undefined) return false;
+    return maps.get(map)?.load === undefined && !missing.has(map);
+  }
+
   /** Whether the plain store of this map must wait with its search. */
   isSeeding(map: string): boolean {
     return this.state.maps.get(map)?.migration?.phase === "seeding";
@@ -213,6 +220,10 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
 function onCommand(step: Step, command: DurableCommand): void {
   const { state, now } = step;
   if (command.type === "flush") return flush(step);
+  if (command.type === "poll") {
+    state.polling.isBehind = true;
+    return poll(step);
+  }
   if (command.type === "open") return open(step, command.map, command.isPartial === true);
   if (command.type === "answered") return onAnswer(step, command.call, command.answer);
   if (command.type === "failed") {

@@ -76,6 +76,8 @@ export type DurableCommand =
     }
   /** An update whose swap has not succeeded will not retry. */
   | { readonly type: "abandonUpdate"; readonly map: string; readonly key: string }
+  /** Polls the database, even if this node follows another node's polls. */
+  | { readonly type: "poll" }
   /** Sends the operations that wait. */
   | { readonly type: "flush" }
   /** `durableSettled` follows when the other replicas have the rows that this node has sent. */

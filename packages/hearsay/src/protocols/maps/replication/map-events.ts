@@ -186,6 +186,8 @@ export type MapEvent =
    * node had added since.
    */
   | { readonly type: "mapSeparated"; readonly map: string; readonly addedAgain: number }
+  /** Another node has sent a key or a value that exceeds this node's limits. `detail` has the size and the limit. */
+  | { readonly type: "mapTooLarge"; readonly map: string; readonly detail: string }
   /** The store has taken rows that are further in the future than clocks may differ. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 

@@ -377,7 +377,18 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   merge(delta: Uint8Array, turn: StoreTurn): boolean {
-    return this.take(this.codec.readDelta(delta), turn);
+    try {
+      return this.take(this.codec.readDelta(delta), turn);
+    } catch (error) {
+      this.reportTooLarge(error, turn);
+      throw error;
+    }
+  }
+
+  /** @internal Reports an error that shows that the sender has higher limits. */
+  reportTooLarge(error: unknown, turn: StoreTurn): void {
+    if (!(error instanceof DecodeError) || error.reason !== "tooLarge") return;
+    notify(turn, { type: "mapTooLarge", map: this.name, detail: error.message });
   }
 
   /** Merges a delta of another node. Returns whether it contained anything new. */

@@ -112,12 +112,25 @@ export class RowComparison implements Comparison {
 
   /** @throws DecodeError */
   answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    return this.#answer(words, turn, undefined)?.[0];
+    return this.#answerOrReport(words, turn, undefined)?.[0];
   }
 
   /** @throws DecodeError @internal */
   answerOrdered(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined {
-    return this.#answer(words, turn, count);
+    return this.#answerOrReport(words, turn, count);
+  }
+
+  #answerOrReport(
+    words: Uint8Array,
+    turn: StoreTurn,
+    count: number | undefined,
+  ): Uint8Array[] | undefined {
+    try {
+      return this.#answer(words, turn, count);
+    } catch (error) {
+      this.#store.reportTooLarge(error, turn);
+      throw error;
+    }
   }
 
   /** `count` is the number of allowed answers on a connection. */
@@ -132,7 +145,9 @@ export class RowComparison implements Comparison {
     if (total !== undefined) store.folding?.peerHasTotal(total, turn);
     if (heard.context !== undefined)
       store.forgetting.peerHasSeen(heard.comparisonId, heard.context);
-    if (store.rests(turn)) return undefined;
+    // The pull of another node brings no rows, so a full store can answer it.
+    const isPulled = heard.comparisonId < PULL_IDS && !this.#isPull(heard);
+    if (!isPulled && store.rests(turn)) return undefined;
     const isLarge = words.length > turn.packetBytes;
     if (heard.pipeline !== undefined) {
       if (count === undefined) return void turn.drop("unasked");
