@@ -84,6 +84,11 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+          volumeMounts:
+            # `hearsay kv import` copies its standard input here, to validate a backup before it writes.
+            - { name: tmp, mountPath: /tmp }
+      volumes:
+        - { name: tmp, emptyDir: {} }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -43,6 +43,11 @@ describe("the Kubernetes manifest", () => {
     });
   });
 
+  it("has a temporary folder, which an import from standard input needs", () => {
+    const [, name] = /\{ name: (\w+), mountPath: \/tmp \}/u.exec(text) ?? [];
+    expect(text).toContain(`- { name: ${name}, emptyDir: {} }`);
+  });
+
   it("asks routes that there are", () => {
     const paths = [...text.matchAll(/path: (\/[\w/]+)/gu)].map(([, path]) => path);
     expect(new Set(paths)).toEqual(new Set(["/health", "/ready", "/metrics"]));
@@ -72,6 +77,11 @@ describe("the systemd unit", () => {
     expect(text).toContain("ExecReload=/bin/kill -HUP $MAINPID");
     // systemd-notify is another process than the agent.
     expect(text).toContain("Type=notify\nNotifyAccess=all\n");
+  });
+
+  it("gives a full agent at least the memory of the Kubernetes manifest", () => {
+    const [, limit] = /limits: \{ memory: (\d+)Mi/u.exec(read("kubernetes/hearsay.yaml")) ?? [];
+    expect(Number(/^MemoryHigh=(\d+)M$/mu.exec(text)?.[1])).toBeGreaterThanOrEqual(Number(limit));
   });
 
   it("hands over the key, and runs with the configuration of docs/agent.md", () => {
