@@ -28,6 +28,7 @@ const heldSchema = z.object({
   bytes: z.number(),
   /** With this node's. */
   copies: z.number(),
+  isDurable: z.boolean().optional(),
 });
 
 export type HeldMapJson = z.output<typeof heldSchema>;
@@ -105,9 +106,9 @@ export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
 
 function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
   for (const held of node.heldMaps()) {
-    const { name, kind, keys, bytes, holders }: MapView = held.view();
+    const { name, kind, keys, bytes, holders, isDurable }: MapView = held.view();
     const shown = kind === "set" || kind === "counter" ? kind : "map";
-    yield { name, kind: shown, keys, bytes, copies: holders.length + 1 };
+    yield { name, kind: shown, keys, bytes, copies: holders.length + 1, isDurable };
     // A view costs much more than its text shows, so the listing may pause after each.
     yield undefined;
   }

@@ -37,7 +37,7 @@ export function SharedData() {
                   {map.name}
                 </button>
               </th>
-              <td>{map.kind}</td>
+              <td>{map.isDurable === true ? "durable map" : map.kind}</td>
               <td>{sizeLabel(map)}</td>
               <td>{counted(map.copies, "copy", "copies")}</td>
             </tr>
