@@ -24,6 +24,7 @@ export const mapsSchema = z.object({
       changes: z.number(),
       watchers: z.number(),
       missed: z.number(),
+      isDurable: z.boolean().optional().describe("true if the database keeps the map"),
     }),
   ),
 });
@@ -70,6 +71,7 @@ export const importedSchema = z.object({
   map: z.string(),
   imported: z.number(),
   expired: z.number().describe("the lines that were skipped because they had expired"),
+  warnings: z.array(z.string()).optional().describe("end lines with a wrong number of keys"),
 });
 
 export type ImportedJson = z.output<typeof importedSchema>;

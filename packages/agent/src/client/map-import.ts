@@ -8,7 +8,7 @@ import type { Output, Terminal } from "@hearsay/terminal";
 import { printable } from "@hearsay/terminal/printable";
 import { importedSchema } from "../answers/maps.ts";
 import type { ImportedJson } from "../answers/maps.ts";
-import { BACKUP_END, readBackup } from "../files/backup-format.ts";
+import { emptyBackup, readBackup } from "../files/backup-format.ts";
 import type { BackupEntry, BackupLine } from "../files/backup-format.ts";
 import { TwoPasses } from "../files/two-passes.ts";
 import { queryText, segment } from "./agent-client.ts";
@@ -30,20 +30,21 @@ type Send = (text: string, query: object) => Promise<ImportedJson>;
 
 /**
  * @param file `-` for standard input
+ * @param copies `undefined` leaves the number to the agent
  * @param untilSignal runs the writes. Before them, a signal may simply end the process.
  */
 export async function importMap(
   agent: AgentClient,
   map: string,
   file: string,
-  copies: number | "all",
+  copies: number | "all" | undefined,
   terminal: Terminal,
   untilSignal: (work: (stop: AbortSignal) => Promise<void>) => Promise<void>,
 ): Promise<ImportedJson> {
   if (file === "-" && terminal.stdin.isTTY === true) {
     throw new UsageError("expected the name of a backup file, or a backup on standard input");
   }
-  const send = sender(agent, map);
+  const send = sender(agent, map, copies);
   const input = new TwoPasses();
   const result = { map, imported: 0, expired: 0 };
   let total: number | undefined;
@@ -54,7 +55,7 @@ export async function importMap(
     await untilSignal(async (stop) => {
       for await (const batch of batches(readBackup(input.second()))) {
         if (stop.aborted) throw new Error("interrupted by a signal");
-        const { imported, expired } = await send(batch, { copies });
+        const { imported, expired } = await send(batch, {});
         result.imported += imported;
         result.expired += expired;
         report(result.imported + result.expired);
@@ -81,12 +82,15 @@ export async function importMap(
 async function validate(
   lines: AsyncIterable<BackupLine>,
   send: Send,
-  progress: Output,
+  stderr: Output,
 ): Promise<number> {
-  const report = keyProgress(progress, "validating");
+  const report = keyProgress(stderr, "validating");
   const largest: { readonly size: number; readonly line: BackupLine }[] = [];
   let count = 0;
+  let isDurable: boolean | undefined;
   for await (const line of lines) {
+    if (line.content === "header") isDurable ||= line.isDurable;
+    if (line.warning !== undefined) stderr.write(`hearsay: warning: ${line.warning}\n`);
     if (typeof line.content === "string") continue;
     report(++count);
     for (const [index, measure] of MEASURES.entries()) {
@@ -95,7 +99,7 @@ async function validate(
     }
   }
   // Without entries first, so that no line is blamed for a wrong map or token.
-  await send(BACKUP_END, { dryRun: true });
+  await send(emptyBackup(isDurable), { dryRun: true });
   for (const { number, text } of new Set(largest.map(({ line }) => line))) {
     await send(text, { dryRun: true }).catch((error: Error) => {
       const isInvalid = error.cause === "ERR_OPTION" || error.cause === "ERR_MESSAGE_TOO_LARGE";
@@ -120,12 +124,17 @@ async function* batches(lines: AsyncIterable<BackupLine>): AsyncGenerator<string
   if (batch.length > 0) yield batch.join("\n");
 }
 
-function sender(agent: AgentClient, map: string): Send {
+function sender(agent: AgentClient, map: string, copies: number | "all" | undefined): Send {
   const path = `/v1/maps/${segment(map)}/import`;
   return async (text, query) => {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await agent.call("POST", path + queryText(query), importedSchema, Buffer.from(text));
+        return await agent.call(
+          "POST",
+          path + queryText({ ...query, copies }),
+          importedSchema,
+          Buffer.from(text),
+        );
       } catch (error) {
         if ((error as Error).cause !== "ERR_TOO_MANY_REQUESTS" || attempt === ATTEMPTS) throw error;
         // Real time: the agent counts requests per second.

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { createNode } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
-import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { AgentClient } from "../client/agent-client.ts";
@@ -75,7 +75,9 @@ it("restores any keys and bytes after clear(), and keeps other keys", async () =
     stdout: "",
     stderr: "exported 8 keys from bytes\n",
   });
-  expect(readFileSync(file, "utf8")).toContain('"value":{"é":[1]}');
+  const text = readFileSync(file, "latin1");
+  expect(text).toContain(String.raw`"value":{"\u00e9":[1]}`);
+  expect(text).toMatch(/^\{"format":"hearsay-map","version":2,[ -~\n]*\{"end":true,"keys":8\}\n$/u);
   await map.clear();
   await map.set("new", "00");
   expect((await kv(["import", "bytes", file, "--copies", "all"])).stdout).toBe(
@@ -88,6 +90,7 @@ it("keeps expiry times, and skips expired lines", async () => {
   const expiresAt = new Date(Date.now() + 30 * DAY_MS);
   const lines = [
     { key: "a", value: 2, expiresAt: "2020-01-01 00:00:00+0100" },
+    { key: "a", value: 2, expiresAt: "2020-01-01 00:00:00.123456+00" },
     { key: "b", value: 3, expiresAt },
   ];
   const { stdout } = await kv(
@@ -95,7 +98,7 @@ it("keeps expiry times, and skips expired lines", async () => {
     GOOD,
     ...lines.map((line) => `${JSON.stringify(line)}\n`),
   );
-  expect(stdout).toBe("imported 2 keys into ttl, and skipped 1 that had expired\n");
+  expect(stdout).toBe("imported 2 keys into ttl, and skipped 2 that had expired\n");
   const [, a, b] = (await kv(["export", "ttl"])).stdout.split("\n");
   expect(a).toBe(GOOD.trim());
   expect(Date.parse(JSON.parse(b!).expiresAt) / DAY_MS).toBeCloseTo(Number(expiresAt) / DAY_MS, 1);
@@ -117,10 +120,105 @@ it.each([false, true])(
   },
 );
 
-it("reads CRLF, a byte-order mark and empty lines, in pieces of any size", async () => {
-  const bytes = Buffer.from(`\uFEFF${GOOD.trim()}\r\n\r\n \n{"key":"a","value":"é"}`);
-  await kv(["import", "windows", "-"], ...Array.from(bytes, (byte) => Uint8Array.of(byte)));
-  expect(Array.from(node.map("windows"))).toEqual([["a", "é"]]);
+it.each([
+  ["UTF-8", (text: string) => Buffer.from(text)],
+  ["UTF-16LE", (text: string) => Buffer.from(text, "utf16le")],
+  ["UTF-16BE", (text: string) => Buffer.from(text, "utf16le").swap16()],
+])("reads %s with CRLF and empty lines, from a file and in pieces", async (name, encode) => {
+  const text = `${GOOD.trim()}\r\n\r\n \n{"key":"a","value":"é\u010A😀"}`;
+  const bytes = encode(`\uFEFF${text}`);
+  await kv(["import", `${name} piped`], ...Array.from(bytes, (byte) => Uint8Array.of(byte)));
+  writeFileSync(file, encode(text));
+  await kv(["import", `${name} file`, file]);
+  for (const map of [`${name} piped`, `${name} file`])
+    expect(Array.from(node.map(map))).toEqual([["a", "é\u010A😀"]]);
+  expect(await kv(["import", "cut"], bytes.subarray(0, -3))).toMatchObject({ status: 2 });
+});
+
+it.each(["format-1", "format-2"])("imports the stored sample %s", async (name) => {
+  const sample = new URL(`../../../../checks/promises/backups/${name}.jsonl`, import.meta.url);
+  expect(await kv(["import", name], readFileSync(sample))).toMatchObject({ status: 0, stderr: "" });
+  const map = node.map(name);
+  expect([map.size, map.get("Zoë"), map.get("on")]).toEqual([3, { city: "Zürich 😀" }, true]);
+  expect(map.getStored("bytes")?.bytes).toEqual(Uint8Array.of(0xff, 0));
+});
+
+it("warns of a wrong number of keys, and imports the keys", async () => {
+  const end = '{"end":true,"keys":2}\n';
+  const whole = backupHeader("m") + GOOD + GOOD + end;
+  expect(await kv(["import", "counted"], whole, whole)).toMatchObject({ status: 0, stderr: "" });
+  const warning = 'the end line has "keys":2, but the backup has 1';
+  for (const part of [backupHeader("m") + GOOD + end, GOOD + end]) {
+    expect(await kv(["import", "counted"], part)).toEqual({
+      ...failure(0, warning),
+      stdout: "imported 1 key into counted\n",
+    });
+  }
+  const url = `http://${server.address}/v1/maps/counted/import`;
+  const headers = { "content-type": BACKUP_TYPE };
+  const answer = await fetch(url, { method: "POST", headers, body: GOOD + end });
+  expect(await answer.json()).toMatchObject({ warnings: [expect.stringContaining(warning)] });
+});
+
+it("accepts every spelling of a number that keeps its value", async () => {
+  const value = "[1.50,-0.15E1,1e21,0.000,1263469353043492900,0.30000000000000004,5e-324]";
+  await kv(["import", "numbers"], `{"key":"12345678901234567.89","value":${value}}`);
+  expect([...node.map("numbers").values()]).toEqual([JSON.parse(value)]);
+});
+
+it("says what to do without a writable temporary folder", async () => {
+  vi.stubEnv("TMPDIR", join(folder, "missing"));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await kv(["import", "m"], GOOD)).toMatchObject(failure(2, "set TMPDIR"));
+});
+
+it("an export waits for other replicas, and an import for their copy", async () => {
+  const app = createNode({ name: "app", ...LOOPBACK, maps: { limits: { maxValueBytes: 1e5 } } });
+  onTestFinished(() => app.close());
+  onTestFinished(node.on("trouble", () => {}));
+  await app.start();
+  await app.join(node.address);
+  const map = app.map("shared");
+  await map.ready();
+  await expect.poll(() => node.hasMap("shared")).toBe(true);
+  await kv(["import", "shared"], GOOD);
+  expect(map.get("a")).toBe(1);
+  await map.set("large", "x".repeat(70_000));
+  expect(await kv(["export", "shared"])).toMatchObject(failure(1, "the limit is 65536"));
+  await map.delete("large");
+  await expect.poll(async () => (await kv(["export", "shared"])).stdout).toContain(GOOD);
+});
+
+it("restores a map into the place where it lives, or fails", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  onTestFinished(() => cluster.close());
+  const database = new VirtualDatabase(cluster);
+  const [agent] = await cluster.form(["agent"], { database });
+  const api = createApi(agent);
+  const call = async (path: string, body?: string): Promise<string> => {
+    const post = { method: "POST", headers: { "content-type": BACKUP_TYPE }, body };
+    const request = new Request(`http://localhost/v1/maps/${path}`, body === undefined ? {} : post);
+    const answer = api.fetch(request).then((response) => response.text());
+    let isDone = false;
+    void answer.finally(() => (isDone = true));
+    await vi.waitUntil(() => cluster.sleep(20).then(() => isDone), {
+      interval: 1,
+      timeout: 20_000,
+    });
+    return answer;
+  };
+  agent.map("durable", { durable: true });
+  agent.map("plain");
+  for (const name of ["durable", "plain"]) await call(`${name}/import`, GOOD);
+  expect(database.row("durable", "a")).toBeDefined();
+  const [durable, plain] = [await call("durable/export"), await call("plain/export")];
+
+  for (const name of ["unknown", "plain"])
+    expect(await call(`${name}/import`, durable)).toContain("backup is of a durable map");
+  expect(await call("unknown/import", GOOD)).toContain("start the agent with --durable-map");
+  expect(agent.maps()).toHaveLength(2);
+  expect(await call("unknown/import", plain)).toContain('"imported":1');
+  expect(await kv(["import", "unknown"], durable)).toMatchObject(failure(1, "--database"));
 });
 
 it.each([
@@ -128,20 +226,23 @@ it.each([
   ["expected UTF-8", Buffer.from('{"key":"é","value":1}', "latin1")],
   ["expected a line of at most", "x".repeat(3 << 20)],
   ["expected either value or base64", '{"key":"b"}'],
-  ["expected version 1", '{"format":"hearsay-map","version":2}'],
+  ["expected version 1 or 2", '{"format":"hearsay-map","version":3}'],
+  [
+    'expected one complete JSON object, such as {"key":"a","value":1}; for one object per line, use jq -c',
+    "{\n}",
+  ],
   ['unknown field "ttl"', '{"key":"b","value":1,"ttl":5}'],
   ["key: expected a well-formed", String.raw`{"key":"\ud800","value":1}`],
   ["key: expected a string of at most", `{"key":"${"é".repeat(513)}","value":1}`],
   ["limits.maxValueBytes", `{"key":"b","value":"${"x".repeat(65_536)}"}`],
   ["value: a number", '{"key":"b","value":12345678901234567890}'],
   ["value: a number", '{"key":"b","value":[1e999]}'],
+  ["value: a number", '{"key":"b","value":1263469353043492864}'],
+  ["value: a number", '{"key":"b","value":12345678901234567.89}'],
+  ["value: a number", '{"key":"b","value":1e-999}'],
   ["base64", '{"key":"b","base64":"a?"}'],
   ["expiresAt", '{"key":"b","value":1,"expiresAt":"2030-01-01T00:00:00"}'],
-  // The exponent selects JSON.stringify with a replacer, which recurses.
-  [
-    "value: the JSON is nested",
-    `{"key":"1e100","value":${"[".repeat(50_000)}${"]".repeat(50_000)}}`,
-  ],
+  ["value: the JSON is nested", `{"key":"b","value":${"[".repeat(50_000)}${"]".repeat(50_000)}}`],
   [
     "expiresAt: expected a time at most 365 days",
     '{"key":"b","value":1,"expiresAt":"9999-01-01T00:00:00Z"}',

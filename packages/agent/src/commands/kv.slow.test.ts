@@ -61,7 +61,7 @@ describe("hearsay kv", () => {
     const { stdout } = await kv(1, "list", "--json");
     expect(JSON.parse(stdout).maps).toMatchObject([{ name: "flags", keys: 2, holders: ["a"] }]);
     expect((await kv(1, "list")).stdout).toMatch(
-      /^MAP +KIND +KEYS +CONFLICTS +DELETED +ALSO AT\nflags +last-writer-wins +2 +0 +0 +a\n$/,
+      /^MAP +KIND +KEYS +CONFLICTS +DELETED +DURABLE +ALSO AT\nflags +last-writer-wins +2 +0 +0 +no +a\n$/,
     );
   });
 

@@ -27,7 +27,7 @@ const POLICY = [
   "which side of a partition serves add, conditional writes and --latest: majority, oldest, none, all or quorum:3; the agent keeps the map's policy until it exits",
 ] as const;
 
-const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "ALSO AT"] as const;
+const MAPS_HEAD = ["MAP", "KIND", "KEYS", "CONFLICTS", "DELETED", "DURABLE", "ALSO AT"] as const;
 
 export const addKv: AddCommand = (program, context) => {
   const kv = program.command("kv").description("read and write shared maps");
@@ -142,9 +142,10 @@ const addLists: AddCommand = (kv, context) => {
           );
         }
         const { maps } = await agent.maps();
-        const rows = maps.map(({ name, kind, keys, conflicts, deleted, holders }) => {
+        const rows = maps.map(({ name, kind, keys, conflicts, deleted, isDurable, holders }) => {
           const counts = [keys, conflicts, deleted].map(String);
-          return [printable(name), kind].concat(counts, printable(holders.join(" ")));
+          const durable = isDurable === true ? "yes" : "no";
+          return [printable(name), kind].concat(counts, durable, printable(holders.join(" ")));
         });
         return context.showTable(flags, { maps }, MAPS_HEAD, rows);
       }
@@ -186,7 +187,7 @@ const addOpen: AddCommand = (kv, context) => {
 };
 
 const addBackups: AddCommand = (kv, context) => {
-  clientCommand(kv, "export", "write a backup of a last-writer-wins map, in JSON Lines")
+  clientCommand(kv, "export", "write a complete backup of a last-writer-wins map, in JSON Lines")
     .argument("<map>", "name of the map")
     .argument("[file]", "replaced only by a complete backup (default: standard output)")
     .action(async (map: string, file: string | undefined, flags: Flags) => {
@@ -198,7 +199,7 @@ const addBackups: AddCommand = (kv, context) => {
   clientCommand(kv, "import", "validate a backup, and then set its keys in a map")
     .argument("<map>", "name of the map")
     .argument("[file]", "the backup (default: standard input)")
-    .option(...COPIES)
+    .option(COPIES[0], `${COPIES[1]} (default: 1 if the map is in memory and has another replica)`)
     .option("--json", "print JSON")
     .action(async (map: string, file: string | undefined, flags: Flags) => {
       const agent = await context.client(flags);
@@ -208,7 +209,7 @@ const addBackups: AddCommand = (kv, context) => {
         agent,
         map,
         file ?? "-",
-        copiesOf(flags),
+        flags["copies"] === undefined ? undefined : copiesOf(flags),
         context.terminal,
         untilSignal,
       );

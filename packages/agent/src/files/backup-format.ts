@@ -1,21 +1,23 @@
 /**
  * The backup of a map, in JSON Lines.
  *
- *     {"format":"hearsay-map","version":1,"map":"flags"}
+ *     {"format":"hearsay-map","version":2,"map":"flags","durable":true}
  *     {"key":"a","value":true,"expiresAt":"2027-01-01T00:00:00.000Z"}
  *     {"key":"b","base64":"/wA="}
- *     {"end":true}
+ *     {"end":true,"keys":2}
  *
  * The header promises the end line, so a truncated export is detected. A handwritten file needs neither.
+ * An export is ASCII, because shells re-encode other characters. Version 1 was UTF-8, and had neither `durable` nor `keys`.
  * @module
  */
 import { isUtf8 } from "node:buffer";
+import { TextDecoder } from "node:util";
+import { encodingOf } from "@hearsay/terminal/encoding";
 import { printable } from "@hearsay/terminal/printable";
 import * as z from "zod";
 import { inexactNumber } from "./exact-numbers.ts";
 
 export const BACKUP_TYPE = "application/x-ndjson";
-export const BACKUP_END = '{"end":true}\n';
 
 /** Bytes of one line of a backup, and of one request of an import. A value of 1 MiB fits in base64. */
 export const MAX_BACKUP_LINE_BYTES = 2 * 1024 * 1024;
@@ -31,7 +33,15 @@ export interface BackupLine {
   readonly number: number;
   readonly text: string;
   readonly content: BackupEntry | "header" | "end";
+  /** Of a header: whether the map was durable, if the agent could tell. */
+  readonly isDurable?: boolean | undefined;
+  /** Of an end line whose count differs from the number of entries before it. */
+  readonly warning?: string | undefined;
 }
+
+type ParsedLine = Pick<BackupLine, "content" | "isDurable"> & {
+  readonly keys?: number | undefined;
+};
 
 export class InvalidBackup extends Error {}
 
@@ -41,19 +51,40 @@ const FORMAT = "hearsay-map";
 const FIELDS = new Set(["key", "value", "base64", "expiresAt"]);
 const timeSchema = z.iso.datetime({ offset: true });
 
-export function backupHeader(map: string): string {
-  return `${JSON.stringify({ format: FORMAT, version: 1, map })}\n`;
+export function backupHeader(map: string, isDurable?: boolean): string {
+  return `${ascii(JSON.stringify({ format: FORMAT, version: 2, map, durable: isDurable }))}\n`;
+}
+
+export function backupEnd(keys: number): string {
+  return `${JSON.stringify({ end: true, keys })}\n`;
+}
+
+/** A backup without keys, in version 1, which agents of 0.5 also read. */
+export function emptyBackup(isDurable: boolean | undefined): string {
+  return `${JSON.stringify({ format: FORMAT, version: 1, durable: isDurable })}\n{"end":true}\n`;
 }
 
 /** Uses `value` only if an import restores exactly the same bytes from it. */
 export function backupLine({ key, bytes, expiresAt }: BackupEntry): string {
   const stored = Buffer.from(bytes);
-  const value = isPlainJson(stored)
-    ? `"value":${stored.toString()}`
-    : `"base64":"${stored.toString("base64")}"`;
   const expiry =
     expiresAt === undefined ? "" : `,"expiresAt":"${new Date(expiresAt).toISOString()}"`;
-  return `{"key":${JSON.stringify(key)},${value}${expiry}}\n`;
+  const lineWith = (value: string): string =>
+    ascii(`{"key":${JSON.stringify(key)},${value}${expiry}}\n`);
+  const line = isPlainJson(stored) ? lineWith(`"value":${stored.toString()}`) : undefined;
+  // Escapes can take three times the bytes, and base64 takes only a third more.
+  if (line !== undefined && line.length <= MAX_BACKUP_LINE_BYTES) return line;
+  return lineWith(`"base64":"${stored.toString("base64")}"`);
+}
+
+/** JSON has other characters only in strings, where an escape means the same. */
+function ascii(json: string): string {
+  return json.replaceAll(/[\u007F-\u{10FFFF}]+/gu, (text) =>
+    Buffer.from(text, "utf16le")
+      .swap16()
+      .toString("hex")
+      .replaceAll(/.{4}/gu, String.raw`\u$&`),
+  );
 }
 
 function isPlainJson(bytes: Buffer): boolean {
@@ -68,29 +99,63 @@ function isPlainJson(bytes: Buffer): boolean {
 /** Yields the lines that are not empty. @throws InvalidBackup */
 export async function* readBackup(pieces: Pieces): AsyncGenerator<BackupLine> {
   let needsEnd = false;
-  let last = 0;
-  for await (const [number, bytes] of splitLines(pieces)) {
+  let [last, entries] = [0, 0];
+  for await (const [number, bytes] of splitLines(asUtf8(pieces))) {
     if (!isUtf8(bytes) || bytes.includes(0)) {
-      throw invalid(number, "expected UTF-8 text; decompress the file, or convert it to UTF-8");
+      throw invalid(number, "expected UTF-8 or UTF-16 text; decompress the file, or convert it");
     }
     // This also removes a byte-order mark and a carriage return.
     const text = bytes.toString().trim();
     if (text === "") continue;
-    let content: BackupLine["content"];
+    let parsed: ParsedLine;
     try {
-      content = parseLine(text);
+      parsed = parseLine(text);
     } catch (error) {
       throw invalid(number, printable((error as Error).message));
     }
+    const { content, isDurable, keys = entries } = parsed;
     if (content === "header" && needsEnd) break;
     if (typeof content === "string") needsEnd = content === "header";
     last = number;
-    yield { number, text, content };
+    const warning = keys === entries ? undefined : countWarning(number, keys, entries);
+    entries = typeof content === "string" ? 0 : entries + 1;
+    yield { number, text, content, isDurable, warning };
   }
   if (last === 0) throw invalid(1, "the backup is empty; check whether its export failed");
   if (needsEnd) {
     const advice = "export the map again, or remove the header line to import this part";
-    throw invalid(last, `the backup is truncated here, before ${BACKUP_END.trim()}; ${advice}`);
+    throw invalid(last, `the backup is truncated here, before its end line; ${advice}`);
+  }
+}
+
+function countWarning(line: number, keys: number, entries: number): string {
+  return `line ${line}: the end line has "keys":${keys}, but the backup has ${entries}; unless you have filtered or edited the backup, it is damaged`;
+}
+
+/** Windows PowerShell 5.1 saves the output of a command as UTF-16. */
+async function* asUtf8(pieces: Pieces): AsyncGenerator<Uint8Array> {
+  let head: Uint8Array | undefined = new Uint8Array();
+  let decoder: TextDecoder | undefined;
+  for await (let piece of pieces) {
+    if (head !== undefined) {
+      piece = head = Buffer.concat([head, piece]);
+      if (head.length < 2) continue;
+      const encoding = encodingOf(head);
+      if (encoding !== "utf-8") decoder = new TextDecoder(encoding, { fatal: true });
+      head = undefined;
+    }
+    yield decoder === undefined ? piece : transcoded(decoder, piece);
+  }
+  if (head !== undefined) yield head;
+  else if (decoder !== undefined) yield transcoded(decoder, undefined);
+}
+
+/** @param piece `undefined` at the end of the input */
+function transcoded(decoder: TextDecoder, piece: Uint8Array | undefined): Buffer {
+  try {
+    return Buffer.from(decoder.decode(piece, { stream: piece !== undefined }));
+  } catch {
+    throw new InvalidBackup("the backup begins as UTF-16, but is truncated or mixes encodings");
   }
 }
 
@@ -115,15 +180,19 @@ async function* splitLines(pieces: Pieces): AsyncGenerator<[number, Buffer]> {
   yield [number, Buffer.concat(parts)];
 }
 
-function parseLine(text: string): BackupLine["content"] {
+function parseLine(text: string): ParsedLine {
   const fields = parseObject(text);
-  const { format, version, end, key, value, base64, expiresAt } = fields;
+  const { format, version, durable, end, keys, key, value, base64, expiresAt } = fields;
   if (format === FORMAT) {
-    if (version === 1) return "header";
-    throw new Error("expected version 1 of the format; use the hearsay that wrote this backup");
+    const isDurable = typeof durable === "boolean" ? durable : undefined;
+    if (version === 1 || version === 2) return { content: "header", isDurable };
+    throw new Error(
+      "expected version 1 or 2 of the format; use the hearsay that wrote this backup",
+    );
   }
   const names = Object.keys(fields);
-  if (end === true && names.length === 1) return "end";
+  if (end === true && names.length === (typeof keys === "number" ? 2 : 1))
+    return { content: "end", keys: keys as number | undefined };
   const unknown = names.find((name) => !FIELDS.has(name));
   if (unknown !== undefined) {
     throw new Error(`unknown field "${unknown.slice(0, 40)}"; expected ${[...FIELDS].join(", ")}`);
@@ -135,7 +204,7 @@ function parseLine(text: string): BackupLine["content"] {
     throw new Error("expected either value or base64");
   }
   const bytes = value === undefined ? decodeBase64(base64) : encodeValue(value, text);
-  return { key, bytes, expiresAt: parseTime(expiresAt) };
+  return { content: { key, bytes, expiresAt: parseTime(expiresAt) } };
 }
 
 function parseObject(text: string): Record<string, unknown> {
@@ -144,21 +213,20 @@ function parseObject(text: string): Record<string, unknown> {
   } catch {
     // The parser's message quotes the line, which may contain a secret.
   }
-  throw new Error('expected one complete JSON object, such as {"key":"a","value":1}');
+  throw new Error(
+    'expected one complete JSON object, such as {"key":"a","value":1}; for one object per line, use jq -c',
+  );
 }
 
 /** Refuses the numbers that parsing `source` has changed. */
 function encodeValue(value: unknown, source: string): Buffer {
-  const check = (isExact: boolean): void => {
-    if (!isExact) throw new Error("value: a number is too large for JSON; write it as a string");
-  };
-  check(inexactNumber(source) === undefined);
-  const finite = (_name: string, part: unknown): unknown => {
-    check(part !== Infinity && part !== -Infinity);
-    return part;
-  };
+  if (inexactNumber(source, "all") !== undefined) {
+    throw new Error(
+      "value: a number has more digits or a larger exponent than JavaScript keeps; write it as a string, or round it",
+    );
+  }
   try {
-    return Buffer.from(JSON.stringify(value, /\de\+?\d{3}/iu.test(source) ? finite : undefined));
+    return Buffer.from(JSON.stringify(value));
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
     throw new Error("value: the JSON is nested too deeply; write it as base64", { cause: error });
@@ -174,9 +242,9 @@ function decodeBase64(text: unknown): Buffer {
 
 function parseTime(text: unknown): number | undefined {
   if (text === undefined || text === null) return undefined;
-  // Databases and strftime write a space for the T, and an offset without a colon.
+  // Databases and strftime write a space for the T, and an offset without a colon or minutes.
   const time = typeof text === "string" ? text.replace(" ", "T") : "";
-  const iso = time.replace(/([+-]\d\d)(\d\d)$/u, "$1:$2");
+  const iso = time.replace(/[+-]\d\d$/u, "$&00").replace(/([+-]\d\d)(\d\d)$/u, "$1:$2");
   if (timeSchema.safeParse(iso).success) return Date.parse(iso);
   throw new Error('expiresAt: expected a time with its zone, in the form "YYYY-MM-DDThh:mm:ssZ"');
 }

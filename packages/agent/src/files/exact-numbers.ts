@@ -1,15 +1,35 @@
 /**
- * JavaScript's numbers hold whole numbers up to 2^53 exactly, and JSON has longer ones: ids, amounts, telephone numbers.
+ * JavaScript's numbers keep about 16 digits, and JSON has longer numbers: ids, amounts, telephone numbers.
  * @module
  */
 const TEXT_OR_NUMBER = /"(?:[^"\\]+|\\.)*"?|-?\d[-+.\deE]*/gu;
+/** Fifteen digits always fit, unless the exponent is extreme. */
+const MAY_CHANGE = /[\d.]{16}|\de[-+]?\d{3}/iu;
 
-/** The first whole number in a JSON text that would be another one after `JSON.parse`. */
-export function inexactNumber(json: string): string | undefined {
-  // Fifteen digits always fit.
-  if (!/\d{16}/u.test(json)) return undefined;
+/**
+ * The first number in a valid JSON text that would have another value after `JSON.parse` and `JSON.stringify`.
+ * @param which by default only integers count, because many programs print a float with more digits than it has
+ */
+export function inexactNumber(
+  json: string,
+  which: "integers" | "all" = "integers",
+): string | undefined {
+  if (!MAY_CHANGE.test(json)) return undefined;
   return json.match(TEXT_OR_NUMBER)?.find((token) => {
-    if (token.length < 16 || !/^-?\d+$/u.test(token)) return false;
-    return !Number.isFinite(Number(token)) || BigInt(token) !== BigInt(Number(token));
+    if (which === "all" ? token.startsWith('"') : !/^-?\d+$/u.test(token)) return false;
+    const number = Number(token);
+    return !Number.isFinite(number) || normalized(token) !== normalized(String(number));
   });
+}
+
+/** The same for all spellings of a magnitude: 1.50, 15e-1 and 0.15E1 give `15e1`. */
+function normalized(number: string): string {
+  const [mantissa = "", exponent = "0"] = number.replace(/^-/u, "").split(/e/iu);
+  const [whole = "", fraction = ""] = mantissa.split(".");
+  const digits = whole + fraction;
+  const first = digits.search(/[1-9]/u);
+  if (first < 0) return "0";
+  let end = digits.length;
+  while (digits[end - 1] === "0") end--;
+  return `${digits.slice(first, end)}e${Number(exponent) + whole.length - first}`;
 }

@@ -34,14 +34,21 @@ export class TwoPasses {
 
   async *#copying(input: Input): AsyncGenerator<Uint8Array> {
     const path = join(tmpdir(), `hearsay-${randomUUID()}`);
-    this.#copy = await open(path, "wx+", OWNER_ONLY);
+    this.#copy = await open(path, "wx+", OWNER_ONLY).catch(cannotCopy);
     // Without a name, the copy disappears even if the process is killed.
     await unlink(path);
     for await (const piece of input) {
-      await this.#copy.appendFile(piece);
+      await this.#copy.appendFile(piece).catch(cannotCopy);
       yield typeof piece === "string" ? Buffer.from(piece) : piece;
     }
   }
+}
+
+function cannotCopy(cause: NodeJS.ErrnoException): never {
+  const advice = "set TMPDIR to a writable folder with enough room, or pass the name of a file";
+  throw new Error(`cannot keep a temporary copy in ${tmpdir()} (${cause.code}); ${advice}`, {
+    cause,
+  });
 }
 
 /** @param start `null` for a pipe, which has no positions */

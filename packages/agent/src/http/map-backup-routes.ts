@@ -12,8 +12,8 @@ import { DAY_MS } from "hearsay/kernel";
 import * as z from "zod";
 import { importedSchema } from "../answers/maps.ts";
 import {
-  BACKUP_END,
   BACKUP_TYPE,
+  backupEnd,
   backupHeader,
   backupLine,
   InvalidBackup,
@@ -26,14 +26,16 @@ import { ApiError } from "./errors.ts";
 import { textOf } from "./json-pieces.ts";
 import { KeyPage } from "./key-pages.ts";
 import { copiesQuery, OPEN_ERRORS, WRITE_ERRORS } from "./map-queries.ts";
-import { mapOf, readyMap } from "./opened-maps.ts";
+import { mapExists, mapOf, readyMap } from "./opened-maps.ts";
 import type { MapNode } from "./opened-maps.ts";
 import { bytesRoute, textRoute } from "./route.ts";
 import type { Route } from "./route.ts";
 
-export type BackupNode = MapNode & Pick<HearsayNode, "expiryTime">;
+export type BackupNode = MapNode & Pick<HearsayNode, "expiryTime" | "hasDatabase">;
 
 const KIND = "last-writer-wins";
+
+const GAP_ERRORS = ["ERR_DATABASE", "ERR_SEPARATED"] as const;
 
 /** Writes that begin in one step. The next step waits for their commits or copies. */
 const STEP_WRITES = 100;
@@ -50,16 +52,23 @@ function exportRoute(node: BackupNode): Route {
     path: "/v1/maps/{map}/export",
     operation: "exportMap",
     role: "read",
-    summary: "stream a backup of a last-writer-wins map, in JSON Lines",
+    summary: "stream a complete backup of a last-writer-wins map, in JSON Lines",
     type: BACKUP_TYPE,
-    errors: [...OPEN_ERRORS, "ERR_NOT_FOUND", "ERR_DATABASE", "ERR_SEPARATED"],
+    errors: [
+      ...OPEN_ERRORS,
+      "ERR_NOT_FOUND",
+      "ERR_MESSAGE_TOO_LARGE",
+      "ERR_TIMEOUT",
+      "ERR_SNAPSHOT",
+      ...GAP_ERRORS,
+    ],
     handle: async ({ params: { map: name } }) => {
       const map = await findMap(node, name);
       if (map === undefined) {
         const advice = "check the name; for a durable map, start the agent with --durable-map";
         throw new ApiError("ERR_NOT_FOUND", `no map ${JSON.stringify(name)}: ${advice}`);
       }
-      await map.ready({ complete: true });
+      await map.checks.complete();
       return textOf(exportedLines(node, map));
     },
   });
@@ -70,9 +79,16 @@ function* exportedLines(node: BackupNode, map: ReplicatedMap): Generator<string,
     const stored = map.getStored(key);
     return stored && backupLine({ key, ...stored });
   };
-  yield backupHeader(map.name);
-  for (const line of new KeyPage(node, () => map.keys(), {}, lineOf).items.items) yield line ?? "";
-  yield BACKUP_END;
+  // Without a database, the agent holds even a durable map in memory, and cannot tell.
+  yield backupHeader(map.name, node.hasDatabase ? map.view().isDurable === true : undefined);
+  let keys = 0;
+  for (const line of new KeyPage(node, () => map.keys(), {}, lineOf).items.items) {
+    if (line !== undefined) keys++;
+    yield line ?? "";
+  }
+  // It throws if the map has closed meanwhile, and so has listed no further keys.
+  map.getStored("");
+  yield backupEnd(keys);
 }
 
 function importRoute(node: BackupNode): Route {
@@ -85,16 +101,23 @@ function importRoute(node: BackupNode): Route {
     bytes: "lines of a backup",
     maxBytes: MAX_BACKUP_LINE_BYTES,
     answer: importedSchema,
-    errors: ["ERR_BODY", ...WRITE_ERRORS, "ERR_DATABASE"],
+    errors: ["ERR_BODY", ...WRITE_ERRORS, "ERR_NOT_FOUND", ...GAP_ERRORS],
     query: {
-      ...copiesQuery,
+      copies: copiesQuery.copies
+        .unwrap()
+        .optional()
+        .describe(
+          "other replicas that must confirm each key (default: 1 if the map is in memory and has another replica)",
+        ),
       dryRun: z.enum(["true", "false"], "true or false").optional().describe("only validate"),
     },
-    handle: async ({ params: { map: name }, body, query: { copies, dryRun } }) => {
-      const entries = await entriesIn(body);
+    handle: async ({ params: { map: name }, body, query: { copies: asked, dryRun } }) => {
+      const { entries, wasDurable, warnings } = await readBody(body);
+      const map = await targetMap(node, name, wasDurable);
       // The first copy must arrive first, so that the writes are newer than its deletions.
-      const map = (await findMap(node, name)) ?? mapOf(node, name, KIND);
-      const isDurable = map.view().isDurable === true;
+      await (asked === undefined ? map.checks.connected() : readyMap(node, name, KIND));
+      const { isDurable = false, holders } = map.view();
+      const copies = asked ?? (isDurable || holders.length === 0 ? 0 : 1);
       const ttlOf = ({ expiresAt }: BackupEntry): number | undefined =>
         expiresAt === undefined ? undefined : expiresAt - node.expiryTime(Date.now(), isDurable);
       for (const entry of entries) {
@@ -106,7 +129,12 @@ function importRoute(node: BackupNode): Route {
         }
         map.checkStored(entry.key, entry.bytes, { ttlMs: isExpired(ttlMs) ? undefined : ttlMs });
       }
-      const result = { map: name, imported: 0, expired: 0 };
+      const result = {
+        map: name,
+        imported: 0,
+        expired: 0,
+        ...(warnings.length > 0 && { warnings }),
+      };
       if (dryRun === "true") return result;
       const write = async (entry: BackupEntry): Promise<void> => {
         await nextTurn();
@@ -128,17 +156,48 @@ function isExpired(ttlMs: number | undefined): boolean {
   return ttlMs !== undefined && ttlMs <= 0;
 }
 
+/**
+ * Opens a new map in memory only if the database cannot be its place.
+ * @param wasDurable what the backup's header says
+ * @throws ApiError `ERR_NOT_FOUND`
+ */
+async function targetMap(
+  node: BackupNode,
+  name: string,
+  wasDurable: boolean | undefined,
+): Promise<ReplicatedMap> {
+  const map = await findMap(node, name);
+  const quoted = JSON.stringify(name);
+  if (wasDurable === true && map?.view().isDurable !== true) {
+    const message = `the backup is of a durable map, but this agent would keep ${quoted} only in memory: start the agent with --database and --durable-map, or remove "durable" from the backup's header to import it into memory`;
+    throw new ApiError("ERR_NOT_FOUND", message);
+  }
+  if (map === undefined && wasDurable === undefined && node.hasDatabase) {
+    const message = `no member has the map ${quoted} open, and the backup does not say whether the map is durable: if it is, start the agent with --durable-map; otherwise create the map in memory with \`hearsay kv open\``;
+    throw new ApiError("ERR_NOT_FOUND", message);
+  }
+  return map ?? mapOf(node, name, KIND);
+}
+
+interface BackupBody {
+  readonly entries: BackupEntry[];
+  readonly warnings: string[];
+  wasDurable?: boolean | undefined;
+}
+
 /** @throws ApiError `ERR_BODY` */
-async function entriesIn(body: Uint8Array): Promise<BackupEntry[]> {
-  const entries: BackupEntry[] = [];
+async function readBody(body: Uint8Array): Promise<BackupBody> {
+  const read: BackupBody = { entries: [], warnings: [] };
   try {
-    for await (const { content } of readBackup(inSteps(body))) {
-      if (typeof content !== "string") entries.push(content);
+    for await (const { content, isDurable, warning } of readBackup(inSteps(body))) {
+      if (typeof content !== "string") read.entries.push(content);
+      if (warning !== undefined) read.warnings.push(warning);
+      if (content === "header") read.wasDurable ||= isDurable;
     }
   } catch (error) {
     throw error instanceof InvalidBackup ? new ApiError("ERR_BODY", error.message) : error;
   }
-  return entries;
+  return read;
 }
 
 async function* inSteps(body: Uint8Array): AsyncGenerator<Uint8Array> {
@@ -149,7 +208,7 @@ async function* inSteps(body: Uint8Array): AsyncGenerator<Uint8Array> {
   }
 }
 
-/** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_DATABASE` */
+/** @throws HearsayError `ERR_OPTION`, `ERR_KIND` */
 async function findMap(node: BackupNode, name: string): Promise<ReplicatedMap | undefined> {
   const refusal = `${JSON.stringify(name)} cannot be exported or imported`;
   if (name.startsWith("hearsay.")) {
@@ -157,7 +216,8 @@ async function findMap(node: BackupNode, name: string): Promise<ReplicatedMap | 
       'maps whose names begin with "hearsay." hold internal state, such as login sessions';
     throw new HearsayError("ERR_OPTION", `${refusal}: ${why}`);
   }
+  if (!(await mapExists(node, KIND, name))) return undefined;
   const { kind = KIND } = node.maps().find((map) => map.name === name) ?? {};
-  if (kind === KIND) return readyMap(node, name, KIND);
+  if (kind === KIND) return mapOf(node, name, KIND);
   throw new HearsayError("ERR_KIND", `${refusal}: expected a ${KIND} map, got the kind ${kind}`);
 }

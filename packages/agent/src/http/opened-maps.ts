@@ -50,7 +50,7 @@ export function mapOf(
 
 /**
  * A map that has just been opened waits for its snapshot and for another member's copy, or for the database.
- * @throws HearsayError `ERR_DATABASE`
+ * @throws HearsayError `ERR_DATABASE`, `ERR_MESSAGE_TOO_LARGE`
  */
 export async function readyMap(
   node: MapNode,
@@ -61,7 +61,7 @@ export async function readyMap(
   const map = mapOf(node, name, conflict);
   const signal = map.view().isDurable === true ? AbortSignal.timeout(LOAD_TIMEOUT_MS) : undefined;
   try {
-    await map.ready(signal && { signal });
+    await map.checks.loaded(signal && { signal });
   } catch (error) {
     if (signal?.aborted !== true) throw error;
     const message = `the map ${JSON.stringify(name)} was not loaded within ${LOAD_TIMEOUT_MS} ms: check the database and the agent's log, and try again`;

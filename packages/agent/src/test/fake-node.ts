@@ -165,6 +165,10 @@ export class FakeNode implements ApiNode {
     return wallMs;
   }
 
+  get hasDatabase(): boolean {
+    return false;
+  }
+
   hasMap(): Promise<boolean> {
     return Promise.resolve(false);
   }
