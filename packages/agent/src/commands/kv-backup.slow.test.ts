@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { createNode } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
@@ -196,15 +197,15 @@ it("restores a map into the place where it lives, or fails", async () => {
   const [agent] = await cluster.form(["agent"], { database });
   const api = createApi(agent);
   const call = async (path: string, body?: string): Promise<string> => {
-    const post = { method: "POST", headers: { "content-type": BACKUP_TYPE }, body };
-    const request = new Request(`http://localhost/v1/maps/${path}`, body === undefined ? {} : post);
-    const answer = api.fetch(request).then((response) => response.text());
-    let isDone = false;
-    void answer.finally(() => (isDone = true));
-    await vi.waitUntil(() => cluster.sleep(20).then(() => isDone), {
-      interval: 1,
-      timeout: 20_000,
-    });
+    const headers = { "content-type": BACKUP_TYPE };
+    const init = body === undefined ? {} : { method: "POST", headers, body };
+    const state = { isDone: false };
+    const answer = api
+      .fetch(new Request(`http://localhost/v1/maps/${path}`, init))
+      .then((response) => response.text())
+      .finally(() => (state.isDone = true));
+    // The routes use the real event loop, and the node uses virtual time.
+    while (!state.isDone) await cluster.sleep(20).then(() => setImmediate());
     return answer;
   };
   agent.map("durable", { durable: true });

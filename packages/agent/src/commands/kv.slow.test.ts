@@ -281,7 +281,7 @@ describe("hearsay kv", () => {
     expect(gone.stdout).toMatch(/is removed, confirmed by 1 other replica/);
     const { stdout } = await run("set", "list", "tags", "--json");
     expect(JSON.parse(stdout)).toEqual({ set: "tags", elements: [] });
-    expect((await kv(0, "list")).stdout).toMatch(/hits +counter +0 +0 +0 +b\n/);
+    expect((await kv(0, "list")).stdout).toMatch(/hits +counter +0 +0 +0 +no +b\n/);
     expect((await run("counter", "get", "tags")).stderr).toMatch(/"tags" is open already, as a se/);
     expect(await run("counter", "add", "hits", "many")).toMatchObject({ status: 2 });
   });
