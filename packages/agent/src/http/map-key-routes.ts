@@ -84,7 +84,13 @@ function readingKeyRoute(node: MapNode): Route {
     role: "read",
     summary: "the value of a key, and its ETag",
     answer: valueSchema,
-    errors: ["ERR_NOT_FOUND", "ERR_NOT_JSON", ...OPEN_ERRORS, ...OWNER_ERRORS],
+    errors: [
+      "ERR_NOT_FOUND",
+      "ERR_NOT_JSON",
+      "ERR_MESSAGE_TOO_LARGE",
+      ...OPEN_ERRORS,
+      ...OWNER_ERRORS,
+    ],
     query: { ...kindQuery, ...latestQuery, ...policyQuery },
     isConditional: true,
     handle: async ({ params: { map, key }, query, answerHeaders, request }) => {

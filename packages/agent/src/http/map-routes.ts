@@ -47,7 +47,7 @@ export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[
       role: "read",
       summary: "list the entries of a map, sorted by key; supports a prefix and pagination",
       answer: entriesSchema,
-      errors: [...OPEN_ERRORS, "ERR_DATABASE"],
+      errors: [...OPEN_ERRORS, "ERR_DATABASE", "ERR_MESSAGE_TOO_LARGE"],
       query: { ...kindQuery, ...pageQuery },
       handle: async ({ params: { map }, query: { conflict, ...which } }) => {
         const open = await readyMap(node, map, conflict);
