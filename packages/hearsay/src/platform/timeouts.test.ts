@@ -87,6 +87,68 @@ test("a statement without a signal, and the creation of a table, get a minute", 
   expect([plain.released.length, creating.released.length]).toEqual([1, 2]);
 });
 
+/** A server behind a query function. It answers only the list of its backends, and runs other statements forever. */
+function stalledServer() {
+  const server = { running: [] as string[], list: "answers" };
+  const query = (text: string): Promise<unknown> => {
+    if (!text.includes("pg_stat_activity")) server.running.push(text);
+    else if (server.list === "answers") {
+      return Promise.resolve(server.running.map((each, id) => ({ id, query: each })));
+    } else if (server.list === "refuses") return Promise.reject({ code: "42501" });
+    return new Promise(() => {});
+  };
+  const send = vi.fn<typeof query>(query);
+  const { rows, arbiter, discovery } = postgres(send).connect("shop");
+  /** Makes each kind of call every 30 s. Resolves with the last failure. */
+  const run = async (seconds: number): Promise<string> => {
+    let failure = "";
+    for (let second = 0; second < seconds; second += 30) {
+      const caller = new AbortController();
+      const { signal } = caller;
+      const calls = Promise.allSettled([
+        ...Array.from({ length: 5 }, () => rows.cleanUp(0, { signal })),
+        rows.read([{ map: "m", key: "k" }], { signal }),
+        arbiter.read("a", { signal }),
+        postgresArbiter(send).read("a", { signal }),
+        discovery.find({ ...queryOf(), signal }),
+      ]);
+      await vi.advanceTimersByTimeAsync(2500);
+      caller.abort();
+      failure = `${((await calls)[0] as PromiseRejectedResult).reason}`;
+      await vi.advanceTimersByTimeAsync(27_500);
+    }
+    return failure;
+  };
+  return { server, send, run };
+}
+
+test("a stall of an hour adds no statement to the server, and its end is noticed", async () => {
+  const { server, run } = stalledServer();
+  await run(60);
+  expect(server.running).toHaveLength(9);
+  expect(await run(3600)).toContain("a lock or a missing synchronous standby");
+  expect(server.running).toHaveLength(9);
+  server.running = [];
+  await run(30);
+  expect(server.running.length).toBeGreaterThanOrEqual(8);
+});
+
+test("a server that answers nothing does not fill the queue of the driver", async () => {
+  const { server, send, run } = stalledServer();
+  server.list = "hangs";
+  expect(await run(3600)).toContain("give the pool a query_timeout");
+  expect(send).toHaveBeenCalledTimes(64);
+});
+
+test("a role that may not list the backends still sends statements after a timeout", async () => {
+  const { server, run } = stalledServer();
+  server.list = "refuses";
+  await run(30);
+  server.running = [];
+  await run(30);
+  expect(server.running.length).toBeGreaterThanOrEqual(8);
+});
+
 /** Every name but `up.test` fails after 10 s. Returns the names whose lookups are running. */
 function silentNames(): string[] {
   const running: string[] = [];

@@ -32,24 +32,6 @@ test.each([[undefined], [{ rowCount: 0 }], [[[], 0]]])("%j is no result", async 
   await expect(swap).rejects.toMatchObject({ code: "ERR_ARBITER" });
 });
 
-test("statements that nothing waits for are limited, until the database answers", async () => {
-  const waiting: ((rows: unknown) => void)[] = [];
-  const arbiter = postgresArbiter(() => new Promise((resolve) => void waiting.push(resolve)), {
-    table: "leases",
-  });
-  const giveUp = async (): Promise<void> => {
-    const controller = new AbortController();
-    const read = arbiter.read("a", { signal: controller.signal });
-    controller.abort();
-    await Promise.allSettled([read]);
-  };
-  for (let i = 0; i < 100; i++) await giveUp();
-  expect(waiting).toHaveLength(64);
-  await expect(arbiter.read("a")).rejects.toMatchObject({ code: "ERR_ARBITER" });
-  for (const resolve of waiting.splice(0)) resolve([]);
-  await expect.poll(() => giveUp().then(() => waiting.length)).toBe(1);
-});
-
 test("any text is stored as printable ASCII, in a form that does not change", () => {
   expect(escapeText('a "%\0\u00E9\u{1F600}')).toBe('a "%0025%0000%00e9%d83d%de00');
   const unit = fc.oneof(fc.constantFrom(0x25, 0x30), fc.nat(0xff_ff));

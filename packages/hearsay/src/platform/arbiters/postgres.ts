@@ -48,7 +48,7 @@ export function arbiterIn(
   );
   return {
     async read(name, abort = {}) {
-      const [row] = await postgres.rows(read, [cluster, name].map(escapeText), abort);
+      const [row] = await postgres.rows("leases", read, [cluster, name].map(escapeText), abort);
       const { version, value } = row ?? {};
       if (version === null) return undefined;
       if (typeof version !== "string" || typeof value !== "string") {
@@ -62,7 +62,7 @@ export function arbiterIn(
       const next = crypto.randomUUID();
       const values = [cluster, name, next, value, ...(version === undefined ? [] : [version])];
       const text = version === undefined ? insert : update;
-      const rows = await postgres.rows(text, values.map(escapeText), abort);
+      const rows = await postgres.rows("leases", text, values.map(escapeText), abort);
       return rows.length === 0 ? undefined : next;
     },
   };

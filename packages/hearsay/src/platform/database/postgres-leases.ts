@@ -21,7 +21,7 @@ export async function leasesElsewhere(
   schema: string,
   options: AbortOptions,
 ): Promise<HearsayError | undefined> {
-  const [row] = await postgres.rows(OTHER_SCHEMA, [schema], options);
+  const [row] = await postgres.rows("setUp", OTHER_SCHEMA, [schema], options);
   if (row === undefined) return undefined;
   const received = String(row["other"]);
   const [own, other] = [schema, received].map((name) => JSON.stringify(name));

@@ -18,7 +18,7 @@ export async function openViews(
     ["arbiter", "nodes"],
     "g.privilege_type IN ('INSERT', 'UPDATE', 'DELETE')",
   );
-  const rows = await postgres.rows(writers, [], options);
+  const rows = await postgres.rows("setUp", writers, [], options);
   if (rows.length === 0) return undefined;
   const [roles, views, schema] = ["grantee", "view", "schema"].map((column) =>
     [...new Set(rows.map((row) => String(row[column])))].toSorted().join(", "),

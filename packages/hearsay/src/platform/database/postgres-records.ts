@@ -36,7 +36,7 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
   const { insert } = postgresStatements(TABLE);
 
   const find = async (name: string, options: AbortOptions): Promise<Found> => {
-    const rows = await postgres.rows(READ, [own, escapeText(name)], options);
+    const rows = await postgres.rows("leases", READ, [own, escapeText(name)], options);
     if (rows.length === 0) throw resultError("no row, although this statement always has one");
     const shared = rows.find((row) => row["cluster"] === "");
     const sharedVersion = String(shared?.["version"]);
@@ -56,7 +56,7 @@ export function recordsIn(postgres: PostgresDatabase, cluster: string): Arbiter 
       const next = crypto.randomUUID() + mark;
       const values = [name, next, value, ...(version === undefined ? [] : [version])];
       const store = async (text: string, row: string): Promise<string | undefined> => {
-        const rows = await postgres.rows(text, [row, ...values.map(escapeText)], options);
+        const rows = await postgres.rows("leases", text, [row, ...values.map(escapeText)], options);
         return rows.length === 0 ? undefined : next;
       };
       if (version !== undefined) return store(UPDATE, own);

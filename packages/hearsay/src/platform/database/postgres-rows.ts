@@ -17,8 +17,10 @@ import type {
 } from "../../core/kernel/index.ts";
 import { escapeText, unescapeText } from "../services/escaping.ts";
 import { functionCall } from "../services/pg-call.ts";
-import type { PostgresDatabase, PostgresRow } from "../services/postgres-database.ts";
+import type { PostgresDatabase } from "../services/postgres-database.ts";
 import { resultError } from "../services/postgres-errors.ts";
+import type { PostgresRow } from "../services/postgres-errors.ts";
+import type { Lane } from "../services/statement-limit.ts";
 import { MAX_CLEANED_ROWS } from "./postgres-functions.ts";
 import { FIELD_END, RECORD_END, ResultReader } from "./postgres-result.ts";
 import { SCHEMA_VERSION } from "./postgres-schema.ts";
@@ -53,22 +55,23 @@ export function rowsIn(
     const list = [TEXT, ...parameters].map((cast, i) => cast.replace("$", () => `$${i + 1}`));
     return `${schema}.${name}(${SCHEMA_VERSION}, ${list.join(", ")})`;
   };
-  const prepare = (text: string): Call => {
+  const prepare = (lane: Lane, text: string): Call => {
     const statement = functionCall(text);
     return (values, options, decode) =>
-      postgres.decoded(statement, values, options ?? {}, (rows) => decode(resultOf(rows)));
+      postgres.decoded(lane, statement, values, options ?? {}, (rows) => decode(resultOf(rows)));
   };
-  const define = (name: string, ...parameters: string[]): Call =>
-    prepare(`SELECT ${invocation(name, ...parameters)} AS result`);
-  const writeRow = define("write_row", TEXT, TEXT, TEXT, VALUE, NUMBER, NUMBER);
-  const writeRows = define("write_rows", TEXT);
-  const readRow = define("read_row", TEXT, TEXT);
-  const readRows = define("read_rows", TEXT);
-  const loadRows = define("load_rows", TEXT, TEXT, NUMBER);
-  const changedRows = define("changed_rows", TEXT, NUMBER);
-  const changedKeys = prepare(selectKeys(invocation("changed_rows", TEXT, NUMBER)));
-  const cleanUp = prepare(countDeletions(schema, invocation("clean_up", NUMBER)));
-  const claimTick = define("claim_tick", TEXT, TEXT, TEXT, NUMBER);
+  const define = (lane: Lane, name: string, ...parameters: string[]): Call =>
+    prepare(lane, `SELECT ${invocation(name, ...parameters)} AS result`);
+  const writeRow = define("writes", "write_row", TEXT, TEXT, TEXT, VALUE, NUMBER, NUMBER);
+  const writeRows = define("writes", "write_rows", TEXT);
+  const readRow = define("reads", "read_row", TEXT, TEXT);
+  const readRows = define("reads", "read_rows", TEXT);
+  const loadRows = define("reads", "load_rows", TEXT, TEXT, NUMBER);
+  // A poll commits a witness row.
+  const changedRows = define("writes", "changed_rows", TEXT, NUMBER);
+  const changedKeys = prepare("writes", selectKeys(invocation("changed_rows", TEXT, NUMBER)));
+  const cleanUp = prepare("writes", countDeletions(schema, invocation("clean_up", NUMBER)));
+  const claimTick = define("leases", "claim_tick", TEXT, TEXT, TEXT, NUMBER);
 
   function writeBatch(
     writes: readonly RowWrite[],

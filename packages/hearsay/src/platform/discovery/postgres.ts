@@ -84,15 +84,18 @@ export function discoveryIn(postgres: PostgresDatabase, table: string): Registry
       const list = hasAnswered ? sql.sweepAndList : sql.list;
       hasAnswered = false;
       // Two statements: the list must be read after the entry is committed.
-      await postgres.rows(sql.register, [...key, `${query.ttlMs}`], query);
-      const rows = await postgres.rows(list, key.slice(0, 1), query);
+      await postgres.rows("discovery", sql.register, [...key, `${query.ttlMs}`], query);
+      const rows = await postgres.rows("discovery", list, key.slice(0, 1), query);
       hasAnswered = true;
       return rows.map(addressOf);
     },
     async peek(query) {
-      return (await postgres.rows(sql.listLive, keyOf(query).slice(0, 1), query)).map(addressOf);
+      return (await postgres.rows("discovery", sql.listLive, keyOf(query).slice(0, 1), query)).map(
+        addressOf,
+      );
     },
-    withdraw: async (query) => void (await postgres.rows(sql.withdraw, keyOf(query), query)),
+    withdraw: async (query) =>
+      void (await postgres.rows("discovery", sql.withdraw, keyOf(query), query)),
   };
 }
 

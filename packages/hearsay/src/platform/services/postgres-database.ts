@@ -7,17 +7,20 @@ import { MINUTE_MS, optionError, RESPONSE_MS, waitFor } from "../../core/kernel/
 import type { AbortOptions, Waiter } from "../../core/kernel/index.ts";
 import { realTime } from "../real-time.ts";
 import { PgPool } from "./pg-pool.ts";
-import type { FunctionCall } from "./pg-call.ts";
-import { ServiceFailure } from "./service-failure.ts";
+import type { ServiceFailure } from "./service-failure.ts";
 import {
   creationError,
   driverError,
-  resultError,
+  isRefused,
+  NoConnection,
+  rowsOf,
   SQLSTATE,
   standbyError,
   statementError,
 } from "./postgres-errors.ts";
-import type { PostgresObjects } from "./postgres-errors.ts";
+import type { PostgresObjects, PostgresRow } from "./postgres-errors.ts";
+import { StatementLimit, textOf } from "./statement-limit.ts";
+import type { Lane, Send, Statement } from "./statement-limit.ts";
 
 /**
  * Runs one SQL statement with the parameters `$1`, `$2`, … on the primary server, outside any
@@ -26,12 +29,9 @@ import type { PostgresObjects } from "./postgres-errors.ts";
  */
 export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
 
-type Statement = string | FunctionCall;
-
-export type PostgresRow = Readonly<Record<string, unknown>>;
-
 /** A statement, through all its attempts. */
 interface Run extends Waiter<PostgresRow[]> {
+  readonly lane: Lane;
   readonly statement: Statement;
   readonly values: string[];
   readonly options: AbortOptions;
@@ -39,7 +39,7 @@ interface Run extends Waiter<PostgresRow[]> {
   /** The outcome of creating the objects that the statement has missed. */
   creation: { readonly error?: unknown } | undefined;
   isOver: boolean;
-  /** Discards the connection of the latest attempt, if the driver allows that. */
+  /** Gives up the latest attempt. */
   cancel: (() => void) | undefined;
   timer: NodeJS.Timeout | undefined;
 }
@@ -48,13 +48,6 @@ interface Run extends Waiter<PostgresRow[]> {
 const ABANDONED_MS = RESPONSE_MS;
 /** The timeout of statements that no signal limits, such as those that create the tables. */
 const UNATTENDED_MS = MINUTE_MS;
-
-/**
- * Statements of one arbiter or provider in PostgreSQL that still run although their callers have
- * given up. Further calls fail at once. The limit is several times the 10 connections of a default
- * pool of `pg`.
- */
-const MAX_ABANDONED_STATEMENTS = 64;
 
 /**
  * How often hearsay runs a statement that fails with a serialization failure. Each failure means
@@ -85,26 +78,22 @@ const MISSING: ReadonlySet<unknown> = new Set([
   SQLSTATE.olderSchema,
 ]);
 
-/** The SQLSTATE classes of missing privileges, unknown syntax and unsupported features. */
-const REFUSED = /^(?:42|0A)/u;
+/** A database, arbiters and providers that share a pool also share its limit. */
+const LIMITS = new WeakMap<object, StatementLimit>();
 
 export class PostgresDatabase {
-  readonly #query: PostgresQuery;
-  readonly #pg: PgPool | undefined;
+  readonly #limit: StatementLimit;
   readonly #objects: PostgresObjects;
   /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
   readonly #isPool: boolean;
-  /** A query function cannot cancel. Without a limit, a frozen server would fill the queue of the program's pool. */
-  readonly #abandoned = new Set<Run>();
   #hasExisted = false;
   #successes = 0;
   #protection: Promise<void> | undefined;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
-    const query = queryOf(source);
-    const pg = (this.#pg = PgPool.of(source));
-    this.#query = pg === undefined ? query : (text, values) => callUnattended(pg, text, values);
+    this.#limit = LIMITS.get(source) ?? new StatementLimit(senderOf(source));
+    LIMITS.set(source, this.#limit);
     this.#objects = objects;
     this.#isPool = !("connectionParameters" in source);
   }
@@ -113,20 +102,26 @@ export class PostgresDatabase {
    * A statement that only reads must return `IS_READ_ONLY` as the string `standby`, or raise an error on a standby.
    * @throws ServiceFailure; the reason of the signal
    */
-  rows(statement: Statement, values: string[], options: AbortOptions): Promise<PostgresRow[]> {
-    return this.decoded(statement, values, options, (rows) => rows);
+  rows(
+    lane: Lane,
+    statement: Statement,
+    values: string[],
+    options: AbortOptions,
+  ): Promise<PostgresRow[]> {
+    return this.decoded(lane, statement, values, options, (rows) => rows);
   }
 
   /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because a durable write pays for each. */
   decoded<T>(
+    lane: Lane,
     statement: Statement,
     values: string[],
     options: AbortOptions,
     decode: (rows: PostgresRow[]) => T,
   ): Promise<T> {
     return waitFor(({ resolve, reject }) => {
-      if (this.#abandoned.size >= MAX_ABANDONED_STATEMENTS) throw backlogError();
       const run: Run = {
+        lane,
         statement,
         values,
         options,
@@ -140,11 +135,7 @@ export class PostgresDatabase {
       };
       this.#attempt(run);
       if (options.signal === undefined) cancelAfter(run, UNATTENDED_MS);
-      return () => {
-        if (run.isOver) return;
-        this.#abandoned.add(run);
-        cancelAfter(run, ABANDONED_MS);
-      };
+      return () => cancelAfter(run, ABANDONED_MS);
     }, options);
   }
 
@@ -156,27 +147,26 @@ export class PostgresDatabase {
   async #protect(): Promise<void> {
     const { protect } = this.#objects;
     try {
-      if (protect !== undefined) await this.#query(protect, []);
+      if (protect !== undefined) await this.#query(protect);
     } catch {
       // The node works without it, and the next start of any node tries again.
     }
   }
 
+  /** Runs a statement that no caller can abort. */
+  #query(text: string): Promise<unknown> {
+    return waitFor((waiter) => {
+      const timer = realTime.setTimeout(this.#limit.call("setUp", text, [], waiter), UNATTENDED_MS);
+      timer.unref();
+      return () => realTime.clearTimeout(timer);
+    });
+  }
+
   #attempt(run: Run): void {
-    const { statement, values } = run;
     const resolve = (result: unknown): void => this.#onResult(run, result);
     const reject = (error: unknown): void => void this.#recover(run, error).catch(run.reject);
     run.attempts++;
-    try {
-      if (this.#pg !== undefined) {
-        run.cancel = this.#pg.call(statement, values, { resolve, reject });
-      } else {
-        const text = typeof statement === "string" ? statement : statement.text;
-        Promise.resolve(this.#query(text, values)).then(resolve, reject);
-      }
-    } catch (error) {
-      reject(error);
-    }
+    run.cancel = this.#limit.call(run.lane, run.statement, run.values, { resolve, reject });
   }
 
   #onResult(run: Run, result: unknown): void {
@@ -210,7 +200,6 @@ export class PostgresDatabase {
   #end(run: Run): void {
     run.isOver = true;
     if (run.timer !== undefined) realTime.clearTimeout(run.timer);
-    if (this.#abandoned.size > 0) this.#abandoned.delete(run);
   }
 
   async #failure(error: unknown, ofCreation: unknown): Promise<ServiceFailure> {
@@ -218,7 +207,8 @@ export class PostgresDatabase {
     const cause = isMissing ? (ofCreation ?? error) : error;
     const { code } = driverError(cause);
     if (code === SQLSTATE.readOnlyTransaction) return this.#leaveStandby(cause);
-    const isUncreated = isMissing && code !== SQLSTATE.lostTables;
+    const isUncreated =
+      isMissing && code !== SQLSTATE.lostTables && !(cause instanceof NoConnection);
     return (isUncreated ? creationError : statementError)(cause, this.#objects);
   }
 
@@ -229,7 +219,7 @@ export class PostgresDatabase {
   async #leaveStandby(cause?: unknown): Promise<ServiceFailure> {
     try {
       for (let i = 0; i < (this.#isPool ? MAX_EXAMINED_CONNECTIONS : 0); i++)
-        await this.#query(DISCARD, []);
+        await this.#query(DISCARD);
     } catch {
       // The statement fails when it has terminated its connection.
     }
@@ -241,7 +231,7 @@ export class PostgresDatabase {
     const { create, repair } = this.#objects;
     try {
       await this.#prepare();
-      await this.#query(repair && this.#hasExisted ? repair.statement : create, []);
+      await this.#query(repair && this.#hasExisted ? repair.statement : create);
       this.#hasExisted = true;
       return {};
     } catch (error) {
@@ -252,10 +242,10 @@ export class PostgresDatabase {
   async #prepare(): Promise<void> {
     const { prepare } = this.#objects;
     try {
-      if (prepare !== undefined) await this.#query(prepare, []);
+      if (prepare !== undefined) await this.#query(prepare);
     } catch (error) {
       // After any other failure, `create` could hide a table that has lost only its view.
-      if (!REFUSED.test(driverError(error).code ?? "")) throw error;
+      if (!isRefused(error)) throw error;
     }
   }
 
@@ -263,8 +253,7 @@ export class PostgresDatabase {
   async #look(): Promise<void> {
     const exists = this.#objects.repair?.exists;
     try {
-      if (exists !== undefined)
-        this.#hasExisted ||= rowsOf(await this.#query(exists, [])).length > 0;
+      if (exists !== undefined) this.#hasExisted ||= rowsOf(await this.#query(exists)).length > 0;
     } catch {
       // The caller's statement has succeeded, and a later one looks again.
     }
@@ -272,17 +261,17 @@ export class PostgresDatabase {
 }
 
 function cancelAfter(run: Run, ms: number): void {
-  if (run.isOver || run.cancel === undefined) return;
+  if (run.isOver) return;
   run.timer = realTime.setTimeout(() => run.cancel?.(), ms);
   run.timer.unref();
 }
 
-function callUnattended(pg: PgPool, text: string, values: string[]): Promise<unknown> {
-  return waitFor((waiter) => {
-    const timer = realTime.setTimeout(pg.call(text, values, waiter), UNATTENDED_MS);
-    timer.unref();
-    return () => realTime.clearTimeout(timer);
-  });
+function senderOf(source: PostgresQuery | { readonly query: PostgresQuery }): Send {
+  const query = queryOf(source);
+  const pg = PgPool.of(source);
+  if (pg !== undefined) return (statement, values, waiter) => pg.call(statement, values, waiter);
+  return (statement, values, { resolve, reject }) =>
+    void Promise.resolve(query(textOf(statement), values)).then(resolve, reject);
 }
 
 function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {
@@ -297,23 +286,4 @@ function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): Pos
   }
   // Only the type: a connection string, which is the likely mistake, has a password.
   throw optionError("database", "a pool of pg, or a function (text, values)", typeof source);
-}
-
-function rowsOf(result: unknown): PostgresRow[] {
-  const rows = Array.isArray(result) ? result : (result as { rows?: unknown } | undefined)?.rows;
-  if (!Array.isArray(rows)) throw resultError(`a result of the type ${typeof result} without rows`);
-  // Some drivers return [rows, count], which would make each swap look successful.
-  if (!rows.every((row) => typeof row === "object" && row !== null && !Array.isArray(row))) {
-    throw resultError("rows that are not objects");
-  }
-  return rows as PostgresRow[];
-}
-
-function backlogError(): Error {
-  return new ServiceFailure({
-    expected: "answers to earlier statements",
-    received: `none to ${MAX_ABANDONED_STATEMENTS} of them`,
-    cure: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",
-    mayHaveRun: false,
-  });
 }

@@ -22,6 +22,8 @@ export const SQLSTATE = {
   lostTables: "HS003",
 } as const;
 
+export type PostgresRow = Readonly<Record<string, unknown>>;
+
 /** What statements need in the database. */
 export interface PostgresObjects {
   /** For messages, such as `the table "nodes"`. */
@@ -43,6 +45,9 @@ export interface PostgresObjects {
 /** The server has rolled the statement back, or no connection was made. After any other error, it may have committed. */
 const NOT_RUN =
   /^(?:(?:0A|2[2358]|3[DF]|42|5[45]|HS)\w{3}|40001|40P01|53300|57014|57P03|ECONNREFUSED|ENOTFOUND|EAI_AGAIN|P1001)$/u;
+
+/** The SQLSTATE classes of missing privileges, unknown syntax and unsupported features. */
+const REFUSED = /^(?:42|0A)/u;
 
 /** Where Drizzle, Sequelize and Prisma keep the driver's error. */
 const WRAPPERS = ["cause", "parent", "meta", "driverAdapterError"];
@@ -79,16 +84,24 @@ export function driverError(error: unknown): { message: string; code: string | u
 /** The pool has given no connection, so nothing was sent. Its `cause` is the pool's error. */
 export class NoConnection extends Error {}
 
+export function mayHaveRun(error: unknown): boolean {
+  return !(error instanceof NoConnection) && !NOT_RUN.test(driverError(error).code ?? "");
+}
+
+export function isRefused(error: unknown): boolean {
+  return REFUSED.test(driverError(error).code ?? "");
+}
+
 export function statementError(error: unknown, objects: PostgresObjects): ServiceFailure {
-  const isUnsent = error instanceof NoConnection;
-  const cause = isUnsent ? error.cause : error;
+  const cause = error instanceof NoConnection ? error.cause : error;
+  if (cause instanceof ServiceFailure) return cause;
   const { code } = driverError(cause);
   return new ServiceFailure({
     expected: `an answer from ${objects.name}`,
     received: describeCause(cause),
     cure: cureOf(code, objects),
     cause,
-    mayHaveRun: !isUnsent && !NOT_RUN.test(code ?? ""),
+    mayHaveRun: mayHaveRun(error),
   });
 }
 
@@ -118,6 +131,16 @@ export function resultError(received: string): ServiceFailure {
     received,
     cure: "let the query function return { rows } or an array of rows",
   });
+}
+
+export function rowsOf(result: unknown): PostgresRow[] {
+  const rows = Array.isArray(result) ? result : (result as { rows?: unknown } | undefined)?.rows;
+  if (!Array.isArray(rows)) throw resultError(`a result of the type ${typeof result} without rows`);
+  // Some drivers return [rows, count], which would make each swap look successful.
+  if (!rows.every((row) => typeof row === "object" && row !== null && !Array.isArray(row))) {
+    throw resultError("rows that are not objects");
+  }
+  return rows as PostgresRow[];
 }
 
 function codeOf({ originalCode, code, errno }: Record<string, unknown>): unknown {
