@@ -9,8 +9,9 @@ import { readFileSync } from "node:fs";
 import { createHandler } from "@hearsay/agent/handler";
 import { Command, until } from "@hearsay/terminal/test/processes";
 import { createNode } from "hearsay";
+import { postgres } from "hearsay/postgres";
 import type { Browser, Page } from "playwright-core";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { LOOPBACK, promptly } from "../scripts/gate.mjs";
 import { lacksChromium, openChromium, openPage } from "./test/chromium.ts";
 import { lacksSerf, SerfAgent } from "./test/serf.ts";
@@ -106,6 +107,21 @@ describe.skipIf(lacksChromium)("the dashboard", () => {
     } finally {
       await page.unrouteAll({ behavior: "wait" });
     }
+  });
+
+  it("says that the database of another member is failing", async () => {
+    const a = await start("a");
+    const database = postgres(() => Promise.reject(new Error("connect ECONNREFUSED")));
+    const node = createNode({ ...LOOPBACK, name: "shop", seeds: [a.address], database });
+    onTestFinished(() => node.close({ timeoutMs: 0 }));
+    node.on("trouble", () => {});
+    await node.start();
+    node.map("orders", { durable: true });
+    await until(async () => expect(node.stats().isDatabaseFailing).toBe(true));
+    await open(`http://${a.http}/`);
+    await says(/^The database is failing\nBoth members are alive\.$/);
+    await page.getByText("ECONNREFUSED").waitFor();
+    expect(await page.title()).toBe("The database is failing · a");
   });
 
   it("says within a second that a member has died, once its agent knows", async () => {

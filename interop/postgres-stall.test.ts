@@ -90,7 +90,7 @@ describe.skipIf(lacksPgBouncer())("PostgreSQL", () => {
       await expect.poll(() => burst(services), PATIENCE).toContain(STALLED);
       const before = await waiting();
       expect(before).toBeGreaterThan(0);
-      expect(before).toBeLessThanOrEqual(12);
+      expect(before).toBeLessThanOrEqual(4);
       // Time does not matter: only the server's list lets further statements through.
       await expect.poll(() => burst(services), PATIENCE).toContain(STALLED);
       const refused = services.rows.write([put("refused")]);

@@ -91,7 +91,7 @@ groups:
           severity: critical
         annotations:
           summary: "Database statements fail on {{ $value }} member(s)"
-          description: "Durable writes, locks and ticks need the database. The trouble events with the code ERR_DATABASE have the cause."
+          description: "Durable writes, locks and ticks need the database. Run hearsay doctor for the cause."
       - alert: HearsayNearlyFull
         expr: max by (job, namespace, cluster, kind, name) (hearsay_capacity_used / hearsay_capacity_limit) >= 0.8
         for: 2m

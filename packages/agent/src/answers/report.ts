@@ -122,6 +122,18 @@ export const reportSchema = z.object({
       }),
     )
     .optional(),
+  /** The problems that the agent, and the members that it has asked, have with themselves. Absent if there are none. */
+  conditions: z
+    .array(
+      z.object({
+        member: z.string(),
+        kind: z.string(),
+        name: z.string().optional(),
+        detail: z.string().optional(),
+        isNote: z.boolean().optional(),
+      }),
+    )
+    .optional(),
   /** How long the trials took. */
   examinedMs: z.number().optional(),
 });

@@ -33,6 +33,7 @@ function reportJson(report: NodeReport): z.input<typeof reportSchema> {
     ...report,
     failingJobs: report.failingJobs && [...report.failingJobs],
     nearlyFull: report.nearlyFull && [...report.nearlyFull],
+    conditions: report.conditions && [...report.conditions],
     members: [...report.members],
     paths: [...report.paths],
     seeds: [...(report.seeds ?? [])],

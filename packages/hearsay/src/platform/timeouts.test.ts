@@ -106,10 +106,10 @@ function stalledServer() {
       const caller = new AbortController();
       const { signal } = caller;
       const calls = Promise.allSettled([
-        ...Array.from({ length: 5 }, () => rows.cleanUp(0, { signal })),
-        rows.read([{ map: "m", key: "k" }], { signal }),
-        arbiter.read("a", { signal }),
+        ...Array.from({ length: 6 }, () => arbiter.read("a", { signal })),
         postgresArbiter(send).read("a", { signal }),
+        rows.cleanUp(0, { signal }),
+        rows.read([{ map: "m", key: "k" }], { signal }),
         discovery.find({ ...queryOf(), signal }),
       ]);
       await vi.advanceTimersByTimeAsync(2500);
@@ -125,9 +125,9 @@ function stalledServer() {
 test("a stall of an hour adds no statement to the server, and its end is noticed", async () => {
   const { server, run } = stalledServer();
   await run(60);
-  expect(server.running).toHaveLength(9);
+  expect(server.running).toHaveLength(10);
   expect(await run(3600)).toContain("a lock or a missing synchronous standby");
-  expect(server.running).toHaveLength(9);
+  expect(server.running).toHaveLength(10);
   server.running = [];
   await run(30);
   expect(server.running.length).toBeGreaterThanOrEqual(8);

@@ -2,11 +2,13 @@
  * The dashboard: the state of the cluster in one line, and below it one of its parts.
  *
  *     LiveCluster ──▶ headline, strip, table of members, latest events
+ *     the doctor ──▶ headline, what to do
  *     the agent, while a part is shown ──▶ jobs and rings, shared data, traffic, Serf
  *
  * @module
  */
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import type { HearsayStats } from "hearsay";
 import { clusterSentence, viewSentence } from "../parts/cluster-sentence.ts";
 import type { ClusterSentence } from "../parts/cluster-sentence.ts";
 import { clockTime, duration } from "../parts/duration.ts";
@@ -15,6 +17,7 @@ import { isolated } from "../parts/visible-text.ts";
 import { askAgent } from "./api.ts";
 import { DemoBar, useDemo } from "./demo-controls.tsx";
 import type { FeedState } from "./event-feed.ts";
+import { headline } from "./headline.ts";
 import { JobsAndRings } from "./jobs-and-rings.tsx";
 import { LiveCluster } from "./live-cluster.ts";
 import { MembersPart } from "./members-part.tsx";
@@ -25,6 +28,8 @@ import { SerfActivity } from "./serf-activity.tsx";
 import { SharedData } from "./shared-data.tsx";
 import { TokenForm } from "./token-form.tsx";
 import { Traffic } from "./traffic.tsx";
+import { useAnswer } from "./use-answer.ts";
+import { useExamination } from "./use-examination.ts";
 
 export function Dashboard() {
   const { cluster, feed, state, observer, seenAt } = useCluster();
@@ -33,9 +38,29 @@ export function Dashboard() {
   const part = usePagePart();
   const { now } = cluster;
   const members = [...cluster.members.values()];
-  const sentence = clusterSentence(
-    members.map((member) => ({ ...member, since: Date.parse(member.since) })),
-    now,
+  const isLive = state === "live";
+  // No event reports that a member is degraded, or that the agent's own database is failing.
+  const stats = useAnswer<HearsayStats>(observer === undefined ? undefined : "v1/stats").value;
+  const { degraded = [], isDatabaseFailing = false } = stats ?? {};
+  const trouble = members
+    .filter((member) => member.state === "suspect" || member.state === "dead")
+    .map((member) => `${member.name} ${member.state}`)
+    .concat(degraded.map(({ name }) => `${name} degraded`))
+    .sort()
+    .join("\n");
+  const examination = useExamination(
+    isLive ? observer : undefined,
+    isDatabaseFailing ? `database\n${trouble}` : trouble,
+  );
+  const sentence = headline(
+    clusterSentence(
+      members.map((member) => ({ ...member, since: Date.parse(member.since) })),
+      now,
+    ),
+    [
+      ...(isDatabaseFailing ? [{ code: "database-failing" as const }] : []),
+      ...(examination.result?.findings ?? []),
+    ],
   );
   const title = titleOf(state, sentence, observer);
   useLayoutEffect(() => {
@@ -43,7 +68,6 @@ export function Dashboard() {
   }, [title]);
   if (state === "locked") return <TokenForm onToken={() => feed.open()} />;
   if (observer === undefined) return <Waiting state={state} />;
-  const isLive = state === "live";
   const seen = other?.alive && membersIn(other.alive, members);
   const { tone, main, detail } = seen === undefined ? sentence : viewSentence(seen);
   return (
@@ -77,7 +101,7 @@ export function Dashboard() {
         <PartLinks shown={part} />
       </header>
       <MembersPart
-        {...{ cluster, observer, seen, demo }}
+        {...{ cluster, observer, seen, demo, degraded, trouble, examination }}
         isHidden={part !== "members"}
         onView={showView}
       />

@@ -14,7 +14,7 @@ import { latestEntries } from "./latest-events.ts";
 import { MemberStory } from "./member-story.tsx";
 import { Members } from "./members.tsx";
 import { OtherViews } from "./other-views.tsx";
-import { useAnswer } from "./use-answer.ts";
+import type { Examination } from "./use-examination.ts";
 import { Warnings } from "./warnings.tsx";
 
 export interface MembersPartProps {
@@ -23,31 +23,29 @@ export interface MembersPartProps {
   /** The members in the view of another one, if that is shown. */
   readonly seen: readonly MemberJson[] | undefined;
   readonly demo: Demo | undefined;
+  readonly degraded: NonNullable<HearsayStats["degraded"]>;
+  /** A line with name and state for each member that is suspect, dead or degraded. */
+  readonly trouble: string;
+  readonly examination: Examination;
   /** It keeps its search and its results while another part is shown. */
   readonly isHidden: boolean;
   onView(name: string): void;
 }
 
-export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }: MembersPartProps) {
+export function MembersPart(props: MembersPartProps) {
+  const { cluster, observer, seen, demo, degraded, trouble, examination, isHidden, onView } = props;
   const [open, setOpen] = useState<string>();
   const opener = useRef<Element | null>(null);
   const { now, history, latest } = cluster;
   const members = [...cluster.members.values()];
-  // No event reports that a member is degraded.
-  const degraded = useAnswer<HearsayStats>("v1/stats").value?.degraded ?? [];
   const close = (): void => {
     setOpen(undefined);
     if (opener.current instanceof HTMLElement) opener.current.focus();
   };
-  const trouble = members
-    .filter((member) => member.state === "suspect" || member.state === "dead")
-    .map((member) => `${member.name} ${member.state}`)
-    .concat(degraded.map(({ name }) => `${name} degraded`))
-    .sort()
-    .join("\n");
+  const hasProblem = trouble !== "" || examination.result?.findings.some(({ isNote }) => !isNote);
   return (
     <div
-      class={trouble === "" ? "overview" : "overview has-trouble"}
+      class={hasProblem ? "overview has-trouble" : "overview"}
       hidden={isHidden}
       onKeyDown={(event) => event.key === "Escape" && open !== undefined && close()}
     >
@@ -79,7 +77,7 @@ export function MembersPart({ cluster, observer, seen, demo, isHidden, onView }:
             )}
           </MemberStory>
         )}
-        <Warnings trouble={trouble} />
+        <Warnings examination={examination} trouble={trouble} />
         <OtherViews observer={observer} members={members} trouble={trouble} />
         <section>
           <h2>Latest events</h2>

@@ -13,10 +13,11 @@ export interface Answer<T> {
 }
 
 // 3 s looks up to date, and puts little load on the agent.
-/** The next request waits for the answer before it, so a slow agent gets no pile of them. */
-export function useAnswer<T>(path: string, everyMs = 3000): Answer<T> {
+/** The next request waits for the answer before it, so a slow agent gets no pile of them. Without a path, nothing is asked. */
+export function useAnswer<T>(path: string | undefined, everyMs = 3000): Answer<T> {
   const [state, setState] = useState<Answer<T> & { readonly path?: string }>({});
   useEffect(() => {
+    if (path === undefined) return;
     const ended = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const read = async (): Promise<void> => {

@@ -8,6 +8,7 @@ import type {
   AbortOptions,
   AbortSignalLike,
   DatabaseServices,
+  Instant,
   NodeEvent,
 } from "../../core/kernel/index.ts";
 import { DURABLE } from "../../protocols/maps/durable/index.ts";
@@ -19,25 +20,19 @@ import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { Subsystem } from "../runtime/subsystem.ts";
 import { detached } from "../host/clock.ts";
 
-/** Longer than the time between two clean-ups, which are the only calls of an idle cluster. */
-const FAILING_MS = 30_000;
-
 export class RowCalls implements Subsystem {
+  /** The latest failure that the machine has reported. */
+  failure: { readonly at: Instant; readonly message: string } | undefined;
   readonly #database: DatabaseServices;
   readonly #node: SubsystemHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
   readonly #reports = new Throttle(REPORT_INTERVAL_MS, 2);
-  #failedAt = -Infinity;
 
   constructor(database: DatabaseServices, node: SubsystemHost, clock: Clock) {
     this.#database = database;
     this.#node = node;
     this.#clock = clock;
-  }
-
-  get isFailing(): boolean {
-    return this.#clock.now() - this.#failedAt < FAILING_MS;
   }
 
   /** If the database is down, other calls report that, and the next start of any instance asks again. */
@@ -57,7 +52,7 @@ export class RowCalls implements Subsystem {
         this.#abort(event.call);
         return true;
       case "databaseFailing": {
-        this.#failedAt = this.#clock.now();
+        this.failure = { at: this.#clock.now(), message: event.message };
         if (!this.#reports.passes("failing", this.#clock.now())) return true;
         const message = `database calls are failing: ${event.message}. Durable maps serve local reads, and resume when the database answers`;
         this.#node.trouble(new HearsayError("ERR_DATABASE", message));

@@ -61,17 +61,20 @@ export async function examine(
   const failingJobs = await work.failingJobsOf(report.name);
   const { capacities } = life.subsystems;
   const nearlyFull = await capacities.nearlyFullAt(report.name);
+  const conditions = await life.subsystems.conditions.at(report.name);
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
       // A request to a Serf agent fails at once, so all of them would share one turn.
       if (isLarge) await nextTurn(clock);
-      const [jobs, full] = await Promise.all([
+      const [jobs, full, own] = await Promise.all([
         work.failingJobsOf(name),
         capacities.nearlyFullAt(name),
+        life.subsystems.conditions.at(name),
         ask(name),
       ]);
       failingJobs.push(...jobs);
       nearlyFull.push(...full);
+      conditions.push(...own);
     }),
   );
   const { maps } = life.subsystems;
@@ -89,6 +92,7 @@ export async function examine(
     ...(degraded.length > 0 && { degraded }),
     seeds: seeds.failed.slice(0, MAX_TRIED),
     ...(nearlyFull.length > 0 && { nearlyFull }),
+    ...(conditions.length > 0 && { conditions }),
     clockOffMs: maps?.clockOffMs ?? 0,
   };
 }

@@ -59,7 +59,7 @@ export interface HearsayStats extends NodeStats, DriverStats {
   readonly replicasBehind?: readonly ReplicaBehind[];
   /** The number of `trouble` events, by error code. */
   readonly troubles?: Readonly<Record<string, number>>;
-  /** Whether statements for durable maps or for the database's clean-up have failed in the last 30 s. */
+  /** Whether statements for durable maps, for leases or for the database's clean-up have failed in the last 30 s. */
   readonly isDatabaseFailing?: boolean;
 }
 
@@ -93,6 +93,7 @@ export function statsOf(
     if (isListed(member, now)) gone[member.state === "dead" ? "dead" : "left"]++;
   }
   const degraded = running?.membership.degradedMembers() ?? [];
+  subsystems.conditions.sample();
   const rings = subsystems.need("rings");
   const leased = running ? rings.views().filter(({ policy }) => policy !== "all") : [];
   const held = leased.filter(({ halt }) => halt === undefined).length;
@@ -113,6 +114,6 @@ export function statsOf(
     capacities: subsystems.capacities.list(),
     replicasBehind: (running && subsystems.maps?.behind().slice(0, LISTED_NAMES)) ?? [],
     troubles: { ...emitter.troubles },
-    isDatabaseFailing: subsystems.isDatabaseFailing,
+    isDatabaseFailing: subsystems.conditions.databaseError !== undefined,
   };
 }

@@ -25,6 +25,7 @@ import type { Maps } from "../maps/index.ts";
 import type { Readiness } from "../runtime/readiness.ts";
 import type { Topics } from "../topics/topics.ts";
 import { Capacities } from "./capacities.ts";
+import { Conditions } from "./conditions.ts";
 
 /**
  * A value that breaks a schema in the same way is reported once in this time. Often enough to be
@@ -39,6 +40,7 @@ const MAX_KINDS = 16;
 
 export class Subsystems {
   readonly capacities: Capacities;
+  readonly conditions: Conditions;
   readonly #made: MadeSubsystems;
   readonly #all: readonly Subsystem[];
   /** The subsystem that has taken each type of event. */
@@ -57,11 +59,8 @@ export class Subsystems {
     const subsystems: readonly (Subsystem | undefined)[] = Object.values(this.#made);
     this.#all = subsystems.filter((subsystem) => subsystem !== undefined);
     this.capacities = new Capacities(this.#all, host, this.requests);
+    this.conditions = new Conditions(this.#made, host, ports.clock);
     host.calls.onRefusal = (error) => this.capacities.refused(error, ports.clock.now());
-  }
-
-  get isDatabaseFailing(): boolean {
-    return this.#made.rowCalls?.isFailing === true;
   }
 
   /** Messages and values that their encoding did not read. */

@@ -31,11 +31,16 @@ export class ArbiterClient {
   readonly #leaseMs: number;
   readonly #trouble: (error: Error) => void;
   readonly #needsLeader: () => boolean;
+  readonly #onDatabaseFailing: ((message: string) => void) | undefined;
+  /** A user who has passed `database` has never heard of an arbiter. */
+  readonly #noun: string;
+  #failedAt = -Infinity;
   #reportedAt = -Infinity;
   #hasRecord = false;
   /** Aborts the call that is in flight. */
   #controller: AbortController | undefined;
 
+  /** @param onDatabaseFailing set if the arbiter is the node's database; called for each failure that soon follows another */
   constructor(
     ring: string,
     arbiter: Arbiter,
@@ -43,6 +48,7 @@ export class ArbiterClient {
     leaseMs: number,
     trouble: (error: Error) => void,
     needsLeader: () => boolean,
+    onDatabaseFailing?: (message: string) => void,
   ) {
     this.#ring = ring;
     this.#arbiter = arbiter;
@@ -50,6 +56,8 @@ export class ArbiterClient {
     this.#leaseMs = leaseMs;
     this.#trouble = trouble;
     this.#needsLeader = needsLeader;
+    this.#onDatabaseFailing = onDatabaseFailing;
+    this.#noun = onDatabaseFailing === undefined ? "arbiter" : "database";
   }
 
   /** Does not call back after `end`. */
@@ -71,7 +79,7 @@ export class ArbiterClient {
       const slowMs = this.#leaseMs / 5;
       if (failure !== undefined) this.#reportFailure(failure.error);
       else if (tookMs > slowMs && this.#needsLeader()) {
-        const message = `the arbiter of ring ${this.#ring} took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`;
+        const message = `the ${this.#noun} of ring ${this.#ring} took ${tookMs} ms for a call. Beyond ${slowMs} ms, leases expire and jobs move`;
         this.#report("ERR_ARBITER", message);
       }
       if (failure === undefined && (record !== undefined || request.value === undefined)) {
@@ -104,16 +112,21 @@ export class ArbiterClient {
     const hasVanished = this.#hasRecord && !exists;
     this.#hasRecord = exists;
     if (!hasVanished) return;
-    const message = `the record of ring ${this.#ring} has vanished from its arbiter, and will be created again. Find out what has deleted it`;
+    const message = `the record of ring ${this.#ring} has vanished from its ${this.#noun}, and will be created again. Find out what has deleted it`;
     this.#trouble(new HearsayError("ERR_ARBITER", message));
   }
 
   #reportFailure(cause: unknown): void {
-    const failed = `of ring ${this.#ring} has failed: ${describeThrown(cause).message}`;
+    const { message } = describeThrown(cause);
+    const now = this.#clock.now();
+    // Reads may succeed between the failures, as when commits wait for a standby.
+    if (now - this.#failedAt < 2 * this.#leaseMs) this.#onDatabaseFailing?.(message);
+    this.#failedAt = now;
+    const failed = `of ring ${this.#ring} has failed: ${message}`;
     if (this.#needsLeader()) {
       this.#report(
         "ERR_ARBITER",
-        `the arbiter ${failed}. No lease is renewed until the arbiter works again`,
+        `the ${this.#noun} ${failed}. No lease is renewed until the ${this.#noun} works again`,
         cause,
       );
     } else {

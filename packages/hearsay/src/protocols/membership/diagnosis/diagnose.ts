@@ -13,8 +13,10 @@
 import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { capacityFindings } from "./capacities.ts";
+import { conditionFindings, SNAPSHOTS_CURE } from "./conditions.ts";
+import type { ReportedCondition } from "./conditions.ts";
 import { deaths } from "./deaths.ts";
-import type { Finding } from "./finding.ts";
+import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
@@ -26,6 +28,15 @@ import { namesOf, seconds, time } from "./format.ts";
 /** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */
 const HARMFUL_PAUSE_MS = 500;
 
+/** The findings of critical alerts. A failing database precedes even these, because it causes halts. */
+const CRITICAL: ReadonlySet<FindingCode> = new Set([
+  "ring-halted",
+  "job-halted",
+  "cluster-split",
+  "node-alone",
+  "join-failed",
+]);
+
 /** Options of `diagnose`. */
 export interface DiagnoseOptions {
   /** Deaths older than this are reported as notes, unless half of the cluster is dead. @default 3600000 */
@@ -36,7 +47,7 @@ export const DIAGNOSE_OPTIONS: OptionTable<Required<DiagnoseOptions>> = optionTa
   Required<DiagnoseOptions>
 >({ noteAfterMs: option.number(-Infinity, Infinity, HOUR_MS) }, { ignoresUnknown: true });
 
-/** Derives findings from the reports of nodes, with notes last. The result is empty if no problem was observed. */
+/** Derives findings from the reports of nodes, the worst first, and notes last. The result is empty if no problem was observed. */
 export function diagnose(
   observations: Observations,
   options: DiagnoseOptions = {},
@@ -87,10 +98,47 @@ export function diagnose(
     ...reports.flatMap(wrongClock),
     ...reports.flatMap((report) => degradedMembers(report, found)),
   );
-  const full = capacityFindings(reports.flatMap(({ nearlyFull = [] }) => nearlyFull));
-  return [...haltFindings(reports), ...jobFindings(reports), ...distinct(found), ...full].toSorted(
-    (a, b) => rank(a) - rank(b),
-  );
+  found.push(...unjoined(reports, found));
+  return [
+    ...haltFindings(reports),
+    ...distinct(found),
+    ...jobFindings(reports),
+    ...conditionFindings(unexplainedConditions(reports, found)),
+    ...capacityFindings(reports.flatMap(({ nearlyFull = [] }) => nearlyFull)),
+  ].toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Any other finding about a slow member names the cause of its slowness. */
+function unexplainedConditions(
+  reports: readonly NodeReport[],
+  found: readonly Finding[],
+): ReportedCondition[] {
+  const problems = found.filter(({ isNote }) => isNote !== true);
+  const isNamed = (member: string, code?: FindingCode): boolean =>
+    problems.some((one) => one.code === (code ?? one.code) && one.about.includes(member));
+  return reports
+    .flatMap(({ conditions = [] }) => conditions)
+    .filter(({ member, kind }) => {
+      if (kind === "snapshots") return !isNamed(member, "snapshots-fail");
+      return kind !== "slow" || !isNamed(member);
+    });
+}
+
+/** Nodes without seeds, or whose discovery lists nobody, have no failed join to report. */
+function unjoined(reports: readonly NodeReport[], found: readonly Finding[]): Finding[] {
+  const alone = reports.filter(({ members }) => members.filter(isLiving).length === 1);
+  const about = alone.map(({ name }) => name).toSorted();
+  const isExplained = found.some((one) => {
+    return (
+      one.isNote !== true &&
+      one.code !== "loop-blocked" &&
+      one.about.some((name) => about.includes(name))
+    );
+  });
+  if (about.length < 2 || isExplained) return [];
+  const sentence = `${namesOf(about)} have not joined any other member.`;
+  const cure = "Check their `--discovery` or `--join`, their secret, and the firewall.";
+  return [{ code: "join-failed", about, sentence, cure }];
 }
 
 /** Both ends of a path see the same. So a finding is left out if another of its code is about all its members. */
@@ -105,9 +153,9 @@ function distinct(found: readonly Finding[]): Finding[] {
   });
 }
 
-/** Notes are last. */
-function rank({ isNote }: Finding): number {
-  return isNote === true ? 1 : 0;
+function rank({ code, isNote }: Finding): number {
+  if (isNote === true) return 3;
+  return code === "database-failing" ? 0 : CRITICAL.has(code) ? 1 : 2;
 }
 
 function agentSilent(at: string): Finding {
@@ -269,7 +317,7 @@ function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
       code: "snapshots-fail",
       about: [name],
       sentence: `${name} cannot ${first.act} the snapshots of ${maps}: ${first.reason}.`,
-      cure: "Free some disk space, let the process read and write the `--snapshots` directory, and give each process its own directory. The node retries automatically. Until then, these maps are lost if all nodes exit.",
+      cure: SNAPSHOTS_CURE,
     },
   ];
 }

@@ -34,6 +34,10 @@ export const FINDING_CODES = [
   "member-degraded",
   "path-stalled",
   "job-failing",
+  "database-failing",
+  "replica-behind",
+  "messages-dropped",
+  "member-slow",
 ] as const;
 
 /** The stable code of a finding. docs/troubleshooting.md#doctor explains each code. */

@@ -4,6 +4,7 @@
  */
 export { describeCapacity, fullestFirst, isNearlyFull } from "./capacities.ts";
 export type { Capacity, ReportedCapacity } from "./capacities.ts";
+export type { ReportedCondition } from "./conditions.ts";
 export { diagnose } from "./diagnose.ts";
 export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";

@@ -5,6 +5,7 @@
  */
 import type { Address } from "../../../core/kernel/index.ts";
 import type { ReportedCapacity } from "./capacities.ts";
+import type { ReportedCondition } from "./conditions.ts";
 
 /** The input of `diagnose`. */
 export interface Observations {
@@ -48,6 +49,8 @@ export interface NodeReport {
     | undefined;
   /** The capacities that are at least 80% full. Absent if there are none. */
   readonly nearlyFull?: readonly ReportedCapacity[] | undefined;
+  /** The problems that the node, and the members that it asked, have with themselves. Absent if there are none, and in 0.5. */
+  readonly conditions?: readonly ReportedCondition[] | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
 }

@@ -155,12 +155,14 @@ function listHalt(obstacle: ListObstacle): Halt {
   };
 }
 
-function arbitratedHalt({ arbitration: { leader }, run, committed }: Readonly<RingState>): Halt {
+function arbitratedHalt({ arbitration, run, committed, claimsRows }: Readonly<RingState>): Halt {
+  const { leader } = arbitration;
+  const store = claimsRows ? "the database" : "the arbiter";
   const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
   const words = isOthers
-    ? `this node has no lease: when it last read the arbiter, ${leader.coordinator} was the leader`
-    : "this node has no lease: the arbiter has not confirmed one";
-  const cure = "Check that the arbiter answers, and that all members are in one cluster";
+    ? `this node has no lease: when it last read ${store}, ${leader.coordinator} was the leader`
+    : `this node has no lease: ${store} has not confirmed one`;
+  const cure = `Check that ${store} answers, and that all members are in one cluster`;
   return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };
 }
 

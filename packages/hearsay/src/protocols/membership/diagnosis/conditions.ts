@@ -1,0 +1,97 @@
+/**
+ * The findings for what members report about themselves: their database, replicas, disk, queues and speed.
+ * @module
+ */
+import type { Finding } from "./finding.ts";
+import { namesOf } from "./format.ts";
+import { groupBy } from "./groups.ts";
+
+/** A problem that a member has with itself. */
+export interface ReportedCondition {
+  readonly member: string;
+  /** `database`, `replica`, `snapshots`, `dropped` or `slow`. Later versions may add kinds. */
+  readonly kind: string;
+  /** The map, for the kinds `replica` and `snapshots`. */
+  readonly name?: string | undefined;
+  /** The latest error, or the reason why the replica is behind. */
+  readonly detail?: string | undefined;
+  /** Set if the condition may be too brief or too old to matter. */
+  readonly isNote?: boolean | undefined;
+}
+
+/** The state and the remedy for each reason in `stats().replicasBehind`. */
+const REPLICAS = new Map<string | undefined, readonly [state: string, cure: string]>([
+  [
+    "full",
+    [
+      "has no room for the writes of other members",
+      "Delete keys, or raise `maps.maxBytes` and `maps.limits` there to those of the other members.",
+    ],
+  ],
+  ["stale", ["has not caught up with the database", "Check the member's database connection."]],
+  [
+    "loading",
+    [
+      "is still loading",
+      "If this persists, check that the member reaches another replica over TCP, or the database for a durable map.",
+    ],
+  ],
+]);
+
+export const SNAPSHOTS_CURE =
+  "Free some disk space, let the process read and write the `--snapshots` directory, and give each process its own directory. The node retries automatically. Until then, these maps are lost if all nodes exit.";
+
+/** One finding for each cause, however many members report it. */
+export function conditionFindings(all: readonly ReportedCondition[]): Finding[] {
+  const causeOf = ({ kind, detail, isNote = false }: ReportedCondition): string =>
+    JSON.stringify([kind, isNote, kind === "replica" && detail]);
+  return groupBy(all, causeOf).flatMap((alike) => {
+    const about = [...new Set(alike.map(({ member }) => member))].toSorted();
+    const maps = [...new Set(alike.flatMap(({ name }) => name ?? []))].toSorted();
+    const finding = describe(alike[0], namesOf(about), namesOf(maps));
+    return finding ? { ...finding, about, ...(alike[0].isNote && { isNote: true as const }) } : [];
+  });
+}
+
+function describe(
+  { kind, detail, isNote }: ReportedCondition,
+  members: string,
+  maps: string,
+): Omit<Finding, "about"> | undefined {
+  switch (kind) {
+    case "database":
+      return {
+        code: "database-failing",
+        sentence: `Calls to the database have failed on ${members} in the last 30 s: ${detail}.`,
+        cure: "Check that the database is running and reachable, and that no lock or missing standby stalls it. Durable writes, sessions, jobs, locks and ticks need the database, and resume by themselves.",
+      };
+    case "replica": {
+      const [state, cure] = REPLICAS.get(detail) ?? [`is behind (${detail})`, "See its log."];
+      return {
+        code: "replica-behind",
+        sentence: `The replica of ${maps} on ${members} ${state}.`,
+        cure: `${cure} Until then, reads on that member may miss writes.`,
+      };
+    }
+    case "snapshots":
+      return {
+        code: "snapshots-fail",
+        sentence: `The snapshots of ${maps} fail on ${members}: ${detail}.`,
+        cure: SNAPSHOTS_CURE,
+      };
+    case "dropped":
+      return {
+        code: "messages-dropped",
+        sentence: `${members} dropped messages from a full queue${isNote ? " at an unknown time" : " in the last ten minutes"}.`,
+        cure: "Messages are sent faster than the members can receive them. Publish less, or combine small messages into larger ones.",
+      };
+    case "slow":
+      return {
+        code: "member-slow",
+        sentence: `The probes of ${members} have been slow or unanswered for over a minute.`,
+        cure: "The machine is too slow or overloaded, or its network loses packets. Check its CPU load and its network.",
+      };
+    default:
+      return undefined;
+  }
+}

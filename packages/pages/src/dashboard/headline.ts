@@ -1,0 +1,72 @@
+/**
+ * The dashboard's headline: the worst of what the members' states and the doctor's findings say.
+ * @module
+ */
+import type { Finding, FindingCode } from "hearsay";
+import type { ClusterSentence } from "../parts/cluster-sentence.ts";
+
+const NETWORK = "The network between members is faulty";
+
+/** `undefined` if the members' states say the same more promptly, or if the finding is about the past. */
+const HEADLINES: Readonly<Record<FindingCode, string | undefined>> = {
+  "database-failing": "The database is failing",
+  "ring-halted": "A ring has halted",
+  "job-halted": "A job has no runner",
+  "cluster-split": "The cluster is split",
+  "join-failed": "This node could not join its cluster",
+  "job-failing": "A job keeps failing",
+  "replica-behind": "A replica of a map is behind",
+  "snapshots-fail": "Snapshots of maps are failing",
+  "nearly-full": "A member is near a limit",
+  "messages-dropped": "Messages were dropped",
+  "member-degraded": "A member is degraded",
+  "member-slow": "A member is slow",
+  "key-differs": "Encryption keys differ",
+  "label-differs": "Labels differ",
+  "cluster-differs": "Cluster names differ",
+  "duplicate-address": "Two members have one address",
+  "clock-off": "A clock is wrong",
+  "udp-blocked": NETWORK,
+  "udp-one-way": NETWORK,
+  "tcp-blocked": NETWORK,
+  "one-way": NETWORK,
+  "packets-cut": NETWORK,
+  "packets-lost": NETWORK,
+  "path-stalled": NETWORK,
+  "link-broken": NETWORK,
+  "member-dead": undefined,
+  "node-alone": undefined,
+  unreachable: undefined,
+  "process-stuck": undefined,
+  "agent-silent": undefined,
+  "loop-blocked": undefined,
+  "duplicate-name": undefined,
+};
+
+/** These stop the application's work, which is worse than a dead member. */
+const OUTAGES: ReadonlySet<FindingCode> = new Set([
+  "database-failing",
+  "ring-halted",
+  "job-halted",
+  "cluster-split",
+  "join-failed",
+]);
+
+export function isOutage({ code, isNote }: Pick<Finding, "code" | "isNote">): boolean {
+  return isNote !== true && OUTAGES.has(code);
+}
+
+/** @param findings the worst first */
+export function headline(
+  members: ClusterSentence,
+  findings: readonly Pick<Finding, "code" | "isNote">[],
+): ClusterSentence {
+  const worst = findings.find(({ code, isNote }) => isNote !== true && HEADLINES[code]);
+  const main = worst && HEADLINES[worst.code];
+  if (worst === undefined || main === undefined) return members;
+  if (members.tone === "dead" && !isOutage(worst)) {
+    return { ...members, detail: `${members.detail} ${main}.` };
+  }
+  const detail = `${members.main}. ${members.detail}`.trimEnd();
+  return { tone: isOutage(worst) ? "dead" : "suspect", main, detail };
+}
