@@ -199,6 +199,16 @@ test("a database that fails only for leases is failing too", async () => {
   expect(node.stats().isDatabaseFailing).toBe(true);
 });
 
+test("a map that is loading has a finding only after a minute", async () => {
+  const scene = await newScene();
+  const node = await scene.launch("a", { database: scene.database });
+  scene.database.isPaused = true;
+  node.map("orders", { durable: true });
+  const sentences = async (seconds: number) => JSON.stringify(await scene.findingsAfter(seconds));
+  expect(await sentences(0)).not.toContain("loading");
+  expect(await sentences(60)).toContain("orders on a has been loading");
+});
+
 test("dropped messages are a note if their time is unknown, and are forgotten after ten minutes", async () => {
   const scene = await newScene();
   await FAULTS["HearsayMessagesDropped"]?.[1](scene);

@@ -62,6 +62,11 @@ export async function examine(
   const { capacities } = life.subsystems;
   const nearlyFull = await capacities.nearlyFullAt(report.name);
   const conditions = await life.subsystems.conditions.at(report.name);
+  // A slow member is often suspect, and only alive members are asked below.
+  const suspects = report.paths.filter(({ name, stream }) => {
+    return stream === "answered" && membership.member(name)?.state === "suspect";
+  });
+  const ofSuspects = Promise.all(suspects.map(({ name }) => life.subsystems.conditions.at(name)));
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
       // A request to a Serf agent fails at once, so all of them would share one turn.
@@ -77,6 +82,7 @@ export async function examine(
       conditions.push(...own);
     }),
   );
+  conditions.push(...(await ofSuspects).flat());
   const { maps } = life.subsystems;
   // A flapping member may have been declared dead during the trials.
   const degraded = [

@@ -64,8 +64,8 @@ export class Conditions {
     const error = this.databaseError;
     if (error !== undefined) all.push({ kind: "database", detail: error });
     for (const { name, reason } of maps?.behind().slice(0, LISTED_NAMES) ?? []) {
-      const isNote = reason === "loading" && isNew(`map ${name}`);
-      all.push({ kind: "replica", name, detail: reason, isNote });
+      if (reason === "loading" && isNew(`map ${name}`)) continue;
+      all.push({ kind: "replica", name, detail: reason });
     }
     for (const { map, reason } of maps?.snapshots?.troubles.slice(0, LISTED_NAMES) ?? []) {
       all.push({ kind: "snapshots", name: map, detail: reason });

@@ -5,19 +5,7 @@
 import type { Finding } from "./finding.ts";
 import { namesOf } from "./format.ts";
 import { groupBy } from "./groups.ts";
-
-/** A problem that a member has with itself. */
-export interface ReportedCondition {
-  readonly member: string;
-  /** `database`, `replica`, `snapshots`, `dropped` or `slow`. Later versions may add kinds. */
-  readonly kind: string;
-  /** The map, for the kinds `replica` and `snapshots`. */
-  readonly name?: string | undefined;
-  /** The latest error, or the reason why the replica is behind. */
-  readonly detail?: string | undefined;
-  /** Set if the condition may be too brief or too old to matter. */
-  readonly isNote?: boolean | undefined;
-}
+import type { ReportedCondition } from "./report.ts";
 
 /** The state and the remedy for each reason in `stats().replicasBehind`. */
 const REPLICAS = new Map<string | undefined, readonly [state: string, cure: string]>([
@@ -32,8 +20,8 @@ const REPLICAS = new Map<string | undefined, readonly [state: string, cure: stri
   [
     "loading",
     [
-      "is still loading",
-      "If this persists, check that the member reaches another replica over TCP, or the database for a durable map.",
+      "has been loading for over a minute",
+      "Check that the member reaches another replica over TCP, or the database for a durable map.",
     ],
   ],
 ]);
@@ -45,12 +33,16 @@ export const SNAPSHOTS_CURE =
 export function conditionFindings(all: readonly ReportedCondition[]): Finding[] {
   const causeOf = ({ kind, detail, isNote = false }: ReportedCondition): string =>
     JSON.stringify([kind, isNote, kind === "replica" && detail]);
-  return groupBy(all, causeOf).flatMap((alike) => {
-    const about = [...new Set(alike.map(({ member }) => member))].toSorted();
-    const maps = [...new Set(alike.flatMap(({ name }) => name ?? []))].toSorted();
-    const finding = describe(alike[0], namesOf(about), namesOf(maps));
-    return finding ? { ...finding, about, ...(alike[0].isNote && { isNote: true as const }) } : [];
-  });
+  return groupBy(all, causeOf).flatMap((alike) => findingOf(alike) ?? []);
+}
+
+function findingOf(
+  alike: readonly [ReportedCondition, ...ReportedCondition[]],
+): Finding | undefined {
+  const about = [...new Set(alike.map(({ member }) => member))].toSorted();
+  const maps = [...new Set(alike.flatMap(({ name }) => name ?? []))].toSorted();
+  const finding = describe(alike[0], namesOf(about), namesOf(maps));
+  return finding && { ...finding, about, ...(alike[0].isNote && { isNote: true as const }) };
 }
 
 function describe(

@@ -14,7 +14,6 @@ import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { capacityFindings } from "./capacities.ts";
 import { conditionFindings, SNAPSHOTS_CURE } from "./conditions.ts";
-import type { ReportedCondition } from "./conditions.ts";
 import { deaths } from "./deaths.ts";
 import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
@@ -22,7 +21,7 @@ import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
 import { MAX_PAUSES } from "./recent-troubles.ts";
 import { RECENT_MS, refusalFindings, describeRefusal } from "./refusal.ts";
-import type { NodeReport, Observations, ReportedMember } from "./report.ts";
+import type { NodeReport, Observations, ReportedCondition, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./format.ts";
 
 /** The probe timeout of the preset `lan`. A busy machine has shorter pauses now and then. */

@@ -4,7 +4,6 @@
  */
 export { describeCapacity, fullestFirst, isNearlyFull } from "./capacities.ts";
 export type { Capacity, ReportedCapacity } from "./capacities.ts";
-export type { ReportedCondition } from "./conditions.ts";
 export { diagnose } from "./diagnose.ts";
 export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";

@@ -5,7 +5,6 @@
  */
 import type { Address } from "../../../core/kernel/index.ts";
 import type { ReportedCapacity } from "./capacities.ts";
-import type { ReportedCondition } from "./conditions.ts";
 
 /** The input of `diagnose`. */
 export interface Observations {
@@ -53,6 +52,19 @@ export interface NodeReport {
   readonly conditions?: readonly ReportedCondition[] | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
+}
+
+/** A problem that a member has with itself. */
+export interface ReportedCondition {
+  readonly member: string;
+  /** `database`, `replica`, `snapshots`, `dropped` or `slow`. Later versions may add kinds. */
+  readonly kind: string;
+  /** The map, for the kinds `replica` and `snapshots`. */
+  readonly name?: string | undefined;
+  /** The latest error, or the reason why the replica is behind. */
+  readonly detail?: string | undefined;
+  /** Set if the condition may be too old to matter. */
+  readonly isNote?: boolean | undefined;
 }
 
 export interface ReportedSeed {
