@@ -61,19 +61,28 @@ export async function examine(
   const failingJobs = await work.failingJobsOf(report.name);
   const { capacities } = life.subsystems;
   const nearlyFull = await capacities.nearlyFullAt(report.name);
+  const conditions = await life.subsystems.conditions.at(report.name);
+  // A slow member is often suspect, and only alive members are asked below.
+  const suspects = report.paths.filter(({ name, stream }) => {
+    return stream === "answered" && membership.member(name)?.state === "suspect";
+  });
+  const ofSuspects = Promise.all(suspects.map(({ name }) => life.subsystems.conditions.at(name)));
   const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
     paced(names, clock, async (name) => {
       // A request to a Serf agent fails at once, so all of them would share one turn.
       if (isLarge) await nextTurn(clock);
-      const [jobs, full] = await Promise.all([
+      const [jobs, full, own] = await Promise.all([
         work.failingJobsOf(name),
         capacities.nearlyFullAt(name),
+        life.subsystems.conditions.at(name),
         ask(name),
       ]);
       failingJobs.push(...jobs);
       nearlyFull.push(...full);
+      conditions.push(...own);
     }),
   );
+  conditions.push(...(await ofSuspects).flat());
   const { maps } = life.subsystems;
   // A flapping member may have been declared dead during the trials.
   const degraded = [
@@ -89,6 +98,7 @@ export async function examine(
     ...(degraded.length > 0 && { degraded }),
     seeds: seeds.failed.slice(0, MAX_TRIED),
     ...(nearlyFull.length > 0 && { nearlyFull }),
+    ...(conditions.length > 0 && { conditions }),
     clockOffMs: maps?.clockOffMs ?? 0,
   };
 }

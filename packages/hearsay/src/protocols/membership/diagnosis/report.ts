@@ -48,8 +48,23 @@ export interface NodeReport {
     | undefined;
   /** The capacities that are at least 80% full. Absent if there are none. */
   readonly nearlyFull?: readonly ReportedCapacity[] | undefined;
+  /** The problems that the node, and the members that it asked, have with themselves. Absent if there are none, and in 0.5. */
+  readonly conditions?: readonly ReportedCondition[] | undefined;
   /** How long the path tests took. Absent before 0.3. */
   readonly examinedMs?: number;
+}
+
+/** A problem that a member has with itself. */
+export interface ReportedCondition {
+  readonly member: string;
+  /** `database`, `replica`, `snapshots`, `dropped` or `slow`. Later versions may add kinds. */
+  readonly kind: string;
+  /** The map, for the kinds `replica` and `snapshots`. */
+  readonly name?: string | undefined;
+  /** The latest error, or the reason why the replica is behind. */
+  readonly detail?: string | undefined;
+  /** Set if the condition may be too old to matter. */
+  readonly isNote?: boolean | undefined;
 }
 
 export interface ReportedSeed {
