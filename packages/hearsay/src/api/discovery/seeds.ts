@@ -8,7 +8,7 @@
  * @module
  */
 import type { Address, Instant, Rng } from "../../core/kernel/index.ts";
-import { HearsayError, later } from "../../core/kernel/index.ts";
+import { HearsayError, later, shortenedValue } from "../../core/kernel/index.ts";
 import type { Membership } from "../../protocols/membership/swim/index.ts";
 import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Clock, Logger, Resolver } from "../host/clock.ts";
@@ -161,7 +161,7 @@ export function noSeedAnswered(
 
 /** `10.0.0.7:7946: refused`. */
 export function describeFailure({ address, reason, detail }: JoinResult["failed"][number]): string {
-  return `${address}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
+  return `${shortenedValue(address)}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
 }
 
 /** Doubles with each attempt. The jitter keeps nodes that restart together from retrying together. */

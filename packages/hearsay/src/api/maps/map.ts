@@ -283,7 +283,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
       const { timeoutMs, signal } = READ_OPTIONS.resolve(options);
       this.checkOpen();
       if (!this.ports.isLinearizable()) {
-        const message = `take() needs a policy or a database for map ${JSON.stringify(this.name)}, because otherwise a crash or a partition can give a value to two callers. Open the map with { policy: "majority" } or { durable: true } on every node`;
+        const message = `take() needs a database or a policy for map ${JSON.stringify(this.name)}, because otherwise a crash or a partition can give a value to two callers. On every node, open the map with { durable: true }, or without a database with { policy: "majority" }`;
         throw new HearsayError("ERR_OPTION", message, { option: "policy", received: "all" });
       }
       let taken: V | undefined;

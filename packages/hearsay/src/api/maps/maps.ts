@@ -572,6 +572,7 @@ export class Maps implements Subsystem {
       updates: () => open().backend.updates(),
       isLinearizable: () => open().backend.isLinearizable(),
       isPartial: () => open().backend.isPartial === true,
+      trouble: this.#ports.trouble,
       scan: (after) => open().backend.scan?.(after),
       table: () => open().backend.table,
       isMigrating: () => open().backend.isMigrating,

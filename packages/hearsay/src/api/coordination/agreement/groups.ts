@@ -14,7 +14,7 @@ import {
   withSuccessors,
 } from "../../../protocols/locks/agreement/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
-import type { NodeEvent } from "../../../core/kernel/index.ts";
+import type { Instant, NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../../protocols/membership/swim/index.ts";
 import type { ReplicaStorage } from "../../storage/replica-storage.ts";
 import type { Subsystem } from "../../runtime/subsystem.ts";
@@ -70,6 +70,8 @@ export class Groups implements Subsystem {
   readonly draining: DrainingMembers = new DrainingMembers();
   /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
   sent: Promise<void> | undefined;
+  /** The latest repeated failure of a ring whose arbiter is the database. */
+  databaseFailure: { readonly at: Instant; readonly message: string } | undefined;
   readonly #files: VoterFiles;
   readonly #obsolete: ObsoleteVotes | undefined;
   readonly #leaseMs: number;
@@ -153,10 +155,13 @@ export class Groups implements Subsystem {
     const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
     const given = arbiterOf(policy);
     const needsLeader = (): boolean => this.#entries.get(name)?.group.needsLeader !== false;
+    const onFailing = options.claimsRows
+      ? (message: string): void => void (this.databaseFailure = { at: clock.now(), message })
+      : undefined;
     const arbiter =
       given &&
       (before?.arbiter ??
-        new ArbiterClient(name, given, clock, this.#leaseMs, trouble, needsLeader));
+        new ArbiterClient(name, given, clock, this.#leaseMs, trouble, needsLeader, onFailing));
     const group = new Group(name, options, isDormant, this, file);
     this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
     if (this.#isOver) group.close();
@@ -371,8 +376,10 @@ export class Groups implements Subsystem {
     if (otherRules.has(rule)) return;
     otherRules.add(rule);
     const own = String(group.options.rule);
+    const ours = group.options.claimsRows ? "the database" : own;
+    const theirs = rule === "arbiter" ? "a database or an arbiter" : `the policy ${rule}`;
     const message =
-      `${member} has ring ${group.name} open with the policy ${rule}, and this node with ${own}. ` +
+      `${member} has ring ${group.name} open with ${theirs}, and this node with ${ours}. ` +
       "The members that opened the ring later wait until the others have closed it. Set the same policy on all nodes";
     const details = { option: "policy", expected: own, received: rule };
     this.host.trouble(new HearsayError("ERR_OPTION", message, details));
