@@ -73,22 +73,38 @@ test.each(AILMENTS)("of two members, %s never degrades the healthy one", async (
   expect([...everDegraded]).toEqual(ailment === "blocked" ? ["sick"] : []);
 });
 
+test.each(seeds(1, 10).flatMap((seed) => AILMENTS.map((ailment) => ({ ailment, seed }))))(
+  "of three members with 1% loss, $ailment degrades no healthy member (seed $seed)",
+  async ({ ailment, seed }) => {
+    const { cluster, others, everDegraded } = await start(3, seed);
+    cluster.links.setLoss(0.01);
+    afflict(cluster, ailment, "sick", others);
+    await cluster.sleep(sized("2m", "20m"));
+    expect([...everDegraded]).toEqual(["sick"]);
+  },
+);
+
 test.each(
   seeds(1, 10).flatMap((seed) =>
     ["pause", "isolation", "split"].flatMap((fault) =>
-      sized(["12s"], ["4s", "12s", "2m"]).map((time) => ({ seed, fault, time })),
+      sized(["12s"], ["4s", "12s", "2m"]).flatMap((time) =>
+        (fault === "isolation" ? [3, 7] : [7]).map((size) => ({ seed, fault, time, size })),
+      ),
     ),
   ),
-)("a single $fault of $time degrades nobody (seed $seed)", async ({ seed, fault, time }) => {
-  const { cluster, others, everDegraded } = await start(7, seed);
-  const companions = fault === "split" ? 2 : 0;
-  if (fault === "pause") cluster.pause("sick");
-  else cluster.partition(["sick", ...others.slice(0, companions)], others.slice(companions));
-  await cluster.sleep(time);
-  cluster.calm();
-  await cluster.sleep("70s");
-  expect([...everDegraded]).toEqual([]);
-});
+)(
+  "a single $fault of $time degrades nobody of $size (seed $seed)",
+  async ({ seed, fault, time, size }) => {
+    const { cluster, others, everDegraded } = await start(size, seed);
+    const companions = fault === "split" ? 2 : 0;
+    if (fault === "pause") cluster.pause("sick");
+    else cluster.partition(["sick", ...others.slice(0, companions)], others.slice(companions));
+    await cluster.sleep(time);
+    cluster.calm();
+    await cluster.sleep("70s");
+    expect([...everDegraded]).toEqual([]);
+  },
+);
 
 test("a report includes a degraded member that dies during the examination", async () => {
   const { cluster, others } = await start(3);

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { seeds, sized } from "../../../../../scripts/gate.mjs";
 import { afflict } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
+import { VirtualDatabase } from "../virtual-database.ts";
 
 const HEALTHY = ["a", "b", "c"];
 const LOCKS = { policy: "majority" } as const;
@@ -80,5 +81,38 @@ test.each((["incoming loss", "outgoing loss"] as const).slice(0, sized(1, 2)))(
     afflict(cluster, ailment, "sick", HEALTHY);
     await cluster.sleep("2m");
     expect(await slowestMs()).toBeLessThan(60);
+  },
+);
+
+test.each(
+  seeds(1, 10).flatMap((seed) => [true, false].map((hasDatabase) => ({ hasDatabase, seed }))),
+)(
+  "a leader of three that is cut off for 4 s in every 8 is replaced (database: $hasDatabase, seed $seed)",
+  ({ hasDatabase, seed }) => {
+    const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.3, 1] } });
+    const options = hasDatabase
+      ? { database: new VirtualDatabase(cluster) }
+      : { discovery: "auto" as const };
+    return cluster.run(async () => {
+      const nodes = await cluster.form(
+        HEALTHY,
+        options,
+        (node) => void node.on("trouble", () => {}),
+      );
+      const policy = hasDatabase ? {} : LOCKS;
+      await Promise.all(nodes.map((node) => node.lock(node.name, () => {}, policy)));
+      await cluster.sleep("3s");
+      const leader = cluster.node("a").rings()[0]!.coordinator!;
+      const healthy = nodes.find(({ name }) => name !== leader)!;
+      cluster.flap(leader, 4000, 8000);
+      await cluster.sleep("40s");
+      for (let i = 0; i < sized(20, 300); i++) {
+        const began = cluster.now();
+        await healthy.lock("free", () => {}, policy);
+        expect(cluster.now() - began).toBeLessThan(1000);
+        expect(healthy.rings()[0]!.coordinator).not.toBe(leader);
+        await cluster.sleep(900);
+      }
+    });
   },
 );

@@ -36,6 +36,10 @@ const UNREACHABLE_MEMBERS = 2;
 const ACKS_TO_CLEAR = 8;
 /** A member is pinged about once in each probe interval. */
 const QUIET_PROBES = 6;
+/** In a cluster of three, a healthy peer pings this node at least once in so many probe intervals. */
+const UNHEARD_PROBES = 3;
+/** Silent members that prove an isolation if no message has arrived for `UNHEARD_PROBES`. */
+const UNHEARD_MEMBERS = 2;
 
 export class Symptoms {
   private readonly damping: Damping;
@@ -52,10 +56,12 @@ export class Symptoms {
   private heardAt = 0;
   readonly #halfLifeMs: number;
   readonly #quietMs: number;
+  readonly #unheardMs: number;
 
   constructor(probeIntervalMs: number) {
     this.#halfLifeMs = Math.max(MINUTE_MS, HALF_LIFE_PROBES * probeIntervalMs);
     this.#quietMs = Math.max(INCIDENT_GAP_MS, QUIET_PROBES * probeIntervalMs);
+    this.#unheardMs = UNHEARD_PROBES * Math.max(MIN_SILENCE_MS, probeIntervalMs);
     this.damping = new Damping(this.#halfLifeMs);
   }
 
@@ -85,11 +91,15 @@ export class Symptoms {
   }
 
   /**
-   * Another member was heard. After an isolation, Lifeguard slows the probes so much that they can
-   * miss the next one, so a long gap between messages is evidence too.
+   * Another member was heard. The gap since the last message is evidence in two cases: a cluster of
+   * three has too few peers for `SILENT_MEMBERS`, and after an isolation Lifeguard slows the probes
+   * so much that they can miss the next isolation.
    */
   handleHeard(now: Instant): void {
-    if (now - this.heardAt >= this.#quietMs && this.heardAt - this.isolatedAt < this.#halfLifeMs) {
+    const gapMs = now - this.heardAt;
+    const hasAsked = this.silent.size >= UNHEARD_MEMBERS && this.silentSince >= this.heardAt;
+    const wasIsolated = this.heardAt - this.isolatedAt < this.#halfLifeMs;
+    if ((hasAsked && gapMs >= this.#unheardMs) || (wasIsolated && gapMs >= this.#quietMs)) {
       this.evidence ??= "network";
       this.acksInRow = 0;
     }
