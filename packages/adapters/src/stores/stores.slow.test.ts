@@ -1,5 +1,5 @@
 /** Stores that are full, have large values, or lose instances. */
-import type { HearsayNode } from "hearsay";
+import type { HearsayNode, NodeOptions } from "hearsay";
 import type { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
@@ -192,3 +192,99 @@ test("a deleted value does not return from a partition after its tombstone is fo
       expect((await driver.getKeys()).toSorted()).toEqual(["kept", "recent"]);
   });
 });
+
+/** Makes a store of 10,000 bytes forget its oldest tombstones. */
+async function removeMany(cluster: VirtualCluster, driver: ReturnType<typeof createDriver>) {
+  for (let i = 0; i < 60; i++) {
+    await cluster.sleep(10);
+    await driver.removeItem(`other ${i}`);
+  }
+}
+
+const openSmall = (node: HearsayNode) => createDriver(node, { maxBytes: 10_000 });
+
+/** Replaces an instance on its side of the partition. */
+async function replace(
+  cluster: VirtualCluster,
+  old: string,
+  name: string,
+  options: Partial<NodeOptions>,
+) {
+  const node = await cluster.launch({ name, ...options });
+  cluster.partition([old, name], ["b"]);
+  await openSmall(node).ready();
+  await cluster.node(old).close();
+}
+
+async function restart(
+  cluster: VirtualCluster,
+  name: string,
+  options: Partial<NodeOptions>,
+  isHealed: boolean,
+) {
+  await cluster.node(name).close();
+  if (isHealed) cluster.repair();
+  await openSmall(await cluster.launch({ name, ...options })).ready();
+}
+
+const ENDS: Record<
+  string,
+  (cluster: VirtualCluster, options: Partial<NodeOptions>) => Promise<void>
+> = {
+  async "is replaced twice"(cluster, options) {
+    await replace(cluster, "a", "c", options);
+    await replace(cluster, "c", "d", options);
+  },
+  async "closes just as the partition heals"(cluster) {
+    cluster.repair();
+    await cluster.node("a").join([cluster.node("b").address]);
+    await cluster.node("a").close();
+  },
+  "restarts from a snapshot after the partition": (cluster, options) =>
+    restart(cluster, "a", options, true),
+  async "has a successor that restarts from a snapshot"(cluster, options) {
+    await replace(cluster, "a", "c", options);
+    await restart(cluster, "c", options, false);
+  },
+};
+
+test.each(Object.entries(ENDS))(
+  "a deleted value does not return if the instance that has forgotten the deletion %s",
+  (name, end) =>
+    inVirtualTime(async (cluster) => {
+      const options = {
+        discovery: "auto",
+        maps: name.includes("snapshot") ? { snapshots: "data" } : {},
+      } as const;
+      const nodes = await cluster.form(["a", "b"], options);
+      const [a, b] = [openSmall(nodes[0]), openSmall(nodes[1])];
+      await Promise.all([a.ready(), b.ready()]);
+      cluster.partition(["a"], ["b"]);
+      await cluster.sleep("15s");
+      await b.setItem("deleted", "old");
+      await cluster.sleep("1s");
+      await a.setItem("kept", "old");
+      await a.removeItem("deleted");
+      await removeMany(cluster, a);
+      await cluster.sleep("20s");
+      expect(mapOf(nodes[0]).view().deleted).toBeLessThan(30);
+      await a.setItem("later", "new");
+      await b.setItem("recent", "new");
+      await end(cluster, options);
+      cluster.repair();
+      await cluster.sleep("50s");
+      expect((await b.getKeys()).toSorted()).toEqual(["kept", "later", "recent"]);
+    }),
+);
+
+test("an instance that has started alone drops no value of a busy store", () =>
+  inVirtualTime(async (cluster) => {
+    const nodes = [await cluster.launch({ name: "a" }), await cluster.launch({ name: "b" })];
+    const drivers = nodes.map((node) => createDriver(node, { maxBytes: 10_000 }));
+    await drivers[0]!.setItem("kept", "old");
+    await removeMany(cluster, drivers[0]!);
+    await cluster.sleep("20s");
+    await nodes[1]!.join([nodes[0]!.address]);
+    await cluster.sleep("20s");
+    for (const driver of drivers) expect(await driver.getKeys()).toEqual(["kept"]);
+  }));

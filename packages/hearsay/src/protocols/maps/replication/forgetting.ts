@@ -13,7 +13,7 @@
  * @module
  */
 import { stampMs } from "../crdt/index.ts";
-import type { DotRuns, Row } from "../crdt/index.ts";
+import type { Delta, DotRuns, Row } from "../crdt/index.ts";
 import { HOUR_MS } from "../../../core/kernel/index.ts";
 
 /**
@@ -55,6 +55,8 @@ export class Forgetting {
   private learntTick = -1;
   private hasMissed = false;
   private peerContext: PeerContext | undefined;
+  /** @internal What the loaded snapshot has seen, if it lacks deletions. Only a cache needs it, and says so after loading. */
+  snapshot: { readonly context: DotRuns; readonly forgottenMs: number } | undefined;
 
   constructor(forgetAfterMs: number) {
     this.#afterMs = forgetAfterMs;
@@ -66,14 +68,29 @@ export class Forgetting {
     return Math.max(this.beforeMs, this.forgottenMs);
   }
 
-  /** @internal Whether a row is older than a deletion that this node has forgotten early. */
+  /** @internal Rows from before this time may have had a deletion that this node, or a node whose rows it has, has forgotten early. */
+  get earlyHorizonMs(): number {
+    return Math.min(this.earlyMs, this.forgottenMs);
+  }
+
+  /** @internal */
   predatesEarlyForgetting({ order }: Row<unknown>): boolean {
-    return stampMs(order) < Math.min(this.earlyMs, this.forgottenMs);
+    return stampMs(order) < this.earlyHorizonMs;
+  }
+
+  /** @internal */
+  loaded({ context, floor }: Delta<unknown>): void {
+    if (floor > 0) this.snapshot = { context, forgottenMs: stampMs(floor) + 1 };
   }
 
   /** A deletion was forgotten. */
   forgot({ order }: Row<unknown>): void {
     this.forgottenMs = Math.max(this.forgottenMs, stampMs(order) + 1);
+  }
+
+  /** @internal This node has all rows of a peer, and so also lacks the deletions that the peer has forgotten before `earlyMs`. */
+  inherit(earlyMs: number): void {
+    this.forgottenMs = Math.max(this.forgottenMs, Math.min(earlyMs, this.earlyMs));
   }
 
   /** Whether this node wants to learn what others have seen. */

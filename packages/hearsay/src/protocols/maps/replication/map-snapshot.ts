@@ -5,7 +5,7 @@
  */
 import { measuredBytes } from "../../../core/codec/index.ts";
 import type { Crc32 } from "../../../core/codec/index.ts";
-import { basePieces, indexSnapshot, readSnapshot, segmentPieces } from "../crdt/index.ts";
+import { basePieces, indexSnapshot, readSnapshot, segmentPieces, stampOf } from "../crdt/index.ts";
 import type { Row, Snapshot, SnapshotForm, SnapshotIndex } from "../crdt/index.ts";
 import type { MapStore } from "./map-store.ts";
 
@@ -67,8 +67,10 @@ function* rowsOf({ map }: MapStore): Iterable<Row<unknown>> {
   for (let next = keys.next(); next.done !== true; next = keys.next()) yield* next.value;
 }
 
-function seenBy({ map }: MapStore): Parameters<typeof basePieces>[1] {
-  return { context: map.context(), floor: map.forgottenOrder };
+/** The floor of a cache also covers the deletions that its predecessors have forgotten. */
+function seenBy({ map, room, forgetting }: MapStore): Parameters<typeof basePieces>[1] {
+  const inherited = room.cacheBytes === undefined ? 0 : stampOf(forgetting.earlyHorizonMs - 1);
+  return { context: map.context(), floor: Math.max(map.forgottenOrder, Math.floor(inherited)) };
 }
 
 function formOf({ kind, map }: MapStore, crc32: Crc32 | undefined): SnapshotForm<unknown> {
