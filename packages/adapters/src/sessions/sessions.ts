@@ -14,6 +14,9 @@ import { fakeDateOffsetMs } from "../node/platform.ts";
 import { endWithNode, expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { LoadedSession } from "./loaded-session.ts";
+import { PendingCalls } from "./pending-calls.ts";
+import { numbered, PendingSaves, SaveUnknownError } from "./retried-saves.ts";
+import type { Save } from "./retried-saves.ts";
 import {
   endsAlike,
   generationOf,
@@ -77,10 +80,12 @@ export const SESSION_OPTIONS: OptionTable<Settings> = optionTable<Settings>(
 );
 
 export class Sessions {
-  /** Hands the sessions on, and closes the node if it is the adapter's own. */
+  /** Ends the pending calls, transfers the sessions, and closes the node if it is the adapter's own. */
   readonly close: () => Promise<void>;
   readonly #program: ProgramNode;
   readonly #map: ReplicatedMap<StoredSession>;
+  readonly #calls: PendingCalls;
+  readonly #saves: PendingSaves;
   readonly #isDurable: boolean;
   readonly #ttlMs: number;
   readonly #timeoutMs: number;
@@ -96,24 +101,92 @@ export class Sessions {
       policy: policy ?? "listed-majority",
       forwardUpdates: durable,
     });
+    this.#calls = new PendingCalls(name);
+    this.#saves = new PendingSaves(this.#map);
     this.#isDurable = durable;
     this.#ttlMs = ttlMs;
     this.#timeoutMs = timeoutMs;
-    // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
-    this.close = endWithNode(program, store, () => this.#map.close());
+    this.close = endWithNode(program, store, async () => {
+      await this.#calls.close(program.platform);
+      // Without votes on disk, an instance that others outlive deletes its snapshot: nothing else would show that it is outdated.
+      await this.#map.close();
+    });
   }
 
   /** Resolves when this instance gets answers and, without a database, has a copy of all sessions. */
   async ready(options?: ReadyOptions): Promise<void> {
-    await this.#map.ready(options);
-    await abortable(() => this.#latest("", HOUR_MS), { signal: options?.signal });
+    const ended = new AbortController();
+    const answered = (): Promise<unknown> => this.#latest("", HOUR_MS, ended.signal);
+    try {
+      await this.#calls.run(async () => {
+        await this.#map.ready(options);
+        await abortable(answered, { signal: options?.signal });
+      });
+    } finally {
+      ended.abort();
+    }
   }
 
-  async get(id: string): Promise<SessionJson | null> {
-    return this.#forFramework(await this.#latest(keyOf(id)));
+  get(id: string): Promise<SessionJson | null> {
+    return this.#calls.run(async () => this.#forFramework(await this.#latest(keyOf(id))));
   }
 
-  async set(id: string, session: object): Promise<void> {
+  set(id: string, session: object): Promise<void> {
+    return this.#calls.run(() => this.#set(id, session));
+  }
+
+  /**
+   * Replaces a session atomically, if it exists and has the expected generation.
+   * @throws Error with the code `ENOENT` otherwise
+   */
+  compareAndSet(id: string, expected: string, session: object): Promise<void> {
+    return this.#calls.run(() => this.#compareAndSet(id, expected, session));
+  }
+
+  /** Changes the expiry of a session that exists. */
+  touch(id: string, session: { readonly cookie?: unknown }): Promise<void> {
+    return this.#calls.run(() => {
+      const next = this.#storedOf(id, { cookie: session.cookie });
+      return this.#renew(keyOf(id), next, LoadedSession.of(id, session)?.cookie);
+    });
+  }
+
+  destroy(id: string): Promise<void> {
+    return this.#calls.run(() => this.#end(keyOf(id)));
+  }
+
+  all(): Promise<SessionJson[]> {
+    return this.#calls.run(async () => {
+      const pages: SessionJson[][] = [];
+      for await (const page of this.#pages())
+        pages.push(page.flatMap(([, stored]) => this.#forFramework(stored) ?? []));
+      return pages.flat();
+    });
+  }
+
+  length(): Promise<number> {
+    return this.#calls.run(async () => {
+      let count = 0;
+      for await (const page of this.#pages()) {
+        const nowMs = this.#nowMs;
+        count += page.filter(([, stored]) => sessionOf(stored, nowMs) !== null).length;
+      }
+      return count;
+    });
+  }
+
+  clear(): Promise<void> {
+    return this.#calls.run(async () => {
+      for await (const page of this.#pages()) {
+        const keys = page.flatMap(([key, { session }]) => (session ? key : []));
+        while (keys.length > 0) {
+          await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => this.#end(key)));
+        }
+      }
+    });
+  }
+
+  async #set(id: string, session: object): Promise<void> {
     const key = keyOf(id);
     const next = this.#storedOf(id, session);
     // A framework saves objects of its own class, also at the end of a request that began before a logout.
@@ -123,18 +196,14 @@ export class Sessions {
       return this.#renew(key, next, loaded.cookie);
     if (next.until <= this.#nowMs) return this.#end(key);
     if (await this.#isStored(key, (stored) => isAlike(stored, next, this.#nowMs))) return;
-    await this.#update(key, next.until, (stored) => {
+    await this.#updateOnce(key, next.until, (stored) => {
       return isDeliberate || stored === undefined || stored.session !== undefined
         ? next
         : undefined;
     });
   }
 
-  /**
-   * Replaces a session atomically, if it exists and has the expected generation.
-   * @throws Error with the code `ENOENT` otherwise
-   */
-  async compareAndSet(id: string, expected: string, session: object): Promise<void> {
+  async #compareAndSet(id: string, expected: string, session: object): Promise<void> {
     const key = keyOf(id);
     const next = this.#storedOf(id, session);
     const matches = (stored?: StoredSession, generation: string = expected): boolean => {
@@ -149,7 +218,7 @@ export class Sessions {
     if (await this.#isStored(key, (old) => matches(old) && isAlike(old, next, this.#nowMs))) return;
     const written = next.until > this.#nowMs ? next : { until: this.#nowMs + LOGOUT_MS };
     let wasSent = false;
-    await this.#update(key, written.until, (stored) => {
+    await this.#updateOnce(key, written.until, (stored) => {
       if (matches(stored)) {
         wasSent = true;
         return written;
@@ -158,41 +227,6 @@ export class Sessions {
       if (wasSent && matches(stored, generationOf(id, next.session))) return undefined;
       throw new SessionGoneError();
     });
-  }
-
-  /** Changes the expiry of a session that exists. */
-  async touch(id: string, session: { readonly cookie?: unknown }): Promise<void> {
-    const next = this.#storedOf(id, { cookie: session.cookie });
-    await this.#renew(keyOf(id), next, LoadedSession.of(id, session)?.cookie);
-  }
-
-  async destroy(id: string): Promise<void> {
-    await this.#end(keyOf(id));
-  }
-
-  async all(): Promise<SessionJson[]> {
-    const pages: SessionJson[][] = [];
-    for await (const page of this.#pages())
-      pages.push(page.flatMap(([, stored]) => this.#forFramework(stored) ?? []));
-    return pages.flat();
-  }
-
-  async length(): Promise<number> {
-    let count = 0;
-    for await (const page of this.#pages()) {
-      const nowMs = this.#nowMs;
-      count += page.filter(([, stored]) => sessionOf(stored, nowMs) !== null).length;
-    }
-    return count;
-  }
-
-  async clear(): Promise<void> {
-    for await (const page of this.#pages()) {
-      const keys = page.flatMap(([key, { session }]) => (session ? key : []));
-      while (keys.length > 0) {
-        await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => this.#end(key)));
-      }
-    }
   }
 
   get #nowMs(): number {
@@ -241,7 +275,7 @@ export class Sessions {
     const isExpired = next.until <= this.#nowMs;
     if (isExpired && onlyExtends) return pause(node);
     const until = isExpired ? this.#nowMs + LOGOUT_MS : next.until;
-    await this.#update(key, until, (stored) => {
+    const change: Change = (stored) => {
       if (stored?.session === undefined || !matches(stored)) return undefined;
       if (!isChanged && endsAlike(stored, next, this.#nowMs)) return undefined;
       if (
@@ -253,7 +287,8 @@ export class Sessions {
       return isExpired
         ? { until }
         : { session: { ...stored.session, ...(cookie && { cookie }) }, until };
-    });
+    };
+    await (isChanged ? this.#updateOnce(key, until, change) : this.#update(key, until, change));
   }
 
   #end(key: string): Promise<void> {
@@ -273,17 +308,27 @@ export class Sessions {
     } while (after !== undefined);
   }
 
-  async #latest(key: string, timeoutMs = this.#timeoutMs): Promise<StoredSession | undefined> {
+  async #latest(
+    key: string,
+    timeoutMs = this.#timeoutMs,
+    signal?: AbortSignal,
+  ): Promise<StoredSession | undefined> {
     await this.#program.started;
-    return this.#map.latest(key, { timeoutMs }).catch(unconfirmed);
+    return this.#map.latest(key, { timeoutMs, signal }).catch(unconfirmed);
   }
 
-  async #update(key: string, until: number, change: Change): Promise<void> {
+  /** For a change that could undo the change of another request if it were applied twice. */
+  #updateOnce(key: string, until: number, change: Change): Promise<void> {
+    return this.#saves.run(key, (save) => this.#update(key, until, change, save));
+  }
+
+  async #update(key: string, until: number, change: Change, save?: Save): Promise<void> {
     await this.#program.started;
     const ttlMs = Math.min(Math.max(1, Math.ceil(until - this.#nowMs)), YEAR_MS);
     const changeOrAbort = (stored: StoredSession | undefined): StoredSession => {
-      const written = change(stored);
-      if (written === undefined) throw NO_WRITE;
+      const next = change(stored);
+      const written = next && numbered(next, stored);
+      if (written === undefined || save?.attempt(stored, written) === false) throw NO_WRITE;
       return written;
     };
     const { platform } = this.#program;
@@ -297,7 +342,9 @@ export class Sessions {
         if (thrown === NO_WRITE) return;
         const error = thrown as HearsayError;
         // A lost leader may have committed the write, so `change` can meet its own result.
-        if (error.code !== "ERR_UNANSWERED") unconfirmed(error);
+        if (error.code !== "ERR_UNANSWERED" || thrown instanceof SaveUnknownError)
+          unconfirmed(error);
+        save?.unanswered();
       }
       timeoutMs = Math.round(endsAt - platform.now());
     }

@@ -18,7 +18,7 @@ export interface SessionJson {
 export interface StoredSession {
   /** Missing after a logout. */
   readonly session?: SessionJson;
-  /** Ms since 1970 at which it ends, by the clock that expires the map's values. */
+  /** Ms since 1970 at which the session expires, by the clock that expires the map's values. See `numbered` for the fraction. */
   readonly until: number;
 }
 

@@ -7,19 +7,14 @@ import type { HearsayNode } from "hearsay";
 import { optionError } from "hearsay/kernel";
 import { endWithNode } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
-import { SharedStore } from "./shared-store.ts";
-import { notifyWatchers, ofNode, watchStore } from "./store-watchers.ts";
+import { openRowsOf, SharedStore } from "./shared-store.ts";
+import { notifyWatchers, watchStore } from "./store-watchers.ts";
 import type { StoreWatcher } from "./store-watchers.ts";
 import { mapNameOf, maxBytesOf } from "./store-options.ts";
 import type { ResolvedStoreOptions } from "./store-options.ts";
 
-interface Used {
-  readonly store: SharedStore;
-  users: number;
-}
-
 export class OpenStore {
-  /** Waits for the writes that were begun, and closes the node if it is the adapter's own. */
+  /** Ends the pending calls, and closes the node if it is the adapter's own. */
   readonly close: () => Promise<void>;
   readonly #node: HearsayNode;
   readonly #name: string;
@@ -33,20 +28,14 @@ export class OpenStore {
     const { durable = false } = options;
     const maxBytes = maxBytesOf(options);
     const name = mapNameOf(kind, options.name, durable);
-    const open = ofNode<Used>(node, "stores");
-    const used = open.get(name) ?? {
-      store: new SharedStore(program, name, { maxBytes, durable }, (change) =>
-        notifyWatchers(node, name, change),
-      ),
-      users: 0,
-    };
-    const { store } = used;
-    if (store.maxBytes !== maxBytes) {
-      const expected = `${store.maxBytes}, as in the open store "${options.name}", or another name`;
+    const open = openRowsOf(node).get(name)?.settings;
+    if (open !== undefined && open.maxBytes !== maxBytes) {
+      const expected = `${open.maxBytes}, as in the open store "${options.name}", or another name`;
       throw optionError("maxBytes", expected, maxBytes);
     }
-    open.set(name, used);
-    used.users++;
+    const store = new SharedStore(program, name, { maxBytes, durable }, (change) =>
+      notifyWatchers(node, name, change),
+    );
     this.#node = node;
     this.#name = name;
     this.#store = store;
@@ -55,10 +44,8 @@ export class OpenStore {
       name,
       async () => {
         this.#isClosed = true;
-        await store.settled();
+        await store.endCalls();
         for (const unwatch of this.#unwatchers) unwatch();
-        if (--used.users > 0) return;
-        open.delete(name);
         await store.close();
       },
       { hasWork: () => store.isWriting },

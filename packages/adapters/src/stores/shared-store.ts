@@ -1,5 +1,6 @@
 /**
- * Texts and bytes by key, with a time to live, of which each instance has a full copy.
+ * Strings and bytes by key, with a time to live, of which each instance has a full copy. Each adapter has its own `SharedStore`, and
+ * the adapters with the same name on one node share the rows.
  *
  *     set, delete ──▶ the first copy is here ──▶ this instance ──▶ all others have it: resolves
  *     get         ──▶ the first copy is here ──▶ this instance
@@ -10,9 +11,10 @@
 import { randomInt } from "node:crypto";
 import { HearsayError } from "hearsay";
 import type { HearsayNode, ReadyOptions } from "hearsay";
-import { optionError } from "hearsay/kernel";
+import { CONVERGENCE_MS, optionError } from "hearsay/kernel";
 import { pause } from "../node/calls.ts";
 import type { ProgramNode } from "../node/program-node.ts";
+import { readyWithin } from "../node/ready-wait.ts";
 import { inBatches } from "./batches.ts";
 import {
   encodeRows,
@@ -26,6 +28,7 @@ import {
 import type { Header, Row } from "./rows.ts";
 import { StoreRows } from "./store-rows.ts";
 import type { StoreChange, StoreSettings } from "./store-rows.ts";
+import { ofNode } from "./store-watchers.ts";
 
 export interface StoredFacts {
   readonly bytes: number;
@@ -47,33 +50,48 @@ const MAX_STORE_KEY_LENGTH = 16_384;
 const MAX_STORE_VALUE_BYTES: number = 64 << 20;
 /** About 1 MiB in flight. */
 const PIECES_AT_ONCE = 16;
+/** How long the writes of a closing store wait for the first copy: the default timeout of a map's write. */
+const CLOSING_WAIT_MS = 2 * CONVERGENCE_MS;
+
+/** The rows of a node's open stores, by name. */
+export function openRowsOf(node: HearsayNode): Map<string, StoreRows> {
+  return ofNode<StoreRows>(node, "rows");
+}
 
 export class SharedStore {
-  readonly maxBytes: number;
-  readonly #isDurable: boolean;
   readonly #name: string;
-  readonly #node: HearsayNode;
+  readonly #program: ProgramNode;
   readonly #rows: StoreRows;
   readonly #writer = randomInt(2 ** 32);
   readonly #writes = new Set<Promise<unknown>>();
-  /** By key, while pieces are under way. Later writes of the key wait, or they would be overwritten. */
-  readonly #largeWrites = new Map<string, Promise<void>>();
+  /** Resolves with the first copy, or rejects if this adapter closes first. */
+  readonly #ready: Promise<void>;
+  #rejectReady!: (error: Error) => void;
 
+  /** `settings` and `onChange` count only if no other adapter has the rows open. */
   constructor(
     program: ProgramNode,
     name: string,
     settings: StoreSettings,
     onChange: (change: StoreChange) => void,
   ) {
-    this.maxBytes = settings.maxBytes;
-    this.#isDurable = settings.durable;
+    const open = openRowsOf(program.node);
+    const rows = open.get(name) ?? new StoreRows(program, name, settings, onChange);
+    open.set(name, rows);
+    rows.users++;
     this.#name = name;
-    this.#node = program.node;
-    this.#rows = new StoreRows(program, name, settings, onChange);
+    this.#program = program;
+    this.#rows = rows;
+    this.#ready = new Promise((resolve, reject) => {
+      this.#rejectReady = reject;
+      rows.ready.then(resolve, reject);
+    });
+    // Each call of the program gets the error.
+    this.#ready.catch(() => {});
   }
 
-  ready(options?: ReadyOptions): Promise<void> {
-    return this.#rows.readyWith(options);
+  async ready(options?: ReadyOptions): Promise<void> {
+    await Promise.all([this.#rows.readyWith(options), this.#ready]);
   }
 
   /**
@@ -84,7 +102,7 @@ export class SharedStore {
     key: string,
     withTtl?: (text: string, ttlMs: number) => string,
   ): Promise<string | Buffer | undefined> {
-    await this.#rows.admit();
+    await this.#admit();
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
     const { isText, expiresAt } = rows[0];
@@ -95,7 +113,7 @@ export class SharedStore {
   }
 
   async facts(key: string): Promise<StoredFacts | undefined> {
-    await this.#rows.admit();
+    await this.#admit();
     const rows = this.#rowsOf(key);
     if (rows === undefined) return undefined;
     const [{ stamp, expiresAt }] = rows;
@@ -104,12 +122,12 @@ export class SharedStore {
   }
 
   async has(key: string): Promise<boolean> {
-    await this.#rows.admit();
+    await this.#admit();
     return this.#rowsOf(key) !== undefined;
   }
 
   async keys(prefix: string): Promise<string[]> {
-    await this.#rows.admit();
+    await this.#admit();
     const keys = this.#rows.withPrefix(prefix).map(({ key }) => key);
     return keys.filter((key) => this.#rowsOf(key) !== undefined);
   }
@@ -131,7 +149,7 @@ export class SharedStore {
     // A copy: the caller may change its bytes while the write waits.
     const bytes = typeof value === "string" ? Buffer.from(value) : new Uint8Array(value);
     const wholeMs = Math.ceil(ttlMs);
-    if (this.#isDurable) this.#checkOneRow(key, bytes);
+    if (this.#rows.settings.durable) this.#checkOneRow(key, bytes);
     else this.#checkSize(key, bytes, wholeMs);
     await this.#inOrder(key, () => this.#write(key, bytes, isText, wholeMs));
   }
@@ -149,8 +167,8 @@ export class SharedStore {
   /** Deletes the values that are here now, but for those that are written again before their turn. */
   async clear(prefix: string): Promise<void> {
     const clear = async (): Promise<void> => {
-      await this.#rows.admit();
-      const arriving = [...this.#largeWrites.keys()].filter((key) => key.startsWith(prefix));
+      await this.#admit();
+      const arriving = [...this.#rows.largeWrites.keys()].filter((key) => key.startsWith(prefix));
       const present = inBatches(this.#rows.withPrefix(prefix), async (row) => {
         if (isSameWrite(row, this.#rows.get(row.rowKey))) await this.#delete(row.rowKey);
       });
@@ -159,18 +177,34 @@ export class SharedStore {
     await this.#counted(clear());
   }
 
-  /** Resolves when the writes that were begun have ended. */
-  async settled(): Promise<void> {
-    // Reads may be waiting for a pause.
-    await Promise.allSettled([...this.#writes, pause(this.#node)]);
-  }
-
   get isWriting(): boolean {
     return this.#writes.size > 0;
   }
 
-  close(): Promise<void> {
-    return this.#rows.close();
+  /** Resolves when the pending calls have ended. Calls that still wait for the first copy reject. */
+  async endCalls(): Promise<void> {
+    const { node, platform } = this.#program;
+    if (this.isWriting) await readyWithin(() => this.#ready, CLOSING_WAIT_MS, platform);
+    if (!this.#rows.isReady) {
+      const message = `the store "${this.#name}" was closed before it had loaded its values, so this call had no effect: await ready() first`;
+      this.#rejectReady(new HearsayError("ERR_STATE", message));
+    }
+    // Reads may be waiting for a pause.
+    await Promise.allSettled([...this.#writes, pause(node)]);
+  }
+
+  async close(): Promise<void> {
+    if (--this.#rows.users > 0) return;
+    openRowsOf(this.#program.node).delete(this.#name);
+    await this.#rows.close();
+  }
+
+  /**
+   * Resolves when a call may start, in the order of the calls. A pause comes before a read, because a cache would keep a value
+   * that was invalidated during a pause after the read.
+   */
+  #admit(): Promise<void> {
+    return (this.#rows.isReady ? pause(this.#program.node) : undefined) ?? this.#ready;
   }
 
   /** All rows of a value that is whole and has not expired. The map removes it up to a second later. */
@@ -195,9 +229,10 @@ export class SharedStore {
 
   #checkSize(key: string, value: Uint8Array, ttlMs: number): void {
     const weight = weightOfValue(key, value.length, ttlMs !== Infinity);
-    if (weight <= this.maxBytes && value.length <= MAX_STORE_VALUE_BYTES) return;
+    const { maxBytes } = this.#rows.settings;
+    if (weight <= maxBytes && value.length <= MAX_STORE_VALUE_BYTES) return;
     const isAbsolute = value.length > MAX_STORE_VALUE_BYTES;
-    const expected = isAbsolute ? MAX_STORE_VALUE_BYTES : this.maxBytes;
+    const expected = isAbsolute ? MAX_STORE_VALUE_BYTES : maxBytes;
     const received = isAbsolute ? value.length : weight;
     const advice = isAbsolute ? "keep it elsewhere" : "raise maxBytes, or keep it elsewhere";
     const message = `the store "${this.#name}" takes a value of at most ${expected} bytes, but this value needs ${received}: ${advice}`;
@@ -211,8 +246,8 @@ export class SharedStore {
   /** Writes of one key begin in the order of their calls. */
   #inOrder<T>(key: string, write: () => Promise<T>): Promise<T> {
     const inOrder = async (): Promise<T> => {
-      await this.#rows.admit();
-      while (this.#largeWrites.has(key)) await this.#largeWrites.get(key);
+      await this.#admit();
+      while (this.#rows.largeWrites.has(key)) await this.#rows.largeWrites.get(key);
       return await write();
     };
     return this.#counted(inOrder());
@@ -237,8 +272,8 @@ export class SharedStore {
       if (pieces.length > 0) {
         const sent = inBatches(pieces, (piece) => rows.set(piece, ttlMs), PIECES_AT_ONCE);
         // Those that wait go on after this write does, because they wait for a later promise.
-        const forget = (): void => void this.#largeWrites.delete(key);
-        this.#largeWrites.set(key, sent.then(forget, forget));
+        const forget = (): void => void this.#rows.largeWrites.delete(key);
+        this.#rows.largeWrites.set(key, sent.then(forget, forget));
         await sent;
       }
       replaced = rows.get(rowKey);

@@ -2,9 +2,8 @@
  * The map of a store at one instance: its rows, their weight, and their eviction.
  * @module
  */
-import type { HearsayNode, ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
+import type { ReadyOptions, ReplicatedMap, TopicEncoding } from "hearsay";
 import { DAY_MS } from "hearsay/kernel";
-import { pause } from "../node/calls.ts";
 import { expiryNowMs } from "../node/program-node.ts";
 import type { ProgramNode } from "../node/program-node.ts";
 import { unsentReporter } from "../node/troubles.ts";
@@ -40,12 +39,16 @@ const YEAR_MS = 365 * DAY_MS;
 
 export class StoreRows {
   /** Resolves when this instance has what the others have. */
-  readonly #ready: Promise<void>;
+  readonly ready: Promise<void>;
+  /** By key, while pieces are in flight. Later writes of the key wait, or they would be overwritten. */
+  readonly largeWrites: Map<string, Promise<void>> = new Map();
+  readonly settings: StoreSettings;
+  /** The adapters that share the rows. */
+  users = 0;
   /** The greatest stamp that this instance has seen. */
   latestStamp = 0;
   /** The clock of stamps and expiries. */
   readonly nowMs: () => number;
-  readonly #node: HearsayNode;
   readonly #map: ReplicatedMap<Uint8Array>;
   readonly #order = new WriteOrder();
   readonly #eviction: Eviction;
@@ -57,13 +60,14 @@ export class StoreRows {
   constructor(
     program: ProgramNode,
     name: string,
-    { maxBytes, durable }: StoreSettings,
+    settings: StoreSettings,
     onChange: (change: StoreChange) => void,
   ) {
     const { node, platform } = program;
+    const { maxBytes, durable } = settings;
     const map = node.map(name, { encoding: AS_THEY_ARE, durable });
     this.nowMs = () => expiryNowMs(program, durable);
-    this.#node = node;
+    this.settings = settings;
     this.#map = map;
     this.#onChange = onChange;
     this.#unsent = unsentReporter(program, name);
@@ -78,27 +82,23 @@ export class StoreRows {
     // A node with `holdAll` has had the map before.
     for (const [rowKey, bytes] of map) this.#note(rowKey, bytes, false);
     map.watch(({ key, value, isLocal }) => this.#note(key, value, isLocal));
-    this.#ready = map.ready().then(() => {
+    this.ready = map.ready().then(() => {
       if (!durable) map.useAsCache(maxBytes);
       this.#isReady = true;
       this.#eviction.grown();
     });
     // Each call of the program gets the error.
-    this.#ready.catch(() => {});
+    this.ready.catch(() => {});
   }
 
   /** Like `ready`, with the options of a map. */
   async readyWith(options?: ReadyOptions): Promise<void> {
     await this.#map.ready(options);
-    await this.#ready;
+    await this.ready;
   }
 
-  /**
-   * Resolves when a call may start, in the order of the calls. A pause comes before a read, because a cache would keep a value
-   * that was invalidated during a pause after the read.
-   */
-  admit(): Promise<void> {
-    return (this.#isReady ? pause(this.#node) : undefined) ?? this.#ready;
+  get isReady(): boolean {
+    return this.#isReady;
   }
 
   get(rowKey: string): Row | undefined {
