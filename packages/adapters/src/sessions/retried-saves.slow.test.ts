@@ -114,7 +114,8 @@ test.each(seeds(1, 20))(
     const errors: string[] = [];
     let [saves, isOver] = [0, false];
     const browse = async (user: number): Promise<void> => {
-      while (!isOver) {
+      for (;;) {
+        if (isOver) return;
         const [name, store] = [...serving][user % serving.size]!;
         const session = new Session(`save ${++saves}`, cluster.wallMs() + 100_000);
         await SAVES[user % 2]![1](store, session).catch((error: unknown) => {
