@@ -2,7 +2,7 @@
  * A session as the map keeps it, and when a save is worth a write.
  * @module
  */
-import { hash } from "node:crypto";
+import { createHash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { jsonText } from "hearsay/node";
 
@@ -38,7 +38,7 @@ const MOVING = new Set(["expires", "originalExpires", "originalMaxAge"]);
 
 /** An id is a credential, so the map, its messages and errors have only a hash. */
 export function keyOf(id: string): string {
-  return hash("sha256", id, "base64url");
+  return createHash("sha256").update(id).digest("base64url");
 }
 
 /** The generation as `@fastify/session` defines it: the id, unless the session names another. */

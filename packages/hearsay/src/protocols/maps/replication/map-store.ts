@@ -18,7 +18,7 @@
 import { clusterMsOf, wholeMs, writeField } from "../anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../anti-entropy/index.ts";
 import { Reader, viewedBytes } from "../../../core/codec/index.ts";
-import { HybridClock, PackedRows } from "../crdt/index.ts";
+import { DotSet, HybridClock, PackedRows, stampMs } from "../crdt/index.ts";
 import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../crdt/index.ts";
 import {
   DAY_MS,
@@ -304,12 +304,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     switch (asked.type) {
       case "load":
         this.loading.load(asked.saved, asked.patienceMs, turn);
+        this.forgetting.loaded(asked.saved);
         this.#reserve(this.loading.rows);
         this.isRestored ||= this.loading.rows > 0;
         if (this.isInStep) this.loading.takeUp(turn);
         return undefined;
       case "cache":
-        this.room.cacheBytes = asked.maxBytes;
+        this.#useAsCache(asked.maxBytes, turn);
         return undefined;
       case "noSnapshot":
         this.loading.isReading = false;
@@ -602,6 +603,42 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     if (room.cacheBytes === undefined || row.value === undefined) return false;
     if (!forgetting.predatesEarlyForgetting(row) || map.covers(row)) return false;
     return map.rowsAt(row.key).every(({ value }) => value === undefined);
+  }
+
+  #useAsCache(maxBytes: number, turn: StoreTurn): void {
+    const { forgetting } = this;
+    const { snapshot } = forgetting;
+    this.room.cacheBytes = maxBytes;
+    if (snapshot === undefined) return;
+    forgetting.snapshot = undefined;
+    this.forget(turn, snapshot.forgottenMs);
+    forgetting.inherit(snapshot.forgottenMs);
+    this.dropUnseen(snapshot.context, snapshot.forgottenMs, turn);
+  }
+
+  /**
+   * @internal A closing replica and a snapshot receive no rows, so a cache drops the values that they would have refused: those that
+   * they have not seen, and that are older than the deletions that they have forgotten.
+   */
+  dropUnseen(context: DotRuns, earlyMs: number, turn: StoreTurn): void {
+    const { map } = this;
+    const beforeMs = Math.min(earlyMs, this.forgetting.earlyMs);
+    if (this.room.cacheBytes === undefined || beforeMs === 0) return;
+    const seen = DotSet.from(context);
+    const stale: Row<unknown>[] = [];
+    for (const rows of map.scan()) {
+      for (const row of rows) {
+        const isOld = row.value !== undefined && stampMs(row.order) < beforeMs;
+        if (isOld && !seen.has(row.replica, row.number)) stale.push(row);
+      }
+    }
+    for (const row of stale) map.deleteAgain(row, clusterMsOf(turn));
+    if (stale.length > 0)
+      this.#notifyChanges(
+        stale.map(({ key }) => key),
+        false,
+        turn,
+      );
   }
 
   /** Rows whose time to live is over become deletions. */

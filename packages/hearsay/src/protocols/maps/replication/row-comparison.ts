@@ -271,6 +271,12 @@ export class RowComparison implements Comparison {
     return Math.max(0, Math.min(maxBytes >> 1, maxBytes - ROW_HEAD_BYTES - largestRow));
   }
 
+  /** If this node's context is too large for a message, the peer's context may have been truncated. */
+  #contextFits(turn: StoreTurn): boolean {
+    const { map } = this.#store;
+    return map.seenWithin(this.#roomForContext(turn)).length === map.seenWithin(Infinity).length;
+  }
+
   #isPull({ sender, comparisonId }: RowMessage): boolean {
     return this.#store.transfer.pulls.get(sender) === comparisonId;
   }
@@ -298,8 +304,12 @@ export class RowComparison implements Comparison {
     const { sender, comparisonId, asks } = heard;
     store.transfer.ends(sender);
     const hasContext = store.forgetting.hasContextOf(comparisonId);
-    store.map.noteSeen(store.forgetting.seenBefore(comparisonId));
+    const seen = store.forgetting.seenBefore(comparisonId);
+    store.map.noteSeen(seen);
+    store.forgetting.inherit(heard.earlyMs);
     if (this.#isPull(heard)) {
+      if (hasContext && !asks && this.#contextFits(turn))
+        store.dropUnseen(seen, heard.earlyMs, turn);
       store.transfer.pulls.delete(sender);
       store.search.hasInherited ||= !asks && store.room.shortage === undefined;
     }
@@ -325,7 +335,9 @@ export class RowComparison implements Comparison {
     const lacks = isPull || transfer.isUnderWay(turn.now) || (!search.isWanted && !isInStep);
     const asks = search.isOn || (mayAsk && lacks);
     // An earlier context may have come from another new replica, which has seen nothing.
-    const asksContext = mayAsk && isFirst && (forgetting.wantsContext || search.isOn || isLoading);
+    const wantsContext = forgetting.wantsContext || search.isOn || isLoading;
+    const isCachePull = isPull && this.#store.room.cacheBytes !== undefined;
+    const asksContext = mayAsk && isFirst && (wantsContext || isCachePull);
     const earlyMs = Math.floor(forgetting.earlyMs);
     return codec.writeRowMessage({
       sender: this.#self,
@@ -386,6 +398,8 @@ function summaryOf(store: MapStore): StoreSummary {
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallMs, turn);
       store.copies.custody.compared(holder, true, turn.now);
+      // The fingerprints cover `earlyMs`.
+      store.forgetting.inherit(store.forgetting.earlyMs);
       store.nothingMissing(holder, turn, false, false);
     },
   };
