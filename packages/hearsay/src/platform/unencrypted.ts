@@ -25,10 +25,10 @@ export function warnOfUnencrypted(node: UnencryptedNode): void {
     ? "others can read its traffic"
     : "any process that reaches the port can join";
   const problem = `the node ${JSON.stringify(name)} listens on ${bound} without encryption${although}, so ${risk}`;
-  process.emitWarning(`${problem}. ${remedyOf(node, variable)}`, {
-    type: "HearsayWarning",
-    code: variable === undefined ? "HEARSAY_UNENCRYPTED" : "HEARSAY_SECRET_UNUSED",
-  });
+  const kind =
+    variable === undefined ? { code: "HEARSAY_UNENCRYPTED" } : { code: "HEARSAY_SECRET_UNUSED" };
+  const message = `${problem}. ${remedyOf(node, variable)}`;
+  process.emitWarning(message, { type: "HearsayWarning", ...kind });
 }
 
 function remedyOf({ isIntended, hasKeys }: UnencryptedNode, variable: string | undefined): string {
