@@ -10,7 +10,7 @@ import type {
   BootstrapEffects,
   BootstrapInput,
 } from "../../protocols/membership/discovery/index.ts";
-import { later, NEVER, waitFor } from "../../core/kernel/index.ts";
+import { later, NEVER, SECOND_MS, waitFor } from "../../core/kernel/index.ts";
 import type {
   Address,
   Discovery,
@@ -33,6 +33,8 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   readonly defaultPort: number;
   readonly aloneAfterMs: number;
   members(): readonly KnownMember[];
+  /** All members, including those that have left or died. */
+  known(): readonly { readonly address: string; readonly state: string }[];
   join(addresses: readonly Address[]): Promise<JoinResult>;
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
@@ -58,6 +60,9 @@ const NAMED_FAILURES = 5;
 /** The failures of a join that a paused, overloaded or partitioned member causes. */
 const SILENT: ReadonlySet<string> = new Set(["timedOut", "reset", "closed", "overLimit"]);
 
+/** How long a provider may list an instance that has exited. CoreDNS caches an answer for this time in Kubernetes. */
+const STALE_MS = 30 * SECOND_MS;
+
 export class BootstrapRunner implements SeedSource {
   readonly #options: BootstrapRunnerOptions;
   readonly #machine: Bootstrap;
@@ -67,7 +72,11 @@ export class BootstrapRunner implements SeedSource {
   #lookupDone: Promise<void> = Promise.resolve();
   #listed: readonly Address[] = [];
   readonly #failures = new Map<string, JoinResult["failed"][number]>();
+  /** When the joins of each listed address began to fail. */
+  readonly #failingSince = new Map<string, number>();
+  #isFormed = false;
   #sought: Promise<AwaitedSuccessors> | undefined;
+  #withdrawal: Promise<void> | undefined;
   #endSearch: (awaited: AwaitedSuccessors) => void = noop;
   #cancel: () => void = noop;
   /** No further lookups or joins start. */
@@ -110,6 +119,10 @@ export class BootstrapRunner implements SeedSource {
     return this.#sought.then((awaited) => awaited.map(describe));
   }
 
+  endSearch(): void {
+    this.#handle({ type: "searchExpired" });
+  }
+
   joinedByHand(): void {
     this.#handle({ type: "joinedByHand" });
   }
@@ -121,7 +134,11 @@ export class BootstrapRunner implements SeedSource {
     this.#endSearch([]);
   }
 
-  async withdraw(): Promise<void> {
+  withdraw(): Promise<void> {
+    return (this.#withdrawal ??= this.#withdraw());
+  }
+
+  async #withdraw(): Promise<void> {
     if (this.#sought !== undefined) await this.#sought;
     if (this.#isStopped) return;
     const { provider, self, trouble } = this.#options;
@@ -180,16 +197,29 @@ export class BootstrapRunner implements SeedSource {
     tried: () => this.#options.tried(),
     contacted: () => this.#options.contacted(),
     successorSought: (awaited) => this.#endSearch(awaited),
-    ready: (by, hasUnreached) => this.#options.ready(by, hasUnreached),
+    ready: (by, hasUnreached) => {
+      this.#isFormed = by !== "alone";
+      this.#options.ready(by, hasUnreached);
+    },
     unanswered: (addresses, retryMs) => {
       const failed = addresses.flatMap((address) => this.#failures.get(address) ?? []);
-      // An instance that has just left is still listed for a moment. If this node has left, its joins have no result.
-      if (failed.every(({ reason }) => reason === "left")) return;
+      // If this node has left, its joins have no result.
+      if (failed.every((failure) => this.#mayHaveLeft(failure))) return;
       const by = `instance listed by ${this.#options.provider.name}`;
       this.#options.trouble("join", noSeedAnswered(failed.slice(0, NAMED_FAILURES), retryMs, by));
     },
     unknown: () => this.#options.trouble("nothing", providerListsNothing(this.#options.provider)),
   };
+
+  /** Whether a graceful exit explains the failure. A node that has not found its cluster cannot start, so it needs evidence of that. */
+  #mayHaveLeft({ address, reason }: JoinResult["failed"][number]): boolean {
+    if (reason === "left") return true;
+    const { clock, known } = this.#options;
+    const isGone = SILENT.has(reason) || reason === "refused";
+    if (!isGone || clock.now() - (this.#failingSince.get(address) ?? 0) > STALE_MS) return false;
+    const state = known().findLast((member) => member.address === address)?.state;
+    return state === undefined ? this.#isFormed : state === "left";
+  }
 
   async #lookUp(ttlMs: number): Promise<void> {
     const { provider, self, resolver, defaultPort, trouble } = this.#options;
@@ -216,7 +246,9 @@ export class BootstrapRunner implements SeedSource {
     this.#listed = addresses;
     this.#options.checkList?.(addresses);
     for (const address of this.#failures.keys()) {
-      if (!addresses.includes(address as Address)) this.#failures.delete(address);
+      if (addresses.includes(address as Address)) continue;
+      this.#failures.delete(address);
+      this.#failingSince.delete(address);
     }
     if (malformed !== undefined) trouble("nonsense", malformed);
     if (unresolved !== undefined && members().length === 0) trouble("unresolved", unresolved);
@@ -227,8 +259,13 @@ export class BootstrapRunner implements SeedSource {
   async #join(address: Address): Promise<void> {
     // It rejects only if the node ends.
     const result = await this.#options.join([address]).catch(() => undefined);
-    for (const failure of result?.failed ?? []) this.#failures.set(address, failure);
-    const reason = result?.failed[0]?.reason ?? "";
+    const [failed] = result?.failed ?? [];
+    if (failed === undefined) this.#failingSince.delete(address);
+    else {
+      this.#failures.set(address, failed);
+      this.#failingSince.set(address, this.#failingSince.get(address) ?? this.#options.clock.now());
+    }
+    const reason = failed?.reason ?? "";
     const kind = SILENT.has(reason) ? "silent" : reason === "otherCluster" ? "foreign" : "failed";
     const failure = result?.contacted.length === 1 ? undefined : kind;
     this.#handle({ type: "joinEnded", address, failure });

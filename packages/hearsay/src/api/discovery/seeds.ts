@@ -36,6 +36,8 @@ export interface SeedSource {
   wanted(): unknown;
   /** Joins the instances that have just started, until one of them is ready. Resolves with what has timed out. */
   findSuccessor?(departed: readonly Address[]): Promise<string[]>;
+  /** Ends the search for a successor, which otherwise waits for a starting instance without a limit. */
+  endSearch?(): void;
   /** The program has joined a member. */
   joinedByHand?(): void;
   /** Stops, and removes the registration of this node. */

@@ -292,7 +292,13 @@ export class Lifecycle implements ShutdownNode {
     const { closeTimeoutMs } = this.#options;
     this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
     // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
-    const withdraw = (): unknown => this.subsystems.readiness.by && seeds.withdraw?.();
+    const withdraw = (): unknown => {
+      const { by, successorOverdue } = this.subsystems.readiness;
+      const withdrawn = by && seeds.withdraw?.();
+      return withdrawn && successorOverdue
+        ? Promise.race([withdrawn, successorOverdue])
+        : withdrawn;
+    };
     if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
     // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
     if (!this.#isStopped()) this.#closeOnSignals();

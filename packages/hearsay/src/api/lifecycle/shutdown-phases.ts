@@ -59,7 +59,7 @@ export const SHUTDOWN_PHASES: readonly Phase[] = [
       { step: "flushPublications", close: UNLIMITED },
       { step: "flushSessions", close: UNLIMITED },
       { step: "flushChannels", close: UNLIMITED },
-      { step: "flushWrites", close: UNLIMITED },
+      { step: "handOverMaps", close: UNLIMITED },
     ],
   },
   // A seed that has just learned of this node should also learn of its leave.

@@ -6,6 +6,7 @@ import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Work } from "../calls/work.ts";
 import type { Clock } from "../host/clock.ts";
 import type { MapFlush } from "../maps/index.ts";
+import { noop } from "../noop.ts";
 import { FIRST_JOIN_MS } from "../runtime/readiness.ts";
 import type { SubsystemHost } from "../runtime/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
@@ -44,6 +45,11 @@ export type StepName = {
 /** How long `stop` runs the hooks one after the other. */
 const STOP_HOOKS_IN_ORDER_MS = 1500;
 
+/** How long a successor may delay the hand-over of votes. PM2 kills a process 1.6 s after the signal. */
+const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
+/** The writes of hooks that have ended late get this time, before their replica counts as slow. */
+const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
+
 /** The steps of one run. A step that returns no promise has finished. */
 export class ShutdownSteps {
   /** Whether another member has received the leave. */
@@ -53,6 +59,9 @@ export class ShutdownSteps {
   readonly #deadline: Deadline;
   readonly #run: ShutdownRun;
   #limitWithoutLease: Limit | undefined;
+  /** Whether the search for a successor has outlasted its step, because this node has the only copy of a map. */
+  #isSearching = false;
+  #earlyLeave: Promise<void> | undefined;
 
   constructor(context: ShutdownContext, run: ShutdownRun) {
     this.#context = context;
@@ -101,7 +110,18 @@ export class ShutdownSteps {
         .findSuccessor(departed.map(({ address }) => address))
         .then((missed) => void this.#context.missedSuccessors.push(...missed));
     }
-    return readiness.successorSearch && this.#deadline.wait(readiness.successorSearch, limit);
+    const search = readiness.successorSearch;
+    const overdue = this.#deadline.limit("hooksInOrder", SUCCESSOR_MS);
+    if (this.#run.method === "close") {
+      readiness.successorOverdue = this.#deadline.wait(new Promise(noop), overdue).catch(noop);
+    }
+    if (search === undefined) return undefined;
+    return this.#deadline.wait(search, overdue).then((isOver) => {
+      this.#isSearching = !isOver && this.#context.isClosing() && maps?.lacksSuccessor === true;
+      if (isOver || this.#isSearching) return undefined;
+      seeds.endSearch?.();
+      return this.#deadline.wait(search, limit);
+    });
   }
 
   endJobs(limit: Limit): Promise<void> | undefined {
@@ -151,6 +171,28 @@ export class ShutdownSteps {
     this.#run.timedOut(isDone ? await unconfirmed : ["the latest writes to maps"]);
   }
 
+  /**
+   * Flushes the writes. A node with the only copy of a map waits for a slow successor until the limit. It first leaves its rings,
+   * because the platform may kill the process meanwhile.
+   */
+  async handOverMaps(limit: Limit): Promise<void> {
+    const { maps, readiness } = this.#node.subsystems;
+    const flushed = this.flushWrites(limit);
+    if (!this.#isSearching) {
+      await Promise.race([flushed, readiness.successorOverdue]);
+      if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS))) return;
+    }
+    flushed.catch(noop);
+    if (!this.#isSearching && maps?.lacksSuccessor !== true) return flushed;
+    const { membership } = this.#node.need();
+    const others = membership.members().filter(({ state }) => state !== "dead");
+    await this.#leaveRingsEarly();
+    await Promise.all([flushed, this.#isSearching && this.#finishSearch(limit)]);
+    // A successor that stays blocked is declared dead, which ends the waits without a failure.
+    const dead = others.filter(({ name }) => membership.member(name)?.state === "dead");
+    if (!this.#hasFormedPeer) this.#run.timedOut(dead.map(({ name }) => `an answer from ${name}`));
+  }
+
   flushEarlierWrites(limit: Limit): Promise<void> {
     return this.flushWrites(limit, "begin");
   }
@@ -176,7 +218,7 @@ export class ShutdownSteps {
   async leaveRings(limit: Limit): Promise<void> {
     const groups = this.#node.subsystems.need("groups");
     if (!groups.hasLease) this.#limitWithoutLease = limit;
-    const left = groups.leave();
+    const left = this.#earlyLeave ?? groups.leave();
     if (left === undefined) return;
     if (!(await this.#deadline.wait(left, limit))) {
       return this.#run.timedOut(
@@ -208,10 +250,8 @@ export class ShutdownSteps {
 
   /** A missed successor matters only if no other member stays. */
   reportMissedSuccessors(): void {
-    if (this.#context.missedSuccessors.length === 0) return;
-    const peers = this.#node.running?.membership.livingPeers() ?? [];
-    if (peers.every(({ isForming }) => isForming))
-      this.#run.timedOut(this.#context.missedSuccessors.splice(0));
+    if (this.#context.missedSuccessors.length === 0 || this.#hasFormedPeer) return;
+    this.#run.timedOut(this.#context.missedSuccessors.splice(0));
   }
 
   async sendLastResponses(limit: Limit): Promise<void> {
@@ -237,6 +277,33 @@ export class ShutdownSteps {
   saveSnapshots(limit: Limit): Promise<void> | undefined {
     const saved = this.#node.subsystems.maps?.save();
     return saved && this.#run.wait(saved, limit, "the snapshots of maps");
+  }
+
+  get #hasFormedPeer(): boolean {
+    return this.#node.running?.membership.livingPeers().some((one) => !one.isForming) === true;
+  }
+
+  async #leaveRingsEarly(): Promise<void> {
+    this.giveUpKeys();
+    await this.awaitHandlers(this.#deadline.limit("flush", ROUND_TRIP_MS));
+    // Otherwise requests for this node's keys would wait until it has left the cluster.
+    this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
+    const groups = this.#node.subsystems.need("groups");
+    if (this.#isSearching && !this.#hasFormedPeer) {
+      const names = groups.withTicksInMemory.map((name) => JSON.stringify(name));
+      this.#run.timedOut(names.map((name) => `a successor for the ticks of ring ${name}`));
+    }
+    this.#earlyLeave = groups.leave();
+  }
+
+  async #finishSearch(limit: Limit): Promise<void> {
+    const { maps, readiness } = this.#node.subsystems;
+    const search = readiness.successorSearch as Promise<void>;
+    while (maps?.lacksSuccessor === true && this.#deadline.leftMs(limit) > 0) {
+      if (await this.#deadline.wait(search, this.#deadline.limit("flush", ROUND_TRIP_MS))) break;
+    }
+    this.#node.running?.seeds.endSearch?.();
+    await this.flushWrites(this.#deadline.limit("laterWork"));
   }
 
   async #drainRequests(limit: Limit): Promise<void> {

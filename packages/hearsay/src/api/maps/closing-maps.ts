@@ -31,7 +31,7 @@ import type { CloseOptions } from "./write-options.ts";
 
 export interface ClosingPorts {
   readonly host: NodeMapHost<Snapshots>;
-  readonly readiness: Pick<Readiness, "successorSearch">;
+  readonly readiness: Pick<Readiness, "successorSearch" | "successorOverdue">;
   readonly trouble: (error: HearsayError) => void;
 }
 
@@ -251,7 +251,10 @@ export class ClosingMaps {
       peers: () => (discovery !== undefined ? "unknown" : isAlone() ? "none" : "possible"),
       handOver: (done) => {
         const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
-        void this.#handOver(store, silentMs, COPY_TIMEOUT_MS).then((isSafe) => {
+        // A closing node sets the limit itself, in `all`.
+        const leastMs = readiness.successorOverdue === undefined ? 0 : DAY_MS;
+        const [silent, copying] = [Math.max(leastMs, silentMs), Math.max(leastMs, COPY_TIMEOUT_MS)];
+        void this.#handOver(store, silent, copying).then((isSafe) => {
           if (!isSafe) trouble(noSuccessorError(this.describe(store)));
           done();
         });
@@ -262,7 +265,11 @@ export class ClosingMaps {
       },
     };
     this.#endRequest(store);
-    return new Promise((resolve) => this.#hosted.release(store, keepsSnapshot, drain, resolve));
+    return new Promise((resolve) => {
+      this.#hosted.release(store, keepsSnapshot, drain, resolve);
+      // The node finishes the hand-over, but its votes must not wait for a hook that closes a map.
+      void readiness.successorOverdue?.then(() => resolve());
+    });
   }
 
   /** Resolves with `false` if the hand-over has failed, so that data may be lost. */

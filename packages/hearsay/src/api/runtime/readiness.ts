@@ -35,6 +35,8 @@ const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
 export class Readiness implements Subsystem {
   /** Set when a node that shuts down looks for a successor. Hand-overs wait for it. */
   successorSearch: Promise<void> | undefined;
+  /** Set by `close`. Resolves when a slow successor must no longer delay the close hooks, and thus the hand-over of votes. */
+  successorOverdue: Promise<unknown> | undefined;
   readonly #ports: ReadinessPorts;
   readonly #latch = new Latch();
   readonly #contacted = new Latch();

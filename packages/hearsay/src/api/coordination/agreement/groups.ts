@@ -231,6 +231,16 @@ export class Groups implements Subsystem {
     return [...this.#entries.values()].some(({ group }) => group.options.rule !== "arbiter");
   }
 
+  /** The rings whose ticks end with their last member. */
+  get withTicksInMemory(): string[] {
+    const inMemory = this.#inView.filter(({ name, options }) => {
+      return options.rule !== "arbiter" && !name.startsWith(MAP_RING_PREFIX);
+    });
+    return inMemory
+      .filter(({ state }) => [...(state?.ledger?.grants.values() ?? [])].some((one) => one.isTaken))
+      .map(({ name }) => name);
+  }
+
   /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */
   get hasLease(): boolean {
     const agreement = this.host.running?.agreement;

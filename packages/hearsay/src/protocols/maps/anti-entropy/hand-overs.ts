@@ -334,7 +334,8 @@ export class HandOvers {
       return this.#end(store, state, !isExcused, context);
     }
     const mayAppear = !this.#knowsAllReplicas(store, state, context) || unlisted.some(mayAccept);
-    const until = earlier(state.silentUntil, later(state.since, mayAppear ? UNLISTED_MS : 0));
+    const unlistedMs = this.#awaitsNewcomer(state) ? Infinity : mayAppear ? UNLISTED_MS : 0;
+    const until = earlier(state.silentUntil, later(state.since, unlistedMs));
     if (now < until) return this.due.set(store, earlier(until, reviewAt));
     const mayBeLost = has("full") || this.#hasLostReplica(store, now);
     // The rest of the ring is asked by other nodes.
@@ -368,6 +369,17 @@ export class HandOvers {
       state.version = succession.custody.version;
     }
     return state.isDeferred;
+  }
+
+  /**
+   * A process that has just joined may be blocked while it loads its code. It gets all the time if silent replicas do, as in the
+   * shutdown of a node.
+   */
+  #awaitsNewcomer({ answers, since, silentUntil, copyingUntil }: HandOverState): boolean {
+    if (silentUntil < copyingUntil) return false;
+    return this.joined.some(
+      ([peer, at]) => since - at < NEWCOMERS.ms && answers.get(peer) === "waiting",
+    );
   }
 
   /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */

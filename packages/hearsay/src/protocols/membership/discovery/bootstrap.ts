@@ -39,6 +39,8 @@ export type BootstrapInput =
   | { readonly type: "listWanted" }
   /** The node closes, and may have the only copy of some data. `successorSought` follows. */
   | { readonly type: "closing"; readonly departed: readonly Address[] }
+  /** The closing node stops waiting for a successor. */
+  | { readonly type: "searchExpired" }
   /** The provider has failed. */
   | { readonly type: "unlisted" }
   | {
@@ -145,7 +147,7 @@ export class Bootstrap {
   handle(input: BootstrapInput, now: Instant, rng: Rng, effects: BootstrapEffects): void {
     const members = this.#options.members();
     this.#onInput(input, members, now, rng, effects);
-    const awaited = this.#successor?.outcome(members, this.#candidates.joining, now);
+    const awaited = this.#successor?.outcome(members, this.#candidates, now);
     if (awaited === undefined) return;
     this.#successor = undefined;
     effects.successorSought(awaited);
@@ -178,6 +180,8 @@ export class Bootstrap {
         this.#successor = new SuccessorSearch(members, former, this.#isAsking, now);
         return this.#isAsking ? undefined : this.#ask(members, now, effects);
       }
+      case "searchExpired":
+        return this.#successor?.expire();
       case "unlisted":
         return this.#onUnlisted(members, now, effects);
       case "joinEnded":

@@ -4,12 +4,12 @@
  * @see docs/protocols/bootstrap.md#the-search-for-a-successor
  * @module
  */
-import { earlier, later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
+import { later, NEVER, RESPONSE_MS, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
-import type { KnownMember } from "./candidates.ts";
+import type { Candidates, KnownMember } from "./candidates.ts";
 
-/** The node leaves its rings only after the search, and PM2 kills a process 1.6 s after the signal. */
-const SEARCH_MS = RESPONSE_MS + ROUND_TRIP_MS;
+/** Without a list or a new member, nothing suggests that there is a successor. */
+const LIST_MS = RESPONSE_MS + ROUND_TRIP_MS;
 /** Membership reports no event when a member has formed. */
 const CHECK_MS = 50;
 
@@ -18,7 +18,10 @@ export type AwaitedSuccessors = readonly (Address | "list")[];
 
 export class SuccessorSearch {
   deadline: Instant;
-  readonly #endsAt: Instant;
+  readonly #listDueAt: Instant;
+  /** The new addresses that this search has tried to join. */
+  readonly #tried = new Set<Address>();
+  #isExpired = false;
   readonly #formedBefore: ReadonlySet<Address>;
   readonly #former: ReadonlySet<Address>;
   #missingLists: number;
@@ -34,7 +37,7 @@ export class SuccessorSearch {
     isAsking: boolean,
     now: Instant,
   ) {
-    this.deadline = this.#endsAt = later(now, SEARCH_MS);
+    this.deadline = this.#listDueAt = later(now, LIST_MS);
     this.#formedBefore = new Set(members.flatMap((one) => (one.isForming ? [] : one.address)));
     this.#former = new Set([...former, ...this.#formedBefore]);
     this.#missingLists = isAsking ? 2 : 1;
@@ -50,25 +53,35 @@ export class SuccessorSearch {
     return this.#missingLists > 0 ? now : NEVER;
   }
 
+  /** The node has no more time, or no more reason, to wait. */
+  expire(): void {
+    this.#isExpired = true;
+  }
+
   /**
    * Returns `undefined` while the search continues, and at its end what it has waited for in vain.
-   * @param joining the listed addresses whose first join is in flight
    */
   outcome(
     members: readonly KnownMember[],
-    joining: readonly Address[],
+    candidates: Pick<Candidates, "joining" | "outcomeOf">,
     now: Instant,
   ): AwaitedSuccessors | undefined {
-    this.deadline = earlier(this.#endsAt, later(now, CHECK_MS));
+    const { joining } = candidates;
+    this.deadline = later(now, CHECK_MS);
     const newcomers = members.filter(({ address }) => !this.#formedBefore.has(address));
     if (newcomers.some(({ isForming }) => !isForming)) return [];
-    const awaited: AwaitedSuccessors = [
-      ...(this.#missingLists > 0 ? (["list"] as const) : []),
+    for (const address of joining) if (!this.#former.has(address)) this.#tried.add(address);
+    const starting = [
       ...newcomers.map(({ address }) => address),
-      ...joining.filter((address) => !this.#former.has(address)),
+      // A blocked process can outlast the timeout of a join.
+      ...[...this.#tried].filter(
+        (address) => joining.includes(address) || candidates.outcomeOf(address) === "silent",
+      ),
     ];
+    const awaited: AwaitedSuccessors = this.#missingLists > 0 ? ["list", ...starting] : starting;
     // Providers still list exited instances for a while, but a new process may also have taken the port.
     const isQuiet = joining.length === 0 || now >= this.#listedAt + ROUND_TRIP_MS;
-    return now >= this.#endsAt || (awaited.length === 0 && isQuiet) ? awaited : undefined;
+    const isOver = now >= this.#listDueAt || (this.#missingLists === 0 && isQuiet);
+    return this.#isExpired || (starting.length === 0 && isOver) ? awaited : undefined;
   }
 }
