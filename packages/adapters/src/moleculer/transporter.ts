@@ -115,13 +115,13 @@ export class HearsayTransporter extends BaseTransporter {
       const message = framed(HANDSHAKE, Buffer.from(this.nodeID));
       this.#connection?.channel.send(member, message).catch(unsent);
     };
-    const channel = program.node.channel<Uint8Array>(name, {
+    const channel: ReliableChannel<Uint8Array> = program.node.channel(name, {
       up: (member) => {
         sendHandshake(member);
         this.#exchangeServices(member);
       },
       down: (member, lost) => {
-        reportLoss(program, name, member, lost);
+        reportLoss(program, channel, member, lost);
         this.#lose(member, true);
       },
       message: (bytes, member) => this.#receive(bytes, member),

@@ -3,6 +3,7 @@
  * @module
  */
 import { HearsayError } from "hearsay";
+import type { ReliableChannel } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 import type { ProgramNode } from "./program-node.ts";
 
@@ -25,15 +26,18 @@ export function unsentReporter(program: ProgramNode, adapter: string): (cause: u
   };
 }
 
-/** Emits a `trouble` if an instance is gone before it has confirmed all messages. Deployments cause that, so there is no warning. */
+/**
+ * Emits a `trouble` event if an instance is gone before it has confirmed all messages. An instance that has closed its adapter serves
+ * no clients or services, so the messages that cross its close are no loss.
+ */
 export function reportLoss(
   { node }: ProgramNode,
-  adapter: string,
+  channel: Pick<ReliableChannel, "name" | "wasClosedBy">,
   member: string,
   lost: number,
 ): void {
-  if (lost === 0) return;
-  const text = `${member} has not confirmed the last ${lost} messages of the adapter "${adapter}": that member has exited, is unreachable, or is too slow`;
+  if (lost === 0 || channel.wasClosedBy(member)) return;
+  const text = `${member} has not confirmed the last ${lost} messages of the adapter "${channel.name}": that member has exited, is unreachable, or is too slow`;
   node.dispatchEvent({
     type: "trouble",
     error: new HearsayError("ERR_SEND", text, { received: member }),

@@ -217,7 +217,7 @@ export class RoomChannel {
     peer?.inbox.release();
     for (const servers of this.#addressers.values()) servers.delete(server);
     this.#listener.down(server);
-    reportLoss(this.#program, this.#name, server, lost);
+    reportLoss(this.#program, this.#channel, server, lost);
   }
 
   /** A server that closes has sent what it had withheld. */

@@ -52,6 +52,7 @@ const MAX_LOSSES = 1024;
 
 const ENDS: Readonly<Record<ChannelEnd, readonly [ErrorCode, string]>> = {
   closed: ["ERR_SEND", "the channel was closed first"],
+  dropped: ["ERR_SEND", "it has dropped this node, which was too far behind"],
   notOpen: ["ERR_NO_HANDLER", "it does not have the channel open: call node.channel there"],
   dead: ["ERR_SEND", "it was declared dead"],
   refused: ["ERR_SEND", "its process has exited"],
@@ -78,6 +79,12 @@ export class ReliableChannel<T = unknown> {
    */
   readonly #backPressure = new Map<string | undefined, Promise<void>>();
   readonly #losses = new Map<string, HearsayError>();
+  /**
+   * The members between their `up` and `down` events. The machine can end a conversation before those events are delivered, and the
+   * number counts the values for that conversation since its end.
+   */
+  readonly #lateValues = new Map<string, number>();
+  #latestDown: ChannelDownEvent | undefined;
   /** Values from before the node knew its cluster. */
   #buffered: { values: [to: string | undefined, ChannelValue][]; bytes: number } | undefined;
   #closing: Promise<void> | undefined;
@@ -168,9 +175,17 @@ export class ReliableChannel<T = unknown> {
   /** @internal @deprecated Internal. */
   deliver(event: Exclude<ChannelsEvent, { type: "memberFlushed" }>): void {
     if (event.type === "channelValue") return this.#calls.add(event);
-    if (event.type === "channelUp") this.#calls.add(event);
+    if (event.type === "channelUp") {
+      this.#lateValues.set(event.member, 0);
+      this.#calls.add(event);
+    }
     if (event.type === "channelDown") this.#onDown(event);
     this.wake();
+  }
+
+  /** @internal During a call of `down`: whether the member has closed the channel itself. @deprecated Internal. */
+  wasClosedBy(member: string): boolean {
+    return this.#latestDown?.member === member && this.#latestDown.reason === "closed";
   }
 
   /** @internal Resolves when each conversation has handled what it has now, or has ended. @deprecated Internal. */
@@ -211,6 +226,8 @@ export class ReliableChannel<T = unknown> {
   async post(to: string | undefined, value: T): Promise<void> {
     if (this.#closing !== undefined || this.#error !== undefined) throw this.#closed();
     const encoded = encodeArgument(value, MAX_CHANNEL_VALUE_BYTES);
+    const late = to === undefined || this.#isUp(to) ? undefined : this.#lateValues.get(to);
+    if (late !== undefined) return void this.#lateValues.set(to as string, late + 1);
     if (this.#buffered === undefined && (this.#isNodeReady() || this.#isUp(to)))
       this.#sendNow(to, encoded);
     else this.#buffer(to, encoded);
@@ -277,7 +294,10 @@ export class ReliableChannel<T = unknown> {
 
   #onDown(event: ChannelDownEvent): void {
     const { member, wasUp, reason } = event;
-    const lost = event.lost + (wasUp ? this.#dropBuffered(member) : 0);
+    const unsent = wasUp ? this.#dropBuffered(member) + (this.#lateValues.get(member) ?? 0) : 0;
+    const lost = event.lost + unsent;
+    this.#lateValues.delete(member);
+    this.#latestDown = event;
     if (wasUp) this.#calls.add({ ...event, lost });
     if (lost === 0) return;
     const [code, why] = ENDS[reason];

@@ -223,8 +223,9 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
         one.handledBytes = Math.min(message.bytes, one.sentBytes);
         return notify({ type: "channelProgress", name: one.name }, effects);
       case "decline":
+        return this.#end(one, "notOpen", effects);
       case "end":
-        return this.#end(one, message.type === "end" ? "closed" : "notOpen", effects);
+        return this.#end(one, message.isDropped === true ? "dropped" : "closed", effects);
       default:
         assertNever(message);
     }
@@ -359,7 +360,8 @@ export class Channels implements Tenant<ChannelsMessage, ChannelsCommand> {
   /** Ends a conversation, and notifies its member. */
   #close(one: Conversation, reason: ChannelEnd, effects: Effects): void {
     if (this.unreported.has(one.number)) this.#report(one, effects);
-    effects.post(one.peer, { type: "end", number: one.number }, CONTROL_FLOW);
+    const isDropped = reason === "overLimit" || undefined;
+    effects.post(one.peer, { type: "end", number: one.number, isDropped }, CONTROL_FLOW);
     this.#end(one, reason, effects);
   }
 

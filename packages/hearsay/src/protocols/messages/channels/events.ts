@@ -27,7 +27,7 @@ export type ChannelsCommand =
   | { readonly type: "flush"; readonly id: number; readonly member: string };
 
 /** Why a conversation has ended. */
-export type ChannelEnd = SessionEnd | "closed" | "notOpen";
+export type ChannelEnd = SessionEnd | "closed" | "dropped" | "notOpen";
 
 export interface ChannelValueEvent extends ChannelValue {
   readonly type: "channelValue";

@@ -11,7 +11,7 @@
  * `number` names one direction of one conversation, and is chosen by its sender.
  * @module
  */
-import { bool, bytes, channelMessage, int, text } from "../../../core/codec/index.ts";
+import { bool, bytes, channelMessage, int, optional, text } from "../../../core/codec/index.ts";
 import { registeredChannel, Slab } from "../../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 
@@ -43,8 +43,10 @@ type Open = Numbered<"open"> & { readonly name: string };
 type Value = Numbered<"value"> & ChannelValue;
 type Ask = Numbered<"ask"> & { readonly count: number };
 type Taken = Numbered<"taken"> & { readonly count: number; readonly bytes: number };
+/** `isDropped`: the channel stays open, but the receiver is too far behind. Versions up to 0.5 omit it. */
+type End = Numbered<"end"> & { readonly isDropped?: boolean | undefined };
 
-export type ChannelsMessage = Open | Numbered<"decline"> | Value | Ask | Taken | Numbered<"end">;
+export type ChannelsMessage = Open | Numbered<"decline"> | Value | Ask | Taken | End;
 
 const number = int(0);
 
@@ -58,5 +60,12 @@ export const CHANNELS_MESSAGES: readonly MessageType<ChannelsMessage>[] = [
   }),
   channelMessage<Ask>(CHANNELS_ID, 19, "ask", { number, count: int(0) }),
   channelMessage<Taken>(CHANNELS_ID, 20, "taken", { number, count: int(0), bytes: int(0) }),
-  channelMessage<Numbered<"end">>(CHANNELS_ID, 21, "end", { number }),
+  channelMessage<End>(
+    CHANNELS_ID,
+    21,
+    "end",
+    { number, isDropped: optional(bool()) },
+    undefined,
+    1,
+  ),
 ];
