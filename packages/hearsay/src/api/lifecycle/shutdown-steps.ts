@@ -299,7 +299,8 @@ export class ShutdownSteps {
   async #finishSearch(limit: Limit): Promise<void> {
     const { maps, readiness } = this.#node.subsystems;
     const search = readiness.successorSearch as Promise<void>;
-    while (maps?.lacksSuccessor === true && this.#deadline.leftMs(limit) > 0) {
+    while (this.#deadline.leftMs(limit) > 0) {
+      if (maps?.lacksSuccessor !== true) break;
       if (await this.#deadline.wait(search, this.#deadline.limit("flush", ROUND_TRIP_MS))) break;
     }
     this.#node.running?.seeds.endSearch?.();
