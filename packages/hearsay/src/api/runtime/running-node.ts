@@ -231,6 +231,7 @@ function seedSourceOf(
       defaultPort: bind.port || DEFAULT_PORT,
       aloneAfterMs,
       members: () => membership.livingPeers(),
+      known: () => [...membership.gone(clock.now()), ...membership.members()],
       join: host.exchange,
       listed: (listing) => {
         const command: AgreementCommand = { type: "listed", listing };
