@@ -207,6 +207,18 @@ test.each([
   }),
 );
 
+test("the older of two instances closes while the other is paused during a login", () =>
+  withSite(1, 1, async (site) => {
+    await site.start(1);
+    await site.cluster.sleep("1s");
+    site.cluster.pause(site.nameOf(1), "5s");
+    await site.login(site.serving.get(0));
+    await site.end(0, "close");
+    await site.cluster.sleep("10s");
+    await site.login();
+    await site.checkAll();
+  }));
+
 test("an operator can release an outdated instance, and the loss is reported", async () => {
   const site = new Site(1);
   await site.cluster.run(async () => {

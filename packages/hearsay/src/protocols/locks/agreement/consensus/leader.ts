@@ -21,7 +21,7 @@ import { forgetHolder } from "../grants/tick-memory.ts";
 import { oldMembersTokenBound } from "../grants/token-clock.ts";
 import { refuseTries } from "../grants/try-claims.ts";
 import { MAX_GRANTS } from "../limits.ts";
-import { outlivesRing } from "../recovery/kept-ledgers.ts";
+import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-ledgers.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import type {
@@ -136,7 +136,8 @@ function registerFollower(
   const { voterId, run, settings, id, floor, stamp } = registration;
   const ledger = ring.ledger as Ledger;
   const { version } = ledger.position;
-  if (ledger.members.length === 0 && id !== 0 && outlivesRing(step, name, settings)) return;
+  const isLate = ledger.members.length === 0 && id !== 0;
+  if (isLate && mayBootstrapAgain(step, ledger, { name, run, settings })) return;
   const follower: Follower = {
     name,
     voterId,
@@ -290,7 +291,9 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   const view = nextView(step, lead, ledger);
   if (view.length > 0) lead.finalPoll = undefined;
   else if (awaitsSuccessor(step, lead, ledger)) return;
-  else for (const name of outlivingFollowers(step, lead)) dropFollower(step, lead, name);
+  else
+    for (const follower of lead.followers.values())
+      if (mayBootstrapAgain(step, ledger, follower)) dropFollower(step, lead, follower.name);
   const { members, removed } = viewChange(ledger.members, view);
   lead.floor = Math.max(lead.floor, oldMembersTokenBound(step, ledger));
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
@@ -363,7 +366,7 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
  * Whether the last member must wait for a successor. The ring's ticks and records would end with
  * the ring, so the leader asks all members of the cluster whether one has just opened it. It
  * waits one heartbeat for them: a voter that exits without being removed would halt the ring.
- * A replica that would outlive the ring halts in any case, so it gets a lease time more to catch up.
+ * A replica that would outlive the ring halts in any case, so it gets a lease time more to answer or catch up.
  */
 function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }: Ledger): boolean {
   const { cluster, now, timing } = step;
@@ -374,8 +377,8 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
     lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.heartbeatMs) };
   }
   const { pending } = lead.finalPoll;
-  const extraMs = outlivingFollowers(step, lead).length > 0 ? timing.leaseMs : 0;
-  const endsAt = later(lead.finalPoll.endsAt, extraMs);
+  const isOutlived = [...lead.followers.values()].some((one) => outlivesRing(step, one));
+  const endsAt = later(lead.finalPoll.endsAt, isOutlived ? timing.leaseMs : 0);
   const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
   // A replica that was opened again is not eligible until it has copied the compacted records.
   const hasCandidate = [...lead.followers.values()].some(
@@ -384,12 +387,6 @@ function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }:
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
   lead.reviewAt = earlier(lead.reviewAt, endsAt);
   return true;
-}
-
-function outlivingFollowers(step: RingStep, { followers }: LeaderState): string[] {
-  return [...followers.values()]
-    .filter(({ name, settings }) => outlivesRing(step, name, settings))
-    .map(({ name }) => name);
 }
 
 /** The view without members is committed. The next node that opens the ring bootstraps it again. */

@@ -9,8 +9,10 @@
  */
 import { viewsOf } from "../consensus/ledger.ts";
 import type { Ledger } from "../consensus/ledger.ts";
-import type { RingState, RingStep } from "../ring-state.ts";
-import type { MemberSettings, RingSuccessors, StoredCopy } from "../wire.ts";
+import type { Follower, RingState, RingStep } from "../ring-state.ts";
+import type { RingSuccessors, StoredCopy } from "../wire.ts";
+
+type RunningFollower = Pick<Follower, "name" | "run" | "settings">;
 
 /** @param announced later successors than the voters of the ledger */
 export function storedCopyOf(
@@ -34,19 +36,26 @@ function isReopenedTooLate({ wanted, hasLeft, ledger, isCommitted, run }: RingSt
   return hasEnded && isWanted && ledger.prior?.some((one) => one.run === run) === true;
 }
 
-/**
- * Whether a follower outside the view continues to run while the last members keep the ledger on their disks.
- * It must not get their last ledger: it would discard its own ledger, and bootstrap a second ring.
- * With an older ledger, it continues their history or waits for their disks.
- */
+/** Whether a follower would have to wait for the disks of the last members, if the ring ended now. */
 export function outlivesRing(
   { ring, self }: RingStep,
-  name: string,
-  { isClosing, process }: MemberSettings,
+  { name, settings }: RunningFollower,
 ): boolean {
-  if (name === self || isClosing || process?.hasDisk !== true) return false;
-  if (ring.ledger === undefined || !isKeptOnDisks(ring)) return false;
-  return viewsOf(ring.ledger).every((view) => view.every((one) => one.process?.id !== process.id));
+  const { isClosing, process } = settings;
+  return name !== self && !isClosing && process?.hasDisk === true && isKeptOnDisks(ring);
+}
+
+/**
+ * Whether a follower that got the ring's last ledger would discard its own, and bootstrap a second ring.
+ * With its older ledger, it continues the history or waits for the disks of the last members.
+ */
+export function mayBootstrapAgain(
+  step: RingStep,
+  ledger: Ledger,
+  follower: RunningFollower,
+): boolean {
+  const isMember = viewsOf(ledger).some((view) => view.some(({ run }) => run === follower.run));
+  return !isMember && outlivesRing(step, follower);
 }
 
 /** Whether all voters keep the ledger on disk. A node must not wait for voters that can never return with their votes. */
