@@ -346,7 +346,7 @@ export class AgreementTrial implements Trial, Workplace {
   #checkReports(): void {
     for (const [ring, { lapses, reportedMs }] of this.#watched) {
       const [silent] = lapses.flatMap(([first]) =>
-        first === undefined || first.fromMs <= reportedMs ? [] : [...first.survivors],
+        first === undefined || first.fromMs <= reportedMs ? [] : Array.from(first.survivors),
       );
       if (silent !== undefined) this.#offend(`${silent.name} reports no lost memory of ${ring}`);
     }
