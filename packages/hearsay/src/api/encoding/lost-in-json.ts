@@ -7,6 +7,7 @@
  * `undefined` inside a value are not data: they get JSON's usual treatment, as programs of 0.3 expect.
  * @module
  */
+import { shortenedValue } from "../../core/kernel/index.ts";
 
 /** Built-in types whose contents JSON loses even if they have fields. Tags, unlike `instanceof`, also match across realms, as in Jest. */
 const LOST_TAG = /^(?:Error|DOMException|(?:Weak)?(?:Map|Set)|Promise|RegExp|\w*ArrayBuffer)$/;
@@ -21,7 +22,7 @@ interface Loss {
 /** The first lost value and its path; `undefined` if nothing is lost. */
 export function lostInJson(value: unknown, path = "value"): string | undefined {
   const loss = findLoss(value);
-  return loss && `${path}${loss.path} is ${loss.what}`;
+  return loss && `${shortenedValue(path + loss.path)} is ${loss.what}`;
 }
 
 function findLoss(value: unknown): Loss | undefined {

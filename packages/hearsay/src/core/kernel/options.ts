@@ -214,7 +214,9 @@ const NAMES_OF_BIND = /^(?:(?:bind|listen)?(?:port|host|addr|address)|hostname|i
 export function nearestName(name: string, names: readonly string[]): string | undefined {
   const wanted = name.toLowerCase();
   if (NAMES_OF_BIND.test(wanted) && names.includes("bind")) return "bind";
+  // The distance is at least the difference in length, and costs the product of the lengths.
   const ranked = names
+    .filter((known) => wanted.length <= 2 * known.length + 1)
     .map((known) => ({ known, distance: editDistance(wanted, known.toLowerCase()) }))
     .sort((a, b) => a.distance - b.distance);
   const [best] = ranked;
