@@ -219,6 +219,21 @@ test("the older of two instances closes while the other is paused during a login
     await site.checkAll();
   }));
 
+test.each([0, 50, 100])("the only instance closes %i ms after a distant one has restarted", (ms) =>
+  withSite(2, 1, async (site) => {
+    site.cluster.links.setLatency([5, 60]);
+    await site.end(1, "close");
+    await site.logout(await site.login());
+    await site.login();
+    await site.cluster.sleep("5s");
+    const started = site.start(1);
+    await site.cluster.sleep(ms);
+    await site.end(0, "close");
+    await site.soon(started);
+    expect(site.troubles).toEqual([]);
+  }),
+);
+
 test("an operator can release an outdated instance, and the loss is reported", async () => {
   const site = new Site(1);
   await site.cluster.run(async () => {

@@ -132,12 +132,14 @@ export class MapUpdates {
 
   /**
    * The program has closed the map, but can open the draining replica again. A ring without disks loses its epoch with its last
-   * member, so the node stays a member until `drained`.
+   * member, so the node stays a member until `drained`. So does a closing node, whose successor may not have joined yet.
    */
   released(store: string): void {
     const entry = this.#entries.get(store);
     const { group, hasPolicy } = entry?.replicas ?? {};
-    if (entry && hasPolicy && group?.state !== undefined && !group.hasDisk) entry.isReleased = true;
+    const seeksSuccessor = this.#node.rings.groups.readiness.successorSearch !== undefined;
+    const mustStay = group?.state !== undefined && (!group.hasDisk || seeksSuccessor);
+    if (entry && hasPolicy && mustStay) entry.isReleased = true;
     else this.closed(store);
   }
 
