@@ -494,8 +494,11 @@ export class Maps implements Subsystem {
   #refused(store: string, error: HearsayError): void {
     const { host } = this.#ports;
     const open = this.#open.get(store);
-    if (open !== undefined)
-      open.refusal = { at: host.now(), error, replicas: host.replicasOf(store) };
+    if (open === undefined) return;
+    const [before, listed] = [open.refusal?.replicas ?? [], host.replicasOf(store)];
+    // The last rows of a closing replica can arrive after the directory has dropped it.
+    const replicas = listed.every((name) => before.includes(name)) ? before : listed;
+    open.refusal = { at: host.now(), error, replicas };
   }
 
   /** Each comparison meets the value again, so only the first refusal after a pause is reported. */

@@ -86,6 +86,16 @@ test("a partition fails the check, until it heals or the other replica is remove
   await complete();
 });
 
+test("an unreachable replica still fails the check after another replica has returned", async () => {
+  const { cluster, agent, complete } = await scene({ app: {}, agent: {}, other: {} });
+  cluster.partition(["app"], ["agent"], ["other"]);
+  await cluster.sleep("2m");
+  cluster.repair();
+  cluster.partition(["app"], ["agent", "other"]);
+  await cluster.until(() => agent.view().holders.includes("other"));
+  await expect(complete()).rejects.toMatchObject(failure("ERR_SEPARATED", "accept writes: app."));
+});
+
 test("a replica that has shut down does not fail the check", async () => {
   const { cluster, nodes, app, agent, complete } = await scene({ app: {}, agent: {} });
   await cluster.run(async () => {

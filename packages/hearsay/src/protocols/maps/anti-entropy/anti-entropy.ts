@@ -216,9 +216,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#replicas.of(store).length > 0;
   }
 
-  /** The names of the replicas that were declared dead since the store last gained a replica. @internal */
+  /** The names of the replicas that were declared dead, and have not returned. @internal */
   lostReplicas(store: string, now: Instant): string[] {
-    return this.lost.namesOf(store, now);
+    return this.lost.absentNames(store, now);
   }
 
   /** Returns the store with this name, for reading. */

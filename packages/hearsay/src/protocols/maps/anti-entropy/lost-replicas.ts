@@ -13,6 +13,8 @@ const MISSED_MS = DAY_MS;
 export class LostReplicas {
   /** By store and name, the earliest first. */
   private readonly stores = new LazyMap<string, Map<string, Instant>>();
+  /** The same, but only its own return removes a replica: another replica does not bring its writes. */
+  private readonly absent = new LazyMap<string, Map<string, Instant>>();
   /** Since when each store is orphaned, the earliest first. */
   private readonly orphans = new LazyMap<string, Instant>();
   private failedAt = -Infinity;
@@ -24,8 +26,10 @@ export class LostReplicas {
 
   /** A member has opened or closed a store, or has come or gone with it. */
   onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
+    this.absent.get(store)?.delete(name);
     if (isOpen) this.stores.delete(store);
     else if (now === this.failedAt) {
+      this.absent.set(store, new Map(recent(this.absent.get(store), now)).set(name, now));
       this.stores.set(store, (this.stores.get(store) ?? new Map<string, Instant>()).set(name, now));
     }
   }
@@ -44,19 +48,25 @@ export class LostReplicas {
   }
 
   closed(store: string): void {
+    this.absent.delete(store);
     this.stores.delete(store);
   }
 
   namesOf(store: string, now: Instant): string[] {
-    return this.#recent(store, now).map(([name]) => name);
+    return recent(this.stores.get(store), now).map(([name]) => name);
   }
 
-  /** When the first of them was declared dead. */
+  /** The dead replicas that have not returned, even if the store has gained other replicas. */
+  absentNames(store: string, now: Instant): string[] {
+    return recent(this.absent.get(store), now).map(([name]) => name);
+  }
+
+  /** When the first of `namesOf` was declared dead. */
   since(store: string, now: Instant): Instant | undefined {
-    return this.#recent(store, now)[0]?.[1];
+    return recent(this.stores.get(store), now)[0]?.[1];
   }
+}
 
-  #recent(store: string, now: Instant): [string, Instant][] {
-    return [...(this.stores.get(store) ?? [])].filter(([, at]) => now - at < MISSED_MS);
-  }
+function recent(deaths: Map<string, Instant> | undefined, now: Instant): [string, Instant][] {
+  return [...(deaths ?? [])].filter(([, at]) => now - at < MISSED_MS);
 }
