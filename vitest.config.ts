@@ -71,7 +71,7 @@ const quick: TestProjectInlineConfiguration[] = [
 const SIMULATED = "test|node-cron|rate-limit|sessions";
 
 /** Slow tests in `packages/` with real sockets and processes. */
-const PROCESSES = ["agent/src", `adapters/src/!(${SIMULATED})`, "hearsay/src/platform"].map(
+const PROCESSES = ["agent/src", `adapters/src/!(${SIMULATED})`, "hearsay/src/**/platform"].map(
   (folder) => {
     return `packages/${folder}/${SLOW}`;
   },

@@ -32,7 +32,7 @@ export function checkBanned(tree) {
  * @param {string} file
  */
 function isCore(file) {
-  return !isTest(file) && !/^hearsay\/src\/(?:platform\/|entry\/index\.ts$)/u.test(file);
+  return !isTest(file) && !/^hearsay\/src\/(?:.+\/platform\/|entry\/index\.ts$)/u.test(file);
 }
 
 /**

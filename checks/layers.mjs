@@ -57,7 +57,7 @@ const API_LAYERS = [
  *     api                                    what programs call
  *     core/recording  updates  durable
  *     core/composition  replication  agreement
- *     the other protocols, core/directory    siblings meet only through contracts in the kernel
+ *     the other protocols, cluster/directory    siblings meet only through contracts in the kernel
  *     core/codec  core/multicast
  *     core/kernel
  * @type {Plan}
@@ -68,17 +68,17 @@ export const library = {
     ["core/kernel"],
     ["core/codec", "core/multicast"],
     [
-      "core/directory",
+      "cluster/directory",
       ...protocols("membership", "swim", "exits", "detection", "discovery", "diagnosis"),
       ...protocols("topics", "pubsub", "broadcast", "overlay"),
       ...protocols("maps", "crdt", "anti-entropy"),
       ...protocols("locks", "ownership"),
       ...protocols("messages", "requests", "channels", "messaging"),
       ...protocols("state", "scuttlebutt", "aggregation"),
-      "protocols/serf",
+      "gossip/serf/protocol",
     ],
-    ["core/composition", "protocols/maps/replication", "protocols/locks/agreement"],
-    ["core/recording", "protocols/maps/updates", "protocols/maps/durable"],
+    ["core/composition", "gossip/maps/protocol", "coordination/agreement/protocol"],
+    ["core/recording", "coordination/updates/protocol", "coordination/database/protocol"],
     ...API_LAYERS.map((layer) => layer.map((name) => `api/${name}`)),
     ["platform"],
     ["entry"],

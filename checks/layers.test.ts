@@ -26,7 +26,7 @@ const sound = {
   "composition/index.ts": `export * from "../membership/index.ts";`,
   "runtime/index.ts": `export * from "../composition/index.ts";`,
   "sim/index.ts": `export * from "../runtime/index.ts";`,
-  "platform/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
+  "node/platform/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
   "entry/index.ts": `export * from "../platform/index.ts"; export * from "../sim/index.ts";`,
 };
 
@@ -57,7 +57,7 @@ test.each([
   ["coordination/rings/a.ts", "../locks/b.ts", "coordination/locks/b.ts"],
 ])("within api/, %s does not import %s", (from, specifier, to) => {
   const tree = new Map([
-    ["api/index.ts", `import "./${from}";`],
+    ["node/index.ts", `import "./${from}";`],
     [`api/${from}`, `import "${specifier}";`],
     [`api/${to}`, ""],
   ]);
@@ -156,11 +156,11 @@ test("a part of a package has layers of its own, and leaves all other imports to
 
 test("protocols of one group are folders of their own", () => {
   const tree = new Map([
-    ["protocols/maps/replication/index.ts", `import "../crdt/index.ts";`],
-    ["protocols/maps/crdt/index.ts", `import "../anti-entropy/index.ts";`],
-    ["protocols/maps/anti-entropy/index.ts", "export {};"],
+    ["gossip/maps/protocol/index.ts", `import "../crdt/index.ts";`],
+    ["gossip/crdt/index.ts", `import "../anti-entropy/index.ts";`],
+    ["gossip/anti-entropy/index.ts", "export {};"],
   ]);
   expect(checkLayers(tree, library).map(({ file, rule }) => `${file} ${rule}`)).toEqual([
-    "protocols/maps/crdt/index.ts sibling",
+    "gossip/crdt/index.ts sibling",
   ]);
 });

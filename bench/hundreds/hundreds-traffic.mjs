@@ -5,7 +5,7 @@
  *     directory    frames of sessions, as far as they carry its messages
  *     work         all else: topics, maps, requests, jobs, and the upkeep of links, sessions and relays
  *
- * @see core/composition/sessions/wire.ts and core/directory/wire.ts for the bytes
+ * @see core/composition/sessions/wire.ts and cluster/directory/wire.ts for the bytes
  * @module
  */
 import { EXCHANGE_OPENER, LINK_OPENER, NodeMachine } from "hearsay/composition";

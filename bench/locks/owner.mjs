@@ -6,7 +6,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { Rendezvous } from "../../packages/hearsay/build/hearsay/src/protocols/locks/ownership/rendezvous.js";
+import { Rendezvous } from "../../packages/hearsay/build/hearsay/src/cluster/ownership/rendezvous.js";
 import {
   interleave,
   perCall,

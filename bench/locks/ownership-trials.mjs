@@ -6,7 +6,7 @@
  * @module
  */
 import { VirtualArbiter, VirtualCluster, way } from "hearsay/sim";
-import { Rendezvous } from "../../packages/hearsay/build/hearsay/src/protocols/locks/ownership/rendezvous.js";
+import { Rendezvous } from "../../packages/hearsay/build/hearsay/src/cluster/ownership/rendezvous.js";
 
 const KEY_COUNT = 10;
 const LOOK_MS = 100;

@@ -23,9 +23,9 @@ import {
   table,
   variantAsked,
 } from "../harness/measure.mjs";
-import { Gossiper } from "../../packages/hearsay/build/hearsay/src/protocols/membership/swim/claims/gossiper.js";
-import { LocalHealth } from "../../packages/hearsay/build/hearsay/src/protocols/membership/swim/probing/local-health.js";
-import { Prober } from "../../packages/hearsay/build/hearsay/src/protocols/membership/swim/probing/prober.js";
+import { Gossiper } from "../../packages/hearsay/build/hearsay/src/gossip/swim/claims/gossiper.js";
+import { LocalHealth } from "../../packages/hearsay/build/hearsay/src/gossip/swim/probing/local-health.js";
+import { Prober } from "../../packages/hearsay/build/hearsay/src/gossip/swim/probing/prober.js";
 
 const MEMBERS = 100;
 const NOTHING = () => {};

@@ -8,16 +8,16 @@
  * the repair. The whole run includes the floods that build the trees; its second half does not.
  * @module
  */
-import {
-  Flood,
-  GOSSIP_PLUMTREE,
-  Plumtree,
-  Repaired,
-} from "../../packages/hearsay/build/hearsay/src/protocols/topics/broadcast/index.js";
+import { Flood } from "../../packages/hearsay/build/hearsay/src/gossip/flood/index.js";
 import {
   GOSSIP_HYPARVIEW,
   HyParView,
-} from "../../packages/hearsay/build/hearsay/src/protocols/topics/overlay/index.js";
+} from "../../packages/hearsay/build/hearsay/src/gossip/hyparview/index.js";
+import {
+  GOSSIP_PLUMTREE,
+  Plumtree,
+} from "../../packages/hearsay/build/hearsay/src/gossip/plumtree/index.js";
+import { Repaired } from "../../packages/hearsay/build/hearsay/src/gossip/repair/index.js";
 import { Crowd } from "hearsay/sim";
 
 const PUBLISHERS = 20;

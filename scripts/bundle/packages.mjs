@@ -26,9 +26,9 @@ const groups = [
     name: "base",
     test: /core.(?:kernel.(?:durations|options|saved|time)|codec.(?:message|struct|reader|writer))\.ts$/u,
   },
-  { name: "rumors", test: /protocols.topics.broadcast.rumor/u },
-  { name: "crdt", test: /protocols.maps.crdt/u },
-  { name: "protocols", test: /packages.hearsay.src.(?:core|protocols|api)/u },
+  { name: "rumors", test: /gossip.rumor-mongering/u },
+  { name: "crdt", test: /gossip.crdt/u },
+  { name: "protocols", test: /packages.hearsay.src.(?!entry|.*platform)/u },
   { name: "platform", test: /platform.process-nodes\.ts$/u },
 ];
 

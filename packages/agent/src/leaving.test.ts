@@ -1,6 +1,6 @@
 import { VirtualCluster } from "hearsay/sim";
 import { expect, test } from "vitest";
-import { readinessOf } from "./http/node-readiness.ts";
+import { readinessOf } from "./http/routes/node-readiness.ts";
 import { closeAndLeave } from "./leaving.ts";
 
 const AGENT = { maps: { holdAll: true } };

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "@hearsay/terminal";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
-import { TOKENS } from "../http/roles.ts";
+import { TOKENS } from "../http/server/roles.ts";
 import { bearerOf, readOwnToken } from "../secrets/token.ts";
 
 export interface ApiTokens {

@@ -8,8 +8,8 @@ import { HearsayError } from "hearsay";
 import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
 import { misplacedSecret } from "../configuration/misplaced-secrets.ts";
-import type { RecentHandlers } from "../http/dashboard-serf.ts";
-import type { Tagged } from "../http/tag-changes.ts";
+import type { RecentHandlers } from "../http/dashboard/dashboard-serf.ts";
+import type { Tagged } from "../http/routes/tag-changes.ts";
 import type { Credentials } from "./credentials.ts";
 
 type Tags = Readonly<Record<string, string>>;

@@ -8,8 +8,8 @@
 import type { Logger } from "hearsay";
 import type { HostPort } from "../configuration/host-port.ts";
 import type { Api } from "../http/api.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 
 /**
  * @param mayMove whether a free port will do

@@ -6,8 +6,8 @@
  */
 import type { Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
-import { changeTags } from "../http/tag-changes.ts";
-import type { Tagged } from "../http/tag-changes.ts";
+import { changeTags } from "../http/routes/tag-changes.ts";
+import type { Tagged } from "../http/routes/tag-changes.ts";
 import { parseEventHandler } from "../serf/event-handlers.ts";
 import type { EventHandlers } from "../serf/event-handlers.ts";
 import type { ShownLevel } from "./logs.ts";

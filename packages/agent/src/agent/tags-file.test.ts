@@ -2,7 +2,7 @@ import { lstatSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { changeTags, givenTags } from "../http/tag-changes.ts";
+import { changeTags, givenTags } from "../http/routes/tag-changes.ts";
 import { FakeNode } from "../test/fake-node.ts";
 import { readTagsFile, savedTags } from "./tags-file.ts";
 

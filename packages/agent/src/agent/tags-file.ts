@@ -9,9 +9,9 @@ import { parseJsonText } from "../files/json-text.ts";
 import { parsePasted } from "../files/pasted-text.ts";
 import { replaceFile } from "../files/replace-file.ts";
 import { readSmallFile } from "../files/small-file.ts";
-import { ApiError } from "../http/errors.ts";
-import { givenTags } from "../http/tag-changes.ts";
-import type { Tagged } from "../http/tag-changes.ts";
+import { ApiError } from "../http/server/errors.ts";
+import { givenTags } from "../http/routes/tag-changes.ts";
+import type { Tagged } from "../http/routes/tag-changes.ts";
 
 const schema = z.record(z.string(), z.string());
 

@@ -4,7 +4,7 @@
  */
 import type { HearsayNode, Logger } from "hearsay";
 import type { AgentSettings } from "../configuration/agent-settings.ts";
-import type { Tagged } from "../http/tag-changes.ts";
+import type { Tagged } from "../http/routes/tag-changes.ts";
 import type { Discovery } from "../serf/discovery.ts";
 import { SerfSnapshot } from "../serf/snapshot-file.ts";
 import { readTagsFile, savedTags } from "./tags-file.ts";

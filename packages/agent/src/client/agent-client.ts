@@ -42,8 +42,8 @@ import {
 import { overlaySchema, publishedSchema, topicsSchema } from "../answers/topics.ts";
 import type { OverlayJson, TopicJson } from "../answers/topics.ts";
 import { anything } from "../answers/validation.ts";
-import type { PageQuery } from "../http/key-pages.ts";
-import type { SerfQueryBody } from "../http/serf-routes.ts";
+import type { PageQuery } from "../http/routes/maps/key-pages.ts";
+import type { SerfQueryBody } from "../http/routes/serf-routes.ts";
 import { AgentConnection, ANSWER_MS } from "./agent-connection.ts";
 import { ignoresConditions, upgradeMessage } from "./agents-0.2.ts";
 import { readPages } from "./key-pages.ts";

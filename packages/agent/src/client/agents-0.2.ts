@@ -2,7 +2,7 @@
  * What commands do for agents of 0.1 and 0.2, which ignore conditional headers and the parameters of pages.
  * @module
  */
-import type { PageQuery } from "../http/key-pages.ts";
+import type { PageQuery } from "../http/routes/maps/key-pages.ts";
 import { jsonOf } from "./request.ts";
 import type { AgentAnswer } from "./request.ts";
 

@@ -1,6 +1,6 @@
 import { PassThrough } from "node:stream";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { KEEP_ALIVE_MS } from "../http/event-stream.ts";
+import { KEEP_ALIVE_MS } from "../http/server/event-stream.ts";
 import { BrokenStream, readEvents } from "./event-source.ts";
 
 beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }));

@@ -9,7 +9,7 @@ import { jobsSchema, onceSchema, ownersSchema, ringsSchema, workSchema } from ".
 import type { JobJson, OwnersJson, RingJson, WorkJson } from "../answers/rings.ts";
 import { serfEventSchema } from "../answers/serf.ts";
 import { anything } from "../answers/validation.ts";
-import type { ValueJson } from "../http/request-values.ts";
+import type { ValueJson } from "../http/routes/request-values.ts";
 import { queryText, segment } from "./agent-client.ts";
 import type { AgentClient } from "./agent-client.ts";
 import type { AgentAnswer } from "./request.ts";

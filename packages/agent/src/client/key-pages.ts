@@ -3,7 +3,7 @@
  * @module
  */
 import { CommandError } from "@hearsay/terminal";
-import type { PageQuery } from "../http/key-pages.ts";
+import type { PageQuery } from "../http/routes/maps/key-pages.ts";
 import { isSelected } from "./agents-0.2.ts";
 
 export interface Page<T> {

@@ -6,8 +6,8 @@ import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { defineAggregates } from "../agent/aggregates.ts";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 
 const nodes: HearsayNode[] = [];

@@ -4,8 +4,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NodeReport } from "hearsay";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 import { FakeNode } from "../test/fake-node.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 

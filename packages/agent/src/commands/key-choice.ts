@@ -5,7 +5,7 @@
 import { printable } from "@hearsay/terminal/printable";
 import type { Command } from "@hearsay/terminal/program";
 import type { Flags } from "../configuration/option-sources.ts";
-import type { PageQuery } from "../http/key-pages.ts";
+import type { PageQuery } from "../http/routes/maps/key-pages.ts";
 import { wholeNumberFlag } from "./command.ts";
 import type { CommandContext } from "./command.ts";
 

@@ -14,10 +14,10 @@ import { exportMap } from "../client/map-export.ts";
 import { importMap } from "../client/map-import.ts";
 import { BACKUP_TYPE, backupHeader, readBackup } from "../files/backup-format.ts";
 import { createApi } from "../http/api.ts";
-import { jsonAnswer } from "../http/exchange.ts";
-import type { Answer, ApiRequest } from "../http/exchange.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { jsonAnswer } from "../http/server/exchange.ts";
+import type { Answer, ApiRequest } from "../http/server/exchange.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 
 const node = createNode({ name: "a", ...LOOPBACK });
 const folder = mkdtempSync(join(tmpdir(), "hearsay-backup-"));

@@ -5,10 +5,10 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { jsonAnswer } from "../http/exchange.ts";
-import type { ApiRequest } from "../http/exchange.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { jsonAnswer } from "../http/server/exchange.ts";
+import type { ApiRequest } from "../http/server/exchange.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { until } from "@hearsay/terminal/test/processes";
 

@@ -37,7 +37,7 @@ async function payloadOf(
     throw new UsageError("publish: expected a message or --file, got both");
   }
   if (text !== undefined) return Buffer.from(text);
-  const { MAX_PUBLICATION_BYTES } = await import("../http/topic-routes.ts");
+  const { MAX_PUBLICATION_BYTES } = await import("../http/routes/topic-routes.ts");
   if (typeof file === "string") {
     const { readUpTo } = await import("../files/bounded-read.ts");
     try {

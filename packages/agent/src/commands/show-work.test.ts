@@ -3,8 +3,8 @@ import type { ClusterWork } from "hearsay";
 import { expect, it } from "vitest";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { ApiError } from "../http/errors.ts";
-import { serveHttp } from "../http/server.ts";
+import { ApiError } from "../http/server/errors.ts";
+import { serveHttp } from "../http/server/server.ts";
 import { FakeNode } from "../test/fake-node.ts";
 
 const TOKENS = { token: "the-admin-token-of-the-test", readToken: "the-read-token-of-the-test" };

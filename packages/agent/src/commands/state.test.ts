@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "v
 import { LOOPBACK } from "../../../../scripts/gate.mjs";
 import { runCommand } from "../cli.ts";
 import { createApi } from "../http/api.ts";
-import { serveHttp } from "../http/server.ts";
-import type { HttpServer } from "../http/server.ts";
+import { serveHttp } from "../http/server/server.ts";
+import type { HttpServer } from "../http/server/server.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { until } from "@hearsay/terminal/test/processes";
 

@@ -5,9 +5,9 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { HearsayNode } from "hearsay";
-import { fromFetch, toResponse } from "../http/exchange.ts";
-import type { Answer, ApiRequest } from "../http/exchange.ts";
-import { respond } from "../http/server.ts";
+import { fromFetch, toResponse } from "../http/server/exchange.ts";
+import type { Answer, ApiRequest } from "../http/server/exchange.ts";
+import { respond } from "../http/server/server.ts";
 import { checkArgument, checkNode } from "./arguments.ts";
 import { readOnlyApi } from "./read-only-api.ts";
 

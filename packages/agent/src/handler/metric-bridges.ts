@@ -3,9 +3,9 @@
  * @module
  */
 import type { HearsayNode } from "hearsay";
-import { latestHalts } from "../http/latest-halts.ts";
-import { LABEL_NAMES, nodeFamilies } from "../http/metrics.ts";
-import type { Family } from "../http/metrics.ts";
+import { latestHalts } from "../http/routes/coordination/latest-halts.ts";
+import { LABEL_NAMES, nodeFamilies } from "../http/routes/metrics.ts";
+import type { Family } from "../http/routes/metrics.ts";
 import { checkArgument, checkNode } from "./arguments.ts";
 
 type Labels = Record<string, string>;

@@ -7,15 +7,15 @@ import type { HearsayNode, ReplicatedMap } from "hearsay";
 import * as z from "zod";
 import { createApi, dispatcherOf } from "../http/api.ts";
 import type { ApiNode } from "../http/api.ts";
-import { mapBrowserRoutes } from "../http/dashboard-maps.ts";
-import { ApiError, errorAnswer } from "../http/errors.ts";
-import { jsonAnswer } from "../http/exchange.ts";
-import type { Answer, ApiRequest } from "../http/exchange.ts";
-import { Listing } from "../http/json-pieces.ts";
-import { readinessOf } from "../http/node-readiness.ts";
-import { readingRoute } from "../http/route.ts";
-import type { Route } from "../http/route.ts";
-import { scanEntries } from "../http/scanned-entries.ts";
+import { mapBrowserRoutes } from "../http/dashboard/dashboard-maps.ts";
+import { ApiError, errorAnswer } from "../http/server/errors.ts";
+import { jsonAnswer } from "../http/server/exchange.ts";
+import type { Answer, ApiRequest } from "../http/server/exchange.ts";
+import { Listing } from "../http/server/json-pieces.ts";
+import { readinessOf } from "../http/routes/node-readiness.ts";
+import { readingRoute } from "../http/server/route.ts";
+import type { Route } from "../http/server/route.ts";
+import { scanEntries } from "../http/routes/maps/scanned-entries.ts";
 import { pageRoutes } from "../page/page-routes.ts";
 
 /** The agent's other routes write, or open the map or topic that they name. An examination only pings, and a view only reads. */

@@ -7,14 +7,14 @@ import { errorSchema } from "../answers/errors.ts";
 import { eventSchema } from "../answers/events.ts";
 import { keysSchema } from "../answers/keys.ts";
 import { memberSchema } from "../answers/members.ts";
-import { AgentKeys } from "./agent-keys.ts";
-import type { NodeKeyring } from "./agent-keys.ts";
+import { AgentKeys } from "./routes/agent-keys.ts";
+import type { NodeKeyring } from "./routes/agent-keys.ts";
 import { fingerprintOf } from "../secrets/key-text.ts";
 import { FAKE_KEY, FakeNode, memberView, STARTED } from "../test/fake-node.ts";
 import { createApi, MAX_EVENT_STREAMS } from "./api.ts";
-import { EVENT_RING } from "./event-ring.ts";
-import { explanationSchema } from "./explain-json.ts";
-import { MAX_BODY_BYTES } from "./route.ts";
+import { EVENT_RING } from "./routes/event-ring.ts";
+import { explanationSchema } from "./routes/explain-json.ts";
+import { MAX_BODY_BYTES } from "./server/route.ts";
 
 const AT = "http://127.0.0.1:7980";
 

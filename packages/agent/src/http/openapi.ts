@@ -8,11 +8,11 @@ import { eventSchema } from "../answers/events.ts";
 import { keysSchema } from "../answers/keys.ts";
 import { memberSchema, reasonSchema } from "../answers/members.ts";
 import { topicMessageSchema } from "../answers/topics.ts";
-import { statusOf } from "./errors.ts";
-import { explanationSchema } from "./explain-json.ts";
-import { rolesFrom, TOKENS } from "./roles.ts";
-import type { TokenRole } from "./roles.ts";
-import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./route.ts";
+import { statusOf } from "./server/errors.ts";
+import { explanationSchema } from "./routes/explain-json.ts";
+import { rolesFrom, TOKENS } from "./server/roles.ts";
+import type { TokenRole } from "./server/roles.ts";
+import type { AnswerKind, BodyKind, Route, RouteErrorCode } from "./server/route.ts";
 import { nextTurn } from "../turns.ts";
 
 /** The version in the paths. It changes when something is removed, or changes its meaning. */

@@ -9,9 +9,9 @@
  * relative, so that a reverse proxy may put them below a path.
  * @module
  */
-import { ApiError } from "../http/errors.ts";
-import { textRoute } from "../http/route.ts";
-import type { Route } from "../http/route.ts";
+import { ApiError } from "../http/server/errors.ts";
+import { textRoute } from "../http/server/route.ts";
+import type { Route } from "../http/server/route.ts";
 import { pageFiles } from "./page-files.ts";
 import type { PageHost } from "./page-host.ts";
 

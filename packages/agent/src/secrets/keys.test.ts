@@ -15,7 +15,7 @@ import { Keyring } from "hearsay/codec";
 import { nodeAead } from "hearsay/node";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { UsageError } from "@hearsay/terminal";
-import { AgentKeys } from "../http/agent-keys.ts";
+import { AgentKeys } from "../http/routes/agent-keys.ts";
 import { fingerprintOf, isFingerprint, isKey } from "./key-text.ts";
 import { readKeys } from "./key-source.ts";
 

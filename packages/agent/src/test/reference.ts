@@ -11,10 +11,10 @@ import { loadCommands } from "../commands/index.ts";
 import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
 import { CLIENT_OPTIONS } from "../configuration/options.ts";
 import { createApi } from "../http/api.ts";
-import { statusOf } from "../http/errors.ts";
-import { metricsText } from "../http/metrics.ts";
+import { statusOf } from "../http/server/errors.ts";
+import { metricsText } from "../http/routes/metrics.ts";
 import { openApiDocument } from "../http/openapi.ts";
-import type { RouteErrorCode } from "../http/route.ts";
+import type { RouteErrorCode } from "../http/server/route.ts";
 import { FAKE_STATS, FakeNode } from "./fake-node.ts";
 
 export async function referencePage(): Promise<string> {

@@ -4,12 +4,12 @@
  */
 
 /** @tier stable */
-export { quantileOf } from "../protocols/state/aggregation/index.ts";
+export { quantileOf } from "../gossip/aggregation/protocol/index.ts";
 export type {
   Aggregated,
   AggregateResult,
   SketchData,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 
 /** @tier building-block */
 export {
@@ -19,7 +19,7 @@ export {
   relativeErrorOf,
   resolveAveragingConfig,
   sketchOf,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 export {
   PUSH_SUM_DEFAULTS,
   PushSum,
@@ -34,7 +34,7 @@ export type {
   ValueWanted,
   Wish,
   Withdrawal,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 export type {
   PushSumConfig,
   PushSumContribution,
@@ -59,7 +59,7 @@ export {
   MAX_AGGREGATES,
   /** @deprecated Internal. */
   MAX_BUCKETS,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 export {
   /** @deprecated Internal. */
   PUSH_SUM_CHANNEL,
@@ -77,7 +77,7 @@ export type {
   Exchange,
   /** @deprecated Internal. */
   Holding,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 export type {
   /** @deprecated Internal. */
   Half,

@@ -10,7 +10,7 @@ export {
   ByDigest,
   converse,
   resolveAntiEntropyConfig,
-} from "../protocols/maps/anti-entropy/index.ts";
+} from "../gossip/anti-entropy/index.ts";
 export {
   KEYED_STORE_LIMITS,
   KeyedComparison,
@@ -37,7 +37,7 @@ export type {
   StoreSummary,
   StoreTurn,
   WantedCopies,
-} from "../protocols/maps/anti-entropy/index.ts";
+} from "../gossip/anti-entropy/index.ts";
 export type {
   Certificate,
   Entry,
@@ -73,7 +73,7 @@ export {
   sameFingerprint,
   /** @deprecated Internal. */
   turnOf,
-} from "../protocols/maps/anti-entropy/index.ts";
+} from "../gossip/anti-entropy/index.ts";
 export type {
   /** @deprecated Internal. */
   AntiEntropyMessage,
@@ -101,4 +101,4 @@ export type {
   TalkPart,
   /** @deprecated Internal. */
   WordCounts,
-} from "../protocols/maps/anti-entropy/index.ts";
+} from "../gossip/anti-entropy/index.ts";

@@ -6,8 +6,8 @@
 
 /** @tier stable */
 export type { Arbiter, ArbiterRecord } from "../core/kernel/index.ts";
-export { kubernetesArbiter } from "../platform/arbiters/kubernetes.ts";
-export type { KubernetesArbiterOptions } from "../platform/services/kubernetes-options.ts";
-export { postgresArbiter } from "../platform/arbiters/postgres.ts";
-export type { PostgresQuery } from "../platform/services/postgres-database.ts";
-export type { PostgresArbiterOptions } from "../platform/services/postgres-options.ts";
+export { kubernetesArbiter } from "../coordination/arbiters/platform/kubernetes.ts";
+export type { KubernetesArbiterOptions } from "../runtime/platform/services/kubernetes-options.ts";
+export { postgresArbiter } from "../coordination/database/platform/postgres-arbiter.ts";
+export type { PostgresQuery } from "../coordination/database/platform/postgres-database.ts";
+export type { PostgresArbiterOptions } from "../coordination/database/platform/connection-options.ts";

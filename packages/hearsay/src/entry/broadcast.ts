@@ -4,28 +4,27 @@
  */
 
 /** @tier stable */
-export type { Skipped } from "../protocols/topics/broadcast/index.ts";
+export type { Skipped } from "../gossip/ordering/index.ts";
 
 /** @tier building-block */
+export { DirectMail, MAIL_DEFAULTS, resolveMailConfig } from "../gossip/direct-mail/index.ts";
+/** @tier building-block */
+export { Flood } from "../gossip/flood/index.ts";
+/** @tier building-block */
 export {
-  DirectMail,
-  Flood,
   LargeRumors,
-  MAIL_DEFAULTS,
-  NamedSenders,
-  nameOfOrigin,
-  Ordered,
-  originOfRun,
-  Plumtree,
-  PLUMTREE_DEFAULTS,
-  RecentLog,
-  Repaired,
-  resolveMailConfig,
-  resolvePlumtreeConfig,
   resolveRumorConfig,
   RUMOR_DEFAULTS,
   RumorMongering,
-} from "../protocols/topics/broadcast/index.ts";
+} from "../gossip/rumor-mongering/index.ts";
+/** @tier building-block */
+export { NamedSenders, nameOfOrigin, originOfRun } from "../gossip/broadcast/index.ts";
+/** @tier building-block */
+export { Ordered } from "../gossip/ordering/index.ts";
+/** @tier building-block */
+export { Plumtree, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "../gossip/plumtree/index.ts";
+/** @tier building-block */
+export { RecentLog, Repaired } from "../gossip/repair/index.ts";
 export {
   branchesOf,
   Coordinated,
@@ -37,26 +36,23 @@ export type {
   Broadcaster,
   Delivered,
   FetchedPublication,
-  FloodOptions,
-  LargeRumorsOptions,
-  MailConfig,
-  MailOptions,
   NamedSendersOptions,
-  OrderCommand,
-  OrderOptions,
-  PlumtreeConfig,
-  PlumtreeOptions,
   Publication,
   PublicationId,
   PublishCommand,
   PublishRefused,
-  RecentLogLimits,
-  Reconcilable,
-  RepairOptions,
+} from "../gossip/broadcast/index.ts";
+export type { FloodOptions } from "../gossip/flood/index.ts";
+export type {
+  LargeRumorsOptions,
   RumorConfig,
   RumorExpiry,
   RumorOptions,
-} from "../protocols/topics/broadcast/index.ts";
+} from "../gossip/rumor-mongering/index.ts";
+export type { MailConfig, MailOptions } from "../gossip/direct-mail/index.ts";
+export type { OrderCommand, OrderOptions } from "../gossip/ordering/index.ts";
+export type { PlumtreeConfig, PlumtreeOptions } from "../gossip/plumtree/index.ts";
+export type { RecentLogLimits, Reconcilable, RepairOptions } from "../gossip/repair/index.ts";
 export type {
   CoordinatedOptions,
   SpanningTreeOptions,
@@ -67,22 +63,38 @@ export type {
 export {
   /** @deprecated Internal. */
   MAIL_CHANNEL,
+} from "../gossip/direct-mail/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   MAX_PAYLOAD_BYTES,
   /** @deprecated Internal. */
   MAX_TOPIC_BYTES,
+} from "../gossip/broadcast/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   resolveOrderOptions,
+} from "../gossip/ordering/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   resolveRepairConfig,
+} from "../gossip/repair/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   RUMOR_CHANNEL,
-} from "../protocols/topics/broadcast/index.ts";
+} from "../gossip/rumor-mongering/index.ts";
 export type {
   /** @deprecated Internal. */
   HeldPublication,
+} from "../gossip/plumtree/index.ts";
+export type {
   /** @deprecated Internal. */
   LogDigest,
+} from "../gossip/repair/index.ts";
+export type {
   /** @deprecated Internal. */
   RumorMessage,
-} from "../protocols/topics/broadcast/index.ts";
+} from "../gossip/rumor-mongering/index.ts";

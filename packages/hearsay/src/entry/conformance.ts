@@ -42,9 +42,9 @@ export type {
 export {
   /** @deprecated Internal. */
   AgreementProtocol,
-} from "../protocols/locks/agreement/index.ts";
+} from "../coordination/agreement/protocol/index.ts";
 /** @tier private For the fuzzer. */
 export {
   /** @deprecated Internal. */
   Exits,
-} from "../protocols/membership/exits/index.ts";
+} from "../gossip/exits/protocol/index.ts";

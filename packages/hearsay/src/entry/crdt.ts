@@ -25,7 +25,7 @@ export {
   stampMs,
   stampOf,
   VersionedMap,
-} from "../protocols/maps/crdt/index.ts";
+} from "../gossip/crdt/index.ts";
 export type {
   CrdtLimits,
   CrdtOptions,
@@ -46,7 +46,7 @@ export type {
   ValueField,
   ValueOptions,
   Versioned,
-} from "../protocols/maps/crdt/index.ts";
+} from "../gossip/crdt/index.ts";
 
 /** @tier internal */
 export {
@@ -68,7 +68,7 @@ export {
   snapshotPieces,
   /** @deprecated Internal. */
   sumRow,
-} from "../protocols/maps/crdt/index.ts";
+} from "../gossip/crdt/index.ts";
 export type {
   /** @deprecated Internal. */
   AbsorbedSum,
@@ -84,7 +84,7 @@ export type {
   SnapshotForm,
   /** @deprecated Internal. */
   SnapshotHead,
-} from "../protocols/maps/crdt/index.ts";
+} from "../gossip/crdt/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {

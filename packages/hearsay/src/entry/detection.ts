@@ -10,7 +10,7 @@ export type {
   Judgement,
   JudgementEvent,
   PhiConfig,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 
 /** @tier building-block */
 export {
@@ -25,7 +25,7 @@ export {
   resolveDetectionConfig,
   resolvePhiConfig,
   TimeoutDetector,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 export type {
   Consensus,
   DetectionConfig,
@@ -37,7 +37,7 @@ export type {
   SilenceDetector,
   Silent,
   Told,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 
 /** @tier internal */
 export {
@@ -49,7 +49,7 @@ export {
   LARGEST_HEARTBEAT,
   /** @deprecated Internal. */
   MAX_SUSPECTS,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 export type {
   /** @deprecated Internal. */
   Heartbeat,
@@ -61,10 +61,10 @@ export type {
   SuspectRow,
   /** @deprecated Internal. */
   SuspicionReport,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 
 // Names that another module gives another meaning.
 export type {
   /** @deprecated Use `SuspicionReport`. */
   SuspicionReport as Suspicions,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";

@@ -2,26 +2,22 @@
  * `hearsay/gossip`: a node with topics and a partial view, for clusters of thousands.
  * @module
  */
-import { makeProcessGossip } from "../platform/process-gossip.ts";
-import type { GossipNode, GossipOptions } from "../api/index.ts";
+import { makeProcessGossip } from "../gossip/node/platform/process-gossip.ts";
+import type { GossipNode } from "../gossip/node/api/gossip.ts";
+import type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
 import type { Tenant } from "../core/kernel/index.ts";
 
 /** @tier stable */
-export {
-  bytesEncoding,
-  defineTopic,
-  GossipNode,
-  jsonEncoding,
-  textEncoding,
-} from "../api/index.ts";
-export type {
-  GossipEvent,
-  GossipOptions,
-  GossipStats,
-  GossipTopicOptions,
-  TenantContext,
-  TopicMessage,
-} from "../api/index.ts";
+export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
+/** @tier stable */
+export { defineTopic } from "../runtime/schemas/definitions.ts";
+/** @tier stable */
+export { GossipNode } from "../gossip/node/api/gossip.ts";
+export type { GossipEvent, GossipStats } from "../gossip/node/api/gossip.ts";
+export type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
+export type { GossipTopicOptions } from "../gossip/node/api/gossip-topics.ts";
+export type { TenantContext } from "../runtime/options/tenant-context.ts";
+export type { TopicMessage } from "../gossip/topic/api/topic.ts";
 export { HearsayError } from "../core/kernel/index.ts";
 
 /**

@@ -12,25 +12,26 @@
  * @primaryExport The reference shows here what other subpaths export, too.
  * @module
  */
-import { makeProcessNode, sharedProcessNode } from "../platform/process-nodes.ts";
-import type { HearsayNode, NodeOptions } from "../api/index.ts";
+import { makeProcessNode, sharedProcessNode } from "../node/platform/process-nodes.ts";
+import type { HearsayNode } from "../node/node.ts";
+import type { NodeOptions } from "../node/options/node-options.ts";
 
 /** @tier stable */
-export { quantileOf } from "../protocols/state/aggregation/index.ts";
+export { quantileOf } from "../gossip/aggregation/protocol/index.ts";
 export type {
   Aggregated,
   AggregateResult,
   SketchData,
-} from "../protocols/state/aggregation/index.ts";
+} from "../gossip/aggregation/protocol/index.ts";
 export type {
   DetectionEvent,
   DetectionOptions,
   Judgement,
   JudgementEvent,
   PhiConfig,
-} from "../protocols/membership/detection/index.ts";
+} from "../gossip/detection/index.ts";
 export type { KeyInput, KeyView } from "../core/codec/index.ts";
-export { diagnose, FINDING_CODES } from "../protocols/membership/diagnosis/index.ts";
+export { diagnose, FINDING_CODES } from "../cluster/diagnosis/api/index.ts";
 export type {
   DiagnoseOptions,
   Finding,
@@ -39,7 +40,7 @@ export type {
   Observations,
   Capacity,
   ReportedHalt,
-} from "../protocols/membership/diagnosis/index.ts";
+} from "../cluster/diagnosis/api/index.ts";
 export { HearsayError } from "../core/kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../core/kernel/index.ts";
 export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../core/kernel/index.ts";
@@ -56,7 +57,7 @@ export type {
   TickClaim,
   WriteOutcome,
 } from "../core/kernel/index.ts";
-export { explainInWords } from "../protocols/membership/swim/index.ts";
+export { explainInWords } from "../gossip/swim/index.ts";
 export type {
   ApplicationVersions,
   Candidate,
@@ -74,129 +75,127 @@ export type {
   Reason,
   UdpBlockedEvent,
   UdpRestoredEvent,
-} from "../protocols/membership/swim/index.ts";
-export type { MessageEvent } from "../protocols/messages/messaging/index.ts";
-export type { Skipped } from "../protocols/topics/broadcast/index.ts";
-export type { NeighbourEvent } from "../protocols/topics/overlay/index.ts";
-export type { KindLabel, SnapshotStore } from "../protocols/maps/replication/index.ts";
-export type { RequestsConfig } from "../protocols/messages/requests/index.ts";
-export type { Coordinate, Distance, PatternMatcher, QueryFilter } from "../protocols/serf/index.ts";
-export type { DeltaOrder, StateLoss } from "../protocols/state/scuttlebutt/index.ts";
-export {
-  Aggregate,
-  bytesEncoding,
-  defineMap,
-  defineRequest,
-  defineTopic,
-  HearsayNode,
-  NodeSerf,
-  NodeState,
-  jsonEncoding,
-  Presence,
-  ReliableChannel,
-  ReplicatedCounter,
-  ReplicatedMap,
-  ReplicatedSet,
-  Ring,
-  RequestError,
-  SerfAnswer,
-  SingleJob,
-  SerfKeys,
-  SerfQuery,
-  textEncoding,
-  Topic,
-} from "../api/index.ts";
+} from "../gossip/swim/index.ts";
+export type { MessageEvent } from "../gossip/messaging/index.ts";
+export type { Skipped } from "../gossip/ordering/index.ts";
+export type { NeighbourEvent } from "../gossip/overlay/index.ts";
+export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
+export type { RequestsConfig } from "../cluster/requests/protocol/index.ts";
 export type {
-  AggregateOptions,
-  AggregatesOptions,
-  AggregateValue,
-  EventBuffer,
+  Coordinate,
+  Distance,
+  PatternMatcher,
+  QueryFilter,
+} from "../gossip/serf/protocol/index.ts";
+export type { DeltaOrder, StateLoss } from "../gossip/scuttlebutt/protocol/index.ts";
+export { Aggregate } from "../gossip/aggregation/api/aggregate.ts";
+export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
+export { defineMap, defineRequest, defineTopic } from "../runtime/schemas/definitions.ts";
+export { HearsayNode } from "../node/node.ts";
+export { NodeSerf } from "../gossip/serf/api/node-serf.ts";
+export { NodeState } from "../gossip/scuttlebutt/api/node-state.ts";
+export { Presence } from "../cluster/presence/api/presence.ts";
+export { ReliableChannel } from "../cluster/channels/api/reliable-channel.ts";
+export { ReplicatedCounter } from "../gossip/maps/api/counter.ts";
+export { ReplicatedMap } from "../gossip/maps/api/map.ts";
+export { ReplicatedSet } from "../gossip/maps/api/set.ts";
+export { Ring } from "../coordination/rings/api/ring.ts";
+export { RequestError } from "../cluster/requests/api/request-error.ts";
+export { SerfAnswer, SerfQuery } from "../gossip/serf/api/serf-query.ts";
+export { SingleJob } from "../coordination/locks/api/single-job.ts";
+export { SerfKeys } from "../gossip/serf/api/serf-keys.ts";
+export { Topic } from "../gossip/topic/api/topic.ts";
+export type { AggregateOptions, AggregateValue } from "../gossip/aggregation/api/aggregates.ts";
+export type { AggregatesOptions } from "../gossip/aggregation/api/aggregates-options.ts";
+export type { EventBuffer } from "../runtime/events/emitter.ts";
+export type {
   HearsayEvent,
-  HearsayStats,
-  JoinResult,
-  KeyChanges,
-  KeyMove,
-  EncryptionOptions,
-  Logger,
-  ChannelListener,
+  ReadyBy,
+  ReadyEvent,
+  TenantEvent,
+  TroubleEvent,
+} from "../node/events/node-events.ts";
+export type { HearsayStats } from "../node/methods/node-stats.ts";
+export type { JoinResult } from "../gossip/bootstrap/api/seeds.ts";
+export type { KeyChanges, ClusterKeys } from "../gossip/serf/api/serf-keys.ts";
+export type { KeyMove, RingChange } from "../coordination/rings/api/ring.ts";
+export type { EncryptionOptions } from "../runtime/options/encryption-options.ts";
+export type { Logger } from "../runtime/host/clock.ts";
+export type { ChannelListener } from "../cluster/channels/api/listener-calls.ts";
+export type {
   ClearOptions,
   CloseOptions,
   KeyOptions,
-  ClusterKeys,
-  CounterChange,
-  MapChange,
-  MapOptions,
-  MapsOptions,
-  MapView,
-  MergeValues,
-  MetadataCodec,
-  NodeKeys,
-  NodeOptions,
-  PingResult,
-  PresenceDiff,
-  Present,
-  Tracked,
-  ReadyBy,
-  ReadyOptions,
-  ReadyEvent,
-  RingChange,
-  RingHalt,
-  RingOptions,
-  RingView,
-  JobView,
-  JobFailure,
-  ClusterJob,
-  ClusterLock,
-  ClusterRing,
-  ClusterWork,
-  HeldLock,
-  LockOptions,
-  OnceOptions,
-  ReceivedRequest,
-  RequestHandler,
-  RequestOptions,
-  RingPolicy,
-  SendOptions,
-  SerfNotice,
-  SerfOptions,
-  SerfQueryOptions,
-  SerfQuestion,
-  SerfUserEvent,
-  SingleFunction,
-  SingleOptions,
-  SingleRun,
-  SetChange,
-  Delivery,
-  NeighbourView,
-  OverlayView,
-  TenantContext,
-  TenantEvent,
-  TopicEncoding,
-  MissedMessages,
-  SubscribeOptions,
-  TopicMessage,
-  TopicOptions,
-  TopicsOptions,
-  TopicView,
-  TroubleEvent,
   SetOptions,
-  DiscoveryOption,
-  RequestDefinition,
-  RequestSchemas,
-  Schema,
-  Tracing,
-  ValueDefinition,
-  Written,
   ReadOptions,
   UpdateOptions,
   WriteOptions,
   WriteResult,
+} from "../gossip/maps/api/write-options.ts";
+export type { CounterChange } from "../gossip/maps/api/counter.ts";
+export type { MapChange, MergeValues } from "../gossip/maps/api/map.ts";
+export type { MapOptions } from "../gossip/maps/api/open-options.ts";
+export type { MapsOptions } from "../cluster/maps/api/map-options.ts";
+export type { MapView } from "../gossip/maps/api/shared-value.ts";
+export type { MetadataCodec } from "../node/options/metadata.ts";
+export type { NodeKeys } from "../node/methods/node-keys.ts";
+export type { NodeOptions } from "../node/options/node-options.ts";
+export type { PingResult, SendOptions } from "../node/node.ts";
+export type { PresenceDiff, Present, Tracked } from "../cluster/presence/api/presence.ts";
+export type { ReadyOptions } from "../runtime/options/ready-options.ts";
+export type { RingHalt, RingView } from "../coordination/rings/api/ring-view.ts";
+export type { RingOptions, RingPolicy } from "../coordination/agreement/api/ring-options.ts";
+export type { JobView } from "../coordination/locks/api/single-job.ts";
+export type { JobFailure } from "../coordination/locks/api/job-failures.ts";
+export type {
+  ClusterJob,
+  ClusterLock,
+  ClusterRing,
+  ClusterWork,
+} from "../coordination/locks/api/cluster-work.ts";
+export type { HeldLock, LockOptions } from "../coordination/locks/api/locks.ts";
+export type { OnceOptions } from "../coordination/agreement/api/ticks.ts";
+export type {
+  ReceivedRequest,
+  RequestHandler,
+  RequestOptions,
+} from "../runtime/options/request-options.ts";
+export type { SerfNotice, SerfQuestion, SerfUserEvent } from "../gossip/serf/api/node-serf.ts";
+export type { SerfOptions } from "../gossip/serf/api/serf-options.ts";
+export type { SerfQueryOptions } from "../gossip/serf/api/call-options.ts";
+export type {
+  SingleFunction,
+  SingleOptions,
+  SingleRun,
+} from "../coordination/locks/api/single-options.ts";
+export type { SetChange } from "../gossip/maps/api/set.ts";
+export type { Delivery, TopicsOptions } from "../cluster/topics/api/delivery-options.ts";
+export type { NeighbourView, OverlayView } from "../cluster/topics/api/broadcast-tenants.ts";
+export type { TenantContext } from "../runtime/options/tenant-context.ts";
+export type { TopicEncoding } from "../runtime/encoding/topic-encoding.ts";
+export type {
+  MissedMessages,
+  SubscribeOptions,
+  TopicMessage,
+  TopicView,
+} from "../gossip/topic/api/topic.ts";
+export type { TopicOptions } from "../gossip/topic/api/topic-options.ts";
+export type { DiscoveryOption } from "../runtime/options/discovery-options.ts";
+export type {
+  RequestDefinition,
+  RequestSchemas,
+  ValueDefinition,
+  Written,
+} from "../runtime/schemas/definitions.ts";
+export type { Schema } from "../runtime/schemas/schema.ts";
+export type { Tracing } from "../runtime/options/tracing.ts";
+export type {
   StateChange,
-  StateOptions,
   StateSetOptions,
   StateView,
   StateWatchOptions,
-} from "../api/index.ts";
+} from "../gossip/scuttlebutt/api/node-state.ts";
+export type { StateOptions } from "../gossip/scuttlebutt/api/state-options.ts";
 
 /**
  * Creates a node that communicates over UDP and TCP. Without a `name`, the node chooses its own

@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export { explainInWords } from "../protocols/membership/swim/index.ts";
+export { explainInWords } from "../gossip/swim/index.ts";
 export type {
   ApplicationVersions,
   Candidate,
@@ -20,7 +20,7 @@ export type {
   Reason,
   UdpBlockedEvent,
   UdpRestoredEvent,
-} from "../protocols/membership/swim/index.ts";
+} from "../gossip/swim/index.ts";
 
 /** @tier building-block */
 export {
@@ -30,7 +30,7 @@ export {
   MEMBERSHIP_PRESETS,
   resolveMembershipConfig,
   suspicionTimeout,
-} from "../protocols/membership/swim/index.ts";
+} from "../gossip/swim/index.ts";
 export type {
   ClusterOptions,
   Conflict,
@@ -51,7 +51,7 @@ export type {
   RunningSuspicion,
   SeedsWantedEvent,
   Tags,
-} from "../protocols/membership/swim/index.ts";
+} from "../gossip/swim/index.ts";
 
 /** @tier internal */
 export {
@@ -121,7 +121,7 @@ export {
   SUSPECT,
   /** @deprecated Internal. */
   VERSION_BYTES,
-} from "../protocols/membership/swim/index.ts";
+} from "../gossip/swim/index.ts";
 export type {
   /** @deprecated Internal. */
   Ack,
@@ -145,4 +145,4 @@ export type {
   PushPullHeader,
   /** @deprecated Internal. */
   Suspect,
-} from "../protocols/membership/swim/index.ts";
+} from "../gossip/swim/index.ts";

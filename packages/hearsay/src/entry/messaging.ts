@@ -4,17 +4,17 @@
  */
 
 /** @tier stable */
-export type { MessageEvent } from "../protocols/messages/messaging/index.ts";
+export type { MessageEvent } from "../gossip/messaging/index.ts";
 
 /** @tier building-block */
-export { Messaging, resolveMessagingConfig } from "../protocols/messages/messaging/index.ts";
+export { Messaging, resolveMessagingConfig } from "../gossip/messaging/index.ts";
 export type {
   MessagingCommand,
   MessagingConfig,
   MessagingEvent,
   MessagingOptions,
   SendOutcome,
-} from "../protocols/messages/messaging/index.ts";
+} from "../gossip/messaging/index.ts";
 
 /** @tier internal */
 export {
@@ -26,7 +26,7 @@ export {
   MESSAGING_CHANNEL,
   /** @deprecated Internal. */
   MESSAGING_MESSAGES,
-} from "../protocols/messages/messaging/index.ts";
+} from "../gossip/messaging/index.ts";
 export type {
   /** @deprecated Internal. */
   Broadcast,
@@ -34,4 +34,4 @@ export type {
   Direct,
   /** @deprecated Internal. */
   MessagingMessage,
-} from "../protocols/messages/messaging/index.ts";
+} from "../gossip/messaging/index.ts";

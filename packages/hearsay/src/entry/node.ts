@@ -4,21 +4,29 @@
  */
 
 /** @tier building-block */
-export {
-  DnsResolver,
-  entropyRng,
-  nativeCrc32,
-  nodeAead,
-  NodeClock,
-  nodePorts,
-  PooledNonces,
-  SnapshotFiles,
-  tcpAlone,
-  TcpStreams,
-  UdpDatagrams,
-  udpTcp,
-} from "../platform/index.ts";
-export type { Lookup, TcpOptions, UdpOptions, UdpTcpOptions } from "../platform/index.ts";
+export { DnsResolver } from "../runtime/platform/resolver.ts";
+/** @tier building-block */
+export { entropyRng } from "../runtime/platform/entropy.ts";
+/** @tier building-block */
+export { nativeCrc32 } from "../runtime/platform/crc32.ts";
+/** @tier building-block */
+export { nodeAead, PooledNonces } from "../runtime/platform/aead.ts";
+/** @tier building-block */
+export { NodeClock } from "../runtime/platform/clock.ts";
+/** @tier building-block */
+export { nodePorts } from "../runtime/platform/ports.ts";
+/** @tier building-block */
+export { SnapshotFiles } from "../cluster/maps/platform/snapshot-files.ts";
+/** @tier building-block */
+export { tcpAlone, udpTcp } from "../runtime/platform/udp-tcp.ts";
+/** @tier building-block */
+export { TcpStreams } from "../runtime/platform/tcp.ts";
+/** @tier building-block */
+export { UdpDatagrams } from "../runtime/platform/udp.ts";
+export type { Lookup } from "../runtime/platform/resolver.ts";
+export type { TcpOptions } from "../runtime/platform/tcp.ts";
+export type { UdpOptions } from "../runtime/platform/udp.ts";
+export type { UdpTcpOptions } from "../runtime/platform/udp-tcp.ts";
 
 /** @tier internal */
 export {
@@ -26,30 +34,30 @@ export {
   advertisableAddress,
   /** @deprecated Internal. */
   chooseAddress,
-} from "../platform/index.ts";
+} from "../runtime/platform/advertised-address.ts";
 export type {
   /** @deprecated Internal. */
   AdvertisedAddress,
-} from "../platform/index.ts";
+} from "../runtime/platform/advertised-address.ts";
 
 /** @tier private For the adapters. */
 export {
   /** @deprecated Internal. */
   asPromise,
-} from "../api/calls/listener.ts";
+} from "../runtime/calls/listener.ts";
 export {
   /** @deprecated Internal. */
   TimeSlice,
-} from "../api/calls/time-slice.ts";
+} from "../runtime/calls/time-slice.ts";
 export {
   /** @deprecated Internal. */
   jsonText,
-} from "../api/encoding/topic-encoding.ts";
+} from "../runtime/encoding/topic-encoding.ts";
 export {
   /** @deprecated Internal. */
   inLoadContext,
-} from "../platform/load-context.ts";
+} from "../runtime/platform/load-context.ts";
 export {
   /** @deprecated Internal. */
   adapterTime as realTime,
-} from "../platform/adapter-time.ts";
+} from "../runtime/platform/adapter-time.ts";

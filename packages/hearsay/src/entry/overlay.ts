@@ -4,21 +4,28 @@
  */
 
 /** @tier stable */
-export type { NeighbourEvent } from "../protocols/topics/overlay/index.ts";
+export type { NeighbourEvent } from "../gossip/overlay/index.ts";
 
 /** @tier building-block */
 export {
   HyParView,
   HYPARVIEW_DEFAULTS,
+  resolveHyParViewConfig,
+} from "../gossip/hyparview/index.ts";
+/** @tier building-block */
+export {
   PeerSampling,
+  resolvePeerSamplingConfig,
+  SAMPLING_PRESETS,
+} from "../gossip/peer-sampling/index.ts";
+/** @tier building-block */
+export {
   RANDOM_LINKS_DEFAULTS,
   RandomLinks,
-  resolveHyParViewConfig,
-  resolvePeerSamplingConfig,
   resolveRandomLinksConfig,
-  SAMPLING_PRESETS,
-  Speakers,
-} from "../protocols/topics/overlay/index.ts";
+} from "../gossip/random-links/index.ts";
+/** @tier building-block */
+export { Speakers } from "../gossip/overlay/index.ts";
 export {
   asymmetry,
   clustering,
@@ -41,22 +48,24 @@ export {
   strongComponents,
   undirected,
 } from "../../../simulator/src/research/overlay/index.ts";
+export type { Contact, ContactAnswered, PeerEntry } from "../gossip/overlay/index.ts";
 export type {
-  Contact,
-  ContactAnswered,
   HyParViewCommand,
   HyParViewConfig,
   HyParViewOptions,
-  PeerEntry,
+} from "../gossip/hyparview/index.ts";
+export type {
   PeerSamplingCommand,
   PeerSamplingConfig,
   PeerSamplingInit,
   PeerSamplingOptions,
+  SamplingPreset,
+} from "../gossip/peer-sampling/index.ts";
+export type {
   RandomLinksConfig,
   RandomLinksOptions,
-  SamplingPreset,
   WakeCommand,
-} from "../protocols/topics/overlay/index.ts";
+} from "../gossip/random-links/index.ts";
 export type {
   Graph,
   NamedGraph,
@@ -72,13 +81,19 @@ export {
   HYPARVIEW,
   /** @deprecated Internal. */
   HYPARVIEW_CHANNEL,
+} from "../gossip/hyparview/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   PEER_SAMPLING,
   /** @deprecated Internal. */
   PEER_SAMPLING_CHANNEL,
+} from "../gossip/peer-sampling/index.ts";
+/** @tier internal */
+export {
   /** @deprecated Internal. */
   RANDOM_LINKS,
-} from "../protocols/topics/overlay/index.ts";
+} from "../gossip/random-links/index.ts";
 
 // The suites have moved to `hearsay/conformance`.
 export {

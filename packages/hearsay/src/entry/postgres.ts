@@ -5,10 +5,10 @@
  */
 
 /** @tier stable */
-export { postgres } from "../platform/database/postgres.ts";
-export { postgresSchema } from "../platform/database/postgres-schema.ts";
+export { postgres } from "../coordination/database/platform/postgres.ts";
+export { postgresSchema } from "../coordination/database/platform/postgres-schema.ts";
 export type {
   PostgresOptions,
   PostgresSchemaOptions,
-} from "../platform/database/postgres-options.ts";
-export type { PostgresQuery } from "../platform/services/postgres-database.ts";
+} from "../coordination/database/platform/postgres-options.ts";
+export type { PostgresQuery } from "../coordination/database/platform/postgres-database.ts";

@@ -4,7 +4,7 @@
  */
 
 /** @tier stable */
-export type { KindLabel, SnapshotStore } from "../protocols/maps/replication/index.ts";
+export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
 
 /** @tier internal */
 export {
@@ -54,7 +54,7 @@ export {
   storeNameOf,
   /** @deprecated Internal. */
   writeMapSnapshot,
-} from "../protocols/maps/replication/index.ts";
+} from "../gossip/maps/protocol/index.ts";
 export type {
   /** @deprecated Internal. */
   AwaitedCopies,
@@ -96,4 +96,4 @@ export type {
   SharedCrdt,
   /** @deprecated Internal. */
   SnapshotRead,
-} from "../protocols/maps/replication/index.ts";
+} from "../gossip/maps/protocol/index.ts";

@@ -4,10 +4,10 @@
  */
 
 /** @tier stable */
-export type { RequestsConfig } from "../protocols/messages/requests/index.ts";
+export type { RequestsConfig } from "../cluster/requests/protocol/index.ts";
 
 /** @tier building-block */
-export { Requests, resolveRequestsConfig } from "../protocols/messages/requests/index.ts";
+export { Requests, resolveRequestsConfig } from "../cluster/requests/protocol/index.ts";
 export type {
   EncodedValue,
   KeyLine,
@@ -19,7 +19,7 @@ export type {
   RequestsCommand,
   RequestsEvent,
   RequestsOptions,
-} from "../protocols/messages/requests/index.ts";
+} from "../cluster/requests/protocol/index.ts";
 
 /** @tier internal */
 export {
@@ -33,7 +33,7 @@ export {
   MAX_WORDS_BYTES,
   /** @deprecated Internal. */
   REQUESTS_CHANNEL,
-} from "../protocols/messages/requests/index.ts";
+} from "../cluster/requests/protocol/index.ts";
 export type {
   /** @deprecated Internal. */
   AnswerEnd,
@@ -51,4 +51,4 @@ export type {
   RequestMessage,
   /** @deprecated Internal. */
   RequestsMessage,
-} from "../protocols/messages/requests/index.ts";
+} from "../cluster/requests/protocol/index.ts";

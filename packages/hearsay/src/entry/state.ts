@@ -4,14 +4,14 @@
  */
 
 /** @tier stable */
-export type { DeltaOrder, StateLoss } from "../protocols/state/scuttlebutt/index.ts";
+export type { DeltaOrder, StateLoss } from "../gossip/scuttlebutt/protocol/index.ts";
 
 /** @tier building-block */
 export {
   resolveStateConfig,
   STATE_DEFAULTS,
   ThreeWayExchange,
-} from "../protocols/state/scuttlebutt/index.ts";
+} from "../gossip/scuttlebutt/protocol/index.ts";
 export type {
   StateChanged,
   StateCommand,
@@ -19,7 +19,7 @@ export type {
   StateDefended,
   StateRow,
   ThreeWayExchangeOptions,
-} from "../protocols/state/scuttlebutt/index.ts";
+} from "../gossip/scuttlebutt/protocol/index.ts";
 
 /** @tier internal */
 export {
@@ -29,7 +29,7 @@ export {
   LEAST_PACKET_BYTES,
   /** @deprecated Internal. */
   STATE_CHANNEL,
-} from "../protocols/state/scuttlebutt/index.ts";
+} from "../gossip/scuttlebutt/protocol/index.ts";
 export type {
   /** @deprecated Internal. */
   DeltaEntry,
@@ -47,7 +47,7 @@ export type {
   StateSyn,
   /** @deprecated Internal. */
   TargetPorts,
-} from "../protocols/state/scuttlebutt/index.ts";
+} from "../gossip/scuttlebutt/protocol/index.ts";
 
 // Names that another module gives another meaning.
 export type {
@@ -59,4 +59,4 @@ export type {
   StateDigest as Digest,
   /** @deprecated Use `StateSyn`. */
   StateSyn as Syn,
-} from "../protocols/state/scuttlebutt/index.ts";
+} from "../gossip/scuttlebutt/protocol/index.ts";

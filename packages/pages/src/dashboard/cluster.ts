@@ -4,7 +4,7 @@
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
-import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
+import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
 import { isShown } from "./event-entry.ts";
 
 /** Events that the page keeps: enough for a suspicion and a death of 1,000 members. */

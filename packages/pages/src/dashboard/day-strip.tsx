@@ -2,7 +2,7 @@
  * The number of members in the last 24 hours. Deaths are marked.
  * @module
  */
-import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
+import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
 import { counted } from "../parts/amounts.ts";
 import { duration } from "../parts/duration.ts";
 import { Plot } from "../parts/plot.tsx";

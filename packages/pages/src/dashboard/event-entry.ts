@@ -3,7 +3,7 @@
  * @module
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
-import type { ExplanationJson } from "../../../agent/src/http/explain-json.ts";
+import type { ExplanationJson } from "../../../agent/src/http/routes/explain-json.ts";
 import type { TimeLineEntry, Tone } from "../parts/time-line.tsx";
 
 type ShownType =

@@ -9,7 +9,7 @@
  */
 import type { EventJson } from "../../../agent/src/answers/events.ts";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
-import type { HistoryJson } from "../../../agent/src/http/history-routes.ts";
+import type { HistoryJson } from "../../../agent/src/http/dashboard/history-routes.ts";
 import { askJson } from "./api.ts";
 import { Cluster } from "./cluster.ts";
 import { EventFeed } from "./event-feed.ts";

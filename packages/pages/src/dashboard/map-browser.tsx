@@ -3,7 +3,7 @@
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { BrowsedJson, HeldMapJson } from "../../../agent/src/http/dashboard-maps.ts";
+import type { BrowsedJson, HeldMapJson } from "../../../agent/src/http/dashboard/dashboard-maps.ts";
 import { counted, figure } from "../parts/amounts.ts";
 import { HOST } from "./host.ts";
 import { PagedTable, Pager, Section } from "./paged-table.tsx";

@@ -5,7 +5,7 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
-import type { ExplanationJson } from "../../../agent/src/http/explain-json.ts";
+import type { ExplanationJson } from "../../../agent/src/http/routes/explain-json.ts";
 import { duration } from "../parts/duration.ts";
 import { TimeLine } from "../parts/time-line.tsx";
 import { Unbroken } from "../parts/unbroken.tsx";

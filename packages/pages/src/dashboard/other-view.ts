@@ -4,7 +4,7 @@
  */
 import { useEffect, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
-import type { ViewJson } from "../../../agent/src/http/member-views.ts";
+import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { askJson } from "./api.ts";
 
 /** Fresh enough for a person, and little load for the agent. */

@@ -7,7 +7,7 @@
  */
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { MemberJson } from "../../../agent/src/answers/members.ts";
-import type { ViewJson } from "../../../agent/src/http/member-views.ts";
+import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { nameList } from "../parts/amounts.ts";
 import { askJson } from "./api.ts";
 import { differences } from "./view-differences.ts";

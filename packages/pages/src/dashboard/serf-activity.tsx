@@ -2,7 +2,7 @@
  * Serf's latest events and queries, and the results of the event handlers.
  * @module
  */
-import type { SerfActivityJson } from "../../../agent/src/http/dashboard-serf.ts";
+import type { SerfActivityJson } from "../../../agent/src/http/dashboard/dashboard-serf.ts";
 import { byteSize, figure } from "../parts/amounts.ts";
 import { clockTime } from "../parts/duration.ts";
 import { PagedTable, Section } from "./paged-table.tsx";

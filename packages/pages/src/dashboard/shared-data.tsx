@@ -4,7 +4,7 @@
  */
 import { useState } from "preact/hooks";
 import type { TopicJson } from "../../../agent/src/answers/topics.ts";
-import type { HeldMapJson } from "../../../agent/src/http/dashboard-maps.ts";
+import type { HeldMapJson } from "../../../agent/src/http/dashboard/dashboard-maps.ts";
 import { byteSize, counted, figure } from "../parts/amounts.ts";
 import { MapBrowser } from "./map-browser.tsx";
 import { PagedTable, Section } from "./paged-table.tsx";

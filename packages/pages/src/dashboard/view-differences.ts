@@ -3,7 +3,7 @@
  * Members with the same view share a sentence.
  * @module
  */
-import type { ViewJson } from "../../../agent/src/http/member-views.ts";
+import type { ViewJson } from "../../../agent/src/http/routes/member-views.ts";
 import { nameList } from "../parts/amounts.ts";
 
 export function differences(alive: readonly string[], views: readonly ViewJson[]): string[] {

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { SEED, seeds } from "../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { databaseTrial } from "../test/database-trial.ts";
 import { runCampaign, runTrial } from "./index.ts";
 

@@ -1,11 +1,11 @@
 /** The campaign of sessions with a secret, under the checker of nonces. */
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { SEED, seeds } from "../../../../scripts/gate.mjs";
-import type { Ports } from "../../../hearsay/src/api/index.ts";
+import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
 import type { NoiseCipher } from "../../../hearsay/src/core/codec/index.ts";
 import { NoiseHandshake } from "../../../hearsay/src/core/codec/index.ts";
-import { nodeAead, PooledNonces } from "../../../hearsay/src/platform/aead.ts";
-import { nodeNoise } from "../../../hearsay/src/platform/noise.ts";
+import { nodeAead, PooledNonces } from "../../../hearsay/src/runtime/platform/aead.ts";
+import { nodeNoise } from "../../../hearsay/src/runtime/platform/noise.ts";
 import { Nonces } from "../checkers/nonces.ts";
 import { CountedNonces } from "../secrets/virtual-aead.ts";
 import { watchedAead, watchedNoise } from "../secrets/watched-ciphers.ts";

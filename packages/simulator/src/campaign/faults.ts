@@ -2,7 +2,7 @@
  * Classes of faults. Each returns the next fault as commands of scenarios.
  * @module
  */
-import { LATEST_PROTOCOL } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { LATEST_PROTOCOL } from "../../../hearsay/src/gossip/swim/index.ts";
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 import { SECRET_FAULTS } from "./secret-faults.ts";

@@ -9,7 +9,7 @@
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import type { MembershipPreset } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipPreset } from "../../../hearsay/src/gossip/swim/index.ts";
 import { agreementBoundMs } from "../checkers/liveness.ts";
 import { DETECTORS } from "../hosted/detectors.ts";
 import { mapsWord } from "../hosted/map-kinds.ts";

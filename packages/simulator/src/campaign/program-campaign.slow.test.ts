@@ -1,7 +1,7 @@
 /** Campaigns for programs and protocols of users. */
 import { expect, test } from "vitest";
 import type { Command, Message, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { Toy } from "../test/toy-tenant.ts";
 import { runCampaign, TrialError } from "./program-campaign.ts";
 import type { ProgramCampaignOptions } from "./program-campaign.ts";

@@ -1,8 +1,8 @@
 /** Topics repeat and reorder nothing, and lose nothing in silence, whatever happens; and each checker finds a planted fault. */
 import { afterEach, describe, expect, test, vi } from "vitest";
 import { SEED, seeds } from "../../../../scripts/gate.mjs";
-import { Grafts } from "../../../hearsay/src/protocols/topics/pubsub/grafts.ts";
-import { Topic } from "../../../hearsay/src/api/topics/topic.ts";
+import { Grafts } from "../../../hearsay/src/cluster/topics/protocol/grafts.ts";
+import { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 import { topicTrial } from "../test/topic-trial.ts";
 import { runCampaign } from "./program-campaign.ts";
 

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { VirtualCluster } from "../programs/index.ts";
 import type { CommonOptions, MakeNode, Program } from "../programs/index.ts";

@@ -9,10 +9,7 @@ import {
 import { Packet } from "../../../hearsay/src/core/composition/index.ts";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Outgoing } from "../../../hearsay/src/core/composition/index.ts";
-import type {
-  MemberEvent,
-  MembershipEvent,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MemberEvent, MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import { checkStory } from "../campaign/story.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { Secrets } from "../secrets/secrets.ts";

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
-import { LAST_WRITER, MapStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import { LAST_WRITER, MapStore } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type {
   LastWriterMap,
   MapEvent,
   MapStoreOptions,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
-import type { StoreTurn } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
+import type { StoreTurn } from "../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import { Convergence } from "./convergence.ts";

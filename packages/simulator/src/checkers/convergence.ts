@@ -7,13 +7,13 @@
  *
  * @module
  */
-import { stampCount, stampMs } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import { stampCount, stampMs } from "../../../hearsay/src/gossip/crdt/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   LastWriterMap,
   MapEvent,
   MapStore,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 

@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from "vitest";
-import type { StoreTurn } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import type { Delta, PNCounter } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { StoreTurn } from "../../../hearsay/src/gossip/anti-entropy/index.ts";
+import type { Delta, PNCounter } from "../../../hearsay/src/gossip/crdt/index.ts";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import { kindOf, MapStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import { kindOf, MapStore } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { Counts } from "./counts.ts";
 
 const OPTIONS = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 1000 };

@@ -7,10 +7,10 @@
  *
  * @module
  */
-import type { PNCounter } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { PNCounter } from "../../../hearsay/src/gossip/crdt/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
-import { replicaOfSum } from "../../../hearsay/src/protocols/maps/replication/index.ts";
-import type { MapEvent, MapStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import { replicaOfSum } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
+import type { MapEvent, MapStore } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 type StoreOf = (node: string) => MapStore<PNCounter> | undefined;

@@ -3,10 +3,7 @@
  * incarnation, address and tags.
  * @module
  */
-import type {
-  MembershipEvent,
-  MemberView,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipEvent, MemberView } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";

@@ -1,17 +1,14 @@
 import { describe, expect, test } from "vitest";
-import type { StoreTurn } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type { StoreTurn } from "../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
-import type { Delta, Sibling } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { Delta, Sibling } from "../../../hearsay/src/gossip/crdt/index.ts";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import {
-  MapStore,
-  OBSERVED_REMOVE,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import { MapStore, OBSERVED_REMOVE } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type {
   MapStoreOptions,
   ObservedRemoveMap,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { KeptValues } from "./kept-values.ts";
 
 const OPTIONS = { limits: {}, maxDriftMs: 60_000, forgetAfterMs: 1000 };

@@ -11,13 +11,13 @@
  * the map.
  * @module
  */
-import type { Dot } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { Dot } from "../../../hearsay/src/gossip/crdt/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   MapEvent,
   MapStore,
   ObservedRemoveMap,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 
 type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
 type StoreOf = (node: string) => MapStore<ObservedRemoveMap> | undefined;

@@ -8,7 +8,7 @@
  * even through others.
  * @module
  */
-import type { MembershipEvent } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import { TYPE_BYTE } from "../../../hearsay/src/core/codec/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { HeldSecrets } from "../secrets/node-secrets.ts";

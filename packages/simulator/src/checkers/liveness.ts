@@ -16,8 +16,8 @@ import {
   pushPullScale,
   resolveMembershipConfig,
   suspicionTimeout,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type { MembershipOptions } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
+import type { MembershipOptions } from "../../../hearsay/src/gossip/swim/index.ts";
 
 /**
  * Returns the milliseconds within which `n` live nodes must agree, if `gone` other nodes never

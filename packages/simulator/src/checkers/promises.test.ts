@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Delivered } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { Delivered } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 import { Promises } from "./promises.ts";
 

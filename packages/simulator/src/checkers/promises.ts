@@ -3,10 +3,7 @@
  * faults, all nodes that were there all the time have the same publications.
  * @module
  */
-import type {
-  Delivered,
-  PublicationId,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { Delivered, PublicationId } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { ThreeWayExchange } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+import { ThreeWayExchange } from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { stateTenant } from "../hosted/state-tenants.ts";
 import type { Instant, TenantInput } from "../../../hearsay/src/core/kernel/index.ts";
@@ -7,7 +7,7 @@ import type {
   StateChanged,
   StateMessage,
   StateRow,
-} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+} from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import { Scuttlebutt } from "./scuttlebutt.ts";
 
 const now = 0 as Instant;

@@ -9,7 +9,7 @@ import type {
   StateDigest,
   StateChanged,
   StateRow,
-} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+} from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";
 

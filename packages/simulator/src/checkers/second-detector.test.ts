@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Judgement } from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type { Judgement } from "../../../hearsay/src/gossip/detection/index.ts";
 import { wrongJudgements } from "./second-detector.ts";
 
 function judged(states: Record<string, Judgement["state"]>): Judgement[] {

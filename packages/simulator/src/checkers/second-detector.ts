@@ -9,10 +9,7 @@
  * several times before it reports an error.
  * @module
  */
-import type {
-  DetectorName,
-  Judgement,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type { DetectorName, Judgement } from "../../../hearsay/src/gossip/detection/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { PartChecker } from "./checker.ts";
 

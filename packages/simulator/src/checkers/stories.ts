@@ -11,7 +11,7 @@ import type {
   MembershipEvent,
   MemberState,
   MemberView,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";

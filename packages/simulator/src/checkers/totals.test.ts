@@ -1,7 +1,7 @@
 /** The checker of aggregates, in stories: that it is silent where all is well, and that it can fail. */
 import { describe, expect, test, vi } from "vitest";
-import { Averaging } from "../../../hearsay/src/protocols/state/aggregation/index.ts";
-import type { AggregateResult } from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+import { Averaging } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
+import type { AggregateResult } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import { ScenarioRunner } from "../scenario/scenario-runner.ts";
 import { Totals } from "./totals.ts";
 

@@ -9,7 +9,7 @@
 import type {
   Aggregated,
   AggregateResult,
-} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
 
 /** Allowed error of a mean, relative to the range of values. A correct epoch stays below it. */

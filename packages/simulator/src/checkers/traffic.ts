@@ -14,8 +14,8 @@
 import { resolveCompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
 import type { NodeInput, Packet } from "../../../hearsay/src/core/composition/index.ts";
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
-import { resolveMembershipConfig } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type { MembershipConfig } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { resolveMembershipConfig } from "../../../hearsay/src/gossip/swim/index.ts";
+import type { MembershipConfig } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldSend } from "../world/world-options.ts";
 import type { Checker } from "./checker.ts";

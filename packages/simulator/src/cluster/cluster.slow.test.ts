@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { parseAddress, Sfc32, shuffle } from "../../../hearsay/src/core/kernel/index.ts";
-import { suspicionTimeout } from "../../../hearsay/src/protocols/membership/swim/formulas.ts";
-import { MEMBERSHIP_PRESETS } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type { MembershipEvent } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { suspicionTimeout } from "../../../hearsay/src/gossip/swim/formulas.ts";
+import { MEMBERSHIP_PRESETS } from "../../../hearsay/src/gossip/swim/index.ts";
+import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterWorldOptions } from "./cluster.ts";
 import { Safety } from "../test/safety.ts";

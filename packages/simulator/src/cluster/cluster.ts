@@ -15,7 +15,7 @@ import {
   LATEST_PROTOCOL,
   Membership,
   resolveMembershipConfig,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
 import type {
   MembershipCommand,
   MembershipConfig,
@@ -23,8 +23,8 @@ import type {
   MembershipOutcome,
   MemberView,
   Tags,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type { StateCommand } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
+import type { StateCommand } from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import { optionNames, pickOptions, warningTable } from "../option-names.ts";
 import { WORLD_OPTIONS } from "../world/world-options.ts";
 import { MemberViews } from "./member-views.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { suspicionTimeout } from "../../../hearsay/src/protocols/membership/swim/formulas.ts";
-import { MEMBERSHIP_PRESETS } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type { MembershipEvent } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Messaging } from "../../../hearsay/src/protocols/messages/messaging/index.ts";
+import { suspicionTimeout } from "../../../hearsay/src/gossip/swim/formulas.ts";
+import { MEMBERSHIP_PRESETS } from "../../../hearsay/src/gossip/swim/index.ts";
+import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Messaging } from "../../../hearsay/src/gossip/messaging/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const WHO = Array.from({ length: 12 }, (_, i) => `n${i + 1}`);

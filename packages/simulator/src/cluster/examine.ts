@@ -3,10 +3,10 @@
  * compared.
  * @module
  */
-import { diagnose, reportOf } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { Finding } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose, reportOf } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { Finding } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
-import type { PathTried } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { PathTried } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** Longer than a test of a path takes with any preset. */

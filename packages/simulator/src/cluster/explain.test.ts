@@ -1,7 +1,7 @@
 /** What nodes that probe, relay and accuse for themselves can tell of a death afterwards. */
 import { describe, expect, test } from "vitest";
 import { invariant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Explanation, Reason } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Explanation, Reason } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const WHO = ["a", "b", "c", "d", "e"];

@@ -1,6 +1,6 @@
 /** The first probes of nodes that start together: at once after their join, and from then on each at turns of its own. */
 import { expect, test } from "vitest";
-import type { ProbedEvent } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { ProbedEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const INTERVAL_MS = 1000;

@@ -1,10 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
-import type {
-  MembershipEvent,
-  MembershipOptions,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipEvent, MembershipOptions } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const SECOND_MS = 1000;

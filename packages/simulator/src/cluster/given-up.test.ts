@@ -1,7 +1,7 @@
 /** Memories with too little room: what they give up is counted, and nothing goes round for ever. */
 import { expect, test } from "vitest";
 import type { Command } from "../../../hearsay/src/core/kernel/index.ts";
-import { Messaging } from "../../../hearsay/src/protocols/messages/messaging/index.ts";
+import { Messaging } from "../../../hearsay/src/gossip/messaging/index.ts";
 import { Cluster } from "./cluster.ts";
 
 const WHO = ["a", "b", "c", "d", "e", "f"];

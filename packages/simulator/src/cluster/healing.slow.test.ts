@@ -2,16 +2,13 @@ import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Incarnation } from "../../../hearsay/src/core/kernel/index.ts";
-import { pushPullScale } from "../../../hearsay/src/protocols/membership/swim/formulas.ts";
-import {
-  Membership,
-  MEMBERSHIP_PRESETS,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { pushPullScale } from "../../../hearsay/src/gossip/swim/formulas.ts";
+import { Membership, MEMBERSHIP_PRESETS } from "../../../hearsay/src/gossip/swim/index.ts";
 import type {
   MembershipCommand,
   MembershipEvent,
   MembershipOutcome,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterWorldOptions } from "./cluster.ts";
 

@@ -1,13 +1,7 @@
 /** What Lifeguard is for, in virtual time: slow, sleeping and badly connected nodes among healthy ones. */
 import { describe, expect, test } from "vitest";
-import {
-  MEMBERSHIP_PRESETS,
-  suspicionTimeout,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import type {
-  MembershipEvent,
-  MembershipOptions,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { MEMBERSHIP_PRESETS, suspicionTimeout } from "../../../hearsay/src/gossip/swim/index.ts";
+import type { MembershipEvent, MembershipOptions } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import type { WorldEvent } from "../world/world-options.ts";

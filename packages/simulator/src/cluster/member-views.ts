@@ -8,7 +8,7 @@
  * time, so most views are still valid.
  * @module
  */
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { World } from "../world/world.ts";
 
 /** A node that live nodes see differently. */

@@ -4,9 +4,9 @@ import type {
   MembershipCommand,
   MembershipOptions,
   ProbedEvent,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { MAX_PINGS } from "../../../hearsay/src/protocols/membership/swim/probing/pings.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
+import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../../../hearsay/src/gossip/swim/index.ts";
+import { MAX_PINGS } from "../../../hearsay/src/gossip/swim/probing/pings.ts";
 import { way } from "../network/place.ts";
 import { Cluster } from "./cluster.ts";
 

@@ -1,6 +1,7 @@
 /** The compiler checks most of this file: an unused `@ts-expect-error` fails the type check. */
 import { expect, expectTypeOf, test } from "vitest";
-import type { CommandOf, Driver, DriverOptions, EventOf } from "../../../hearsay/src/api/index.ts";
+import type { CommandOf, EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
+import type { Driver, DriverOptions } from "../../../hearsay/src/runtime/driver/driver.ts";
 import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Command,
@@ -14,14 +15,12 @@ import type {
   TenantEffects,
   TenantInput,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Repaired, RumorMongering } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type {
-  Delivered,
-  Plumtree,
-  PublishCommand,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type { HyParView } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
+import { RumorMongering } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
+import type { Delivered, PublishCommand } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import type { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import type { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
 import { Crowd } from "../crowd/index.ts";
 import type { SpanningTree } from "../research/broadcast/index.ts";
 import { World } from "../world/world.ts";

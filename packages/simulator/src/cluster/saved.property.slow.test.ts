@@ -13,7 +13,7 @@ import type {
   Rng,
   Saved,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import {
   readPlain,
   readRecording,

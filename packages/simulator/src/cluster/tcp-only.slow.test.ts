@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
-import { RANDOM_LINKS } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { RANDOM_LINKS } from "../../../hearsay/src/gossip/random-links/index.ts";
 import { Promises } from "../checkers/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { ClusterWorldOptions } from "./cluster.ts";

@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
-import { HYPARVIEW, RANDOM_LINKS } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { HYPARVIEW } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { RANDOM_LINKS } from "../../../hearsay/src/gossip/random-links/index.ts";
 import { Promises } from "../checkers/index.ts";
 import { Cluster } from "./cluster.ts";
 import { way } from "../network/place.ts";

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { NodeMachine, PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Incarnation, Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import { readRecording, Replayer } from "../../../hearsay/src/core/recording/index.ts";
 import { Cluster } from "./cluster.ts";
 import type { WorldOptions } from "../world/world-options.ts";

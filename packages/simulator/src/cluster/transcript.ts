@@ -3,7 +3,7 @@
  * @module
  */
 import type { Address, NodeEvent } from "../../../hearsay/src/core/kernel/index.ts";
-import { CAPABILITY_TAG } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { CAPABILITY_TAG } from "../../../hearsay/src/gossip/swim/index.ts";
 import type {
   FailedAddress,
   MembershipEvent,
@@ -12,7 +12,7 @@ import type {
   SeedsWantedEvent,
   UdpBlockedEvent,
   UdpRestoredEvent,
-} from "../../../hearsay/src/protocols/membership/swim/index.ts";
+} from "../../../hearsay/src/gossip/swim/index.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
 /** Returns the name of the node at an address, for results that contain addresses. */

@@ -1,17 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { text } from "../../../hearsay/src/core/codec/index.ts";
-import {
-  DotSet,
-  GCounter,
-  MVRegister,
-  ORSet,
-} from "../../../hearsay/src/protocols/maps/crdt/index.ts";
-import type {
-  Delta,
-  DeltaCrdt,
-  MergeOutcome,
-} from "../../../hearsay/src/protocols/maps/crdt/index.ts";
-import { subjects } from "../../../hearsay/src/protocols/maps/crdt/test/subjects.ts";
+import { DotSet, GCounter, MVRegister, ORSet } from "../../../hearsay/src/gossip/crdt/index.ts";
+import type { Delta, DeltaCrdt, MergeOutcome } from "../../../hearsay/src/gossip/crdt/index.ts";
+import { subjects } from "../../../hearsay/src/gossip/crdt/test/subjects.ts";
 import { latticeConformance } from "./lattice.ts";
 import type { LatticeSubject } from "./lattice.ts";
 

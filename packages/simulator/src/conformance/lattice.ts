@@ -13,7 +13,7 @@
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Delta, DeltaCrdt } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { Delta, DeltaCrdt } from "../../../hearsay/src/gossip/crdt/index.ts";
 import { Diagnosis, messageOf } from "./diagnosis.ts";
 
 /** A replica of the type under test. */

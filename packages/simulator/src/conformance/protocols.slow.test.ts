@@ -4,25 +4,24 @@ import { isNightly } from "../../../../scripts/gate.mjs";
 import {
   Averaging,
   AVERAGING_CHANNEL,
-} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import { PUSH_SUM_CHANNEL, PushSum } from "../research/aggregation/index.ts";
-import { AgreementProtocol } from "../../../hearsay/src/protocols/locks/agreement/index.ts";
+import { AgreementProtocol } from "../../../hearsay/src/coordination/agreement/protocol/index.ts";
+import { DirectMail, MAIL_CHANNEL } from "../../../hearsay/src/gossip/direct-mail/index.ts";
+import { Flood } from "../../../hearsay/src/gossip/flood/index.ts";
+import { Ordered } from "../../../hearsay/src/gossip/ordering/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
 import {
-  DirectMail,
-  Flood,
-  MAIL_CHANNEL,
-  Ordered,
-  Plumtree,
-  Repaired,
   RUMOR_CHANNEL,
   RumorMongering,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+} from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
 import { Toy } from "../../../hearsay/src/core/composition/test/toy.ts";
 import {
   HEARTBEAT_CHANNEL,
   HeartbeatDetection,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
-import type { JudgementEvent } from "../../../hearsay/src/protocols/membership/detection/index.ts";
+} from "../../../hearsay/src/gossip/detection/index.ts";
+import type { JudgementEvent } from "../../../hearsay/src/gossip/detection/index.ts";
 import { channel } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Channel,
@@ -30,21 +29,19 @@ import type {
   NodeEvent,
   PeerSampler,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { Channels } from "../../../hearsay/src/protocols/messages/channels/index.ts";
-import { Messaging } from "../../../hearsay/src/protocols/messages/messaging/index.ts";
-import {
-  HyParView,
-  PeerSampling,
-  RandomLinks,
-  Speakers,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import { mapMachine } from "../../../hearsay/src/protocols/maps/replication/index.ts";
-import { Requests } from "../../../hearsay/src/protocols/messages/requests/index.ts";
-import type { TenantContext } from "../../../hearsay/src/api/index.ts";
+import { Channels } from "../../../hearsay/src/cluster/channels/protocol/index.ts";
+import { Messaging } from "../../../hearsay/src/gossip/messaging/index.ts";
+import { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { PeerSampling } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
+import { RandomLinks } from "../../../hearsay/src/gossip/random-links/index.ts";
+import { Speakers } from "../../../hearsay/src/gossip/overlay/index.ts";
+import { mapMachine } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
+import { Requests } from "../../../hearsay/src/cluster/requests/protocol/index.ts";
+import type { TenantContext } from "../../../hearsay/src/runtime/options/tenant-context.ts";
 import {
   STATE_CHANNEL,
   ThreeWayExchange,
-} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+} from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import { tenantConformance } from "./tenant.ts";
 import type { TenantSubject } from "./tenant.ts";
 

@@ -16,16 +16,13 @@ import type {
   PeerSampler,
   Rng,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { MemberTable } from "../../../hearsay/src/protocols/membership/swim/members/member-table.ts";
-import { aliveClaimAt } from "../../../hearsay/src/protocols/membership/swim/members/member.ts";
-import {
-  HyParView,
-  PeerSampling,
-  SAMPLING_PRESETS,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { MemberTable } from "../../../hearsay/src/gossip/swim/members/member-table.ts";
+import { aliveClaimAt } from "../../../hearsay/src/gossip/swim/members/member.ts";
+import { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { PeerSampling, SAMPLING_PRESETS } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import { NeighbourSampler, SpatialSampler, spatialWeights } from "../research/overlay/index.ts";
-import type { SamplingPreset } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import { View } from "../../../hearsay/src/protocols/topics/overlay/view.ts";
+import type { SamplingPreset } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
+import { View } from "../../../hearsay/src/gossip/overlay/view.ts";
 import { Crowd } from "../index.ts";
 import { samplerConformance } from "./sampler.ts";
 import type { SamplerStage, SamplerSubject } from "./sampler.ts";

@@ -19,7 +19,7 @@ import type {
   Tenant,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { readPlain, writePlain } from "../../../hearsay/src/core/recording/index.ts";
-import type { TenantContext } from "../../../hearsay/src/api/index.ts";
+import type { TenantContext } from "../../../hearsay/src/runtime/options/tenant-context.ts";
 import { Cluster } from "../index.ts";
 import type { WireMode } from "../index.ts";
 import { TenantTrial } from "./tenant-trial.ts";

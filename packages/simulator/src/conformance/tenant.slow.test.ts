@@ -24,8 +24,8 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import type { TenantContext } from "../../../hearsay/src/api/index.ts";
+import { Speakers } from "../../../hearsay/src/gossip/overlay/index.ts";
+import type { TenantContext } from "../../../hearsay/src/runtime/options/tenant-context.ts";
 import { tenantConformance } from "./tenant.ts";
 
 interface Note extends Message {

@@ -18,7 +18,7 @@ import type {
   TransportFixture,
   BoundTransport,
 } from "./transport-fixture.ts";
-import type { DatagramTransport } from "../../../hearsay/src/api/index.ts";
+import type { DatagramTransport } from "../../../hearsay/src/runtime/host/transport.ts";
 
 type DatagramFixture = TransportFixture<DatagramTransport>;
 type DatagramEndpoint = BoundTransport<DatagramTransport>;

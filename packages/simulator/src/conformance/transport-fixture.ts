@@ -9,7 +9,7 @@ import type {
   StreamListener,
   TransportListener,
   TransportStream,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 
 /** The transport under test, and what the suite needs from its environment. */
 export interface TransportSubject<T> {

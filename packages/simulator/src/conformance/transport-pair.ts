@@ -4,7 +4,7 @@
  */
 import { expectThat, pattern, fixtureCase, StreamRecorder } from "./transport-fixture.ts";
 import type { TransportCase, TransportSubject } from "./transport-fixture.ts";
-import type { Transport } from "../../../hearsay/src/api/index.ts";
+import type { Transport } from "../../../hearsay/src/runtime/host/transport.ts";
 
 export function pairCases(subject: TransportSubject<Transport>): readonly TransportCase[] {
   return [

@@ -12,7 +12,7 @@ import {
 } from "./transport-fixture.ts";
 import { connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
 import type { StreamFixture } from "./transport-stream-fixture.ts";
-import type { TransportStream } from "../../../hearsay/src/api/index.ts";
+import type { TransportStream } from "../../../hearsay/src/runtime/host/transport.ts";
 
 export async function refused(fixture: StreamFixture): Promise<void> {
   const nobody = await fixture.closedPort();

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
-import type { StreamTransport } from "../../../hearsay/src/api/index.ts";
+import type { StreamTransport } from "../../../hearsay/src/runtime/host/transport.ts";
 import { StreamRecorder } from "./transport-fixture.ts";
 import type { TransportFixture, BoundTransport } from "./transport-fixture.ts";
 

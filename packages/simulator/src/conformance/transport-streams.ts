@@ -27,7 +27,7 @@ import {
 } from "./transport-stream-ends.ts";
 import { connected, dial, LARGE_BYTES } from "./transport-stream-fixture.ts";
 import type { StreamFixture } from "./transport-stream-fixture.ts";
-import type { StreamTransport } from "../../../hearsay/src/api/index.ts";
+import type { StreamTransport } from "../../../hearsay/src/runtime/host/transport.ts";
 
 /** Enough to interleave, and far below a system's limit of open files. */
 const MANY = 50;

@@ -2,13 +2,14 @@
 import { describe, expect, test } from "vitest";
 import { parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, StreamFailure } from "../../../hearsay/src/core/kernel/index.ts";
-import { DEAF_LISTENER, MemoryNetwork } from "../../../hearsay/src/api/index.ts";
+import { DEAF_LISTENER } from "../../../hearsay/src/runtime/host/transport.ts";
+import { MemoryNetwork } from "../../../hearsay/src/runtime/host/memory-network.ts";
 import type {
   StreamListener,
   Transport,
   TransportListener,
   TransportStream,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 import { transportConformance } from "./transport.ts";
 
 /** Time does not pass here: only turns do, so that what never happens is known soon. */

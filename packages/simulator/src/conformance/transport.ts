@@ -20,7 +20,7 @@ import type {
   DatagramTransport,
   StreamTransport,
   Transport,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 
 export type { TransportCase, TransportSubject } from "./transport-fixture.ts";
 

@@ -1,7 +1,7 @@
 /** What averaging and push-sum promise, in crowds: in rounds and running free, with loss and churn. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
-import { Averaging, quantileOf } from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+import { Averaging, quantileOf } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import { PushSum } from "../research/aggregation/index.ts";
 import type {
   AggregateResult,
@@ -9,13 +9,13 @@ import type {
   AveragingConfig,
   Contribution,
   SketchData,
-} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
-import type { Exchange } from "../../../hearsay/src/protocols/state/aggregation/wire.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
+import type { Exchange } from "../../../hearsay/src/gossip/aggregation/protocol/wire.ts";
 import {
   DEADLINE,
   EPOCH,
   WANTED_UNTIL,
-} from "../../../hearsay/src/protocols/state/aggregation/epoch-table.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/epoch-table.ts";
 import type { Command, Instant, PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext, CrowdOptions } from "./crowd.ts";

@@ -1,17 +1,12 @@
 /** What each broadcast machine promises, and what repair and order add to it, in crowds that lose messages and nodes. */
 import { describe, expect, test } from "vitest";
-import {
-  DirectMail,
-  Ordered,
-  Repaired,
-  RumorMongering,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { DirectMail } from "../../../hearsay/src/gossip/direct-mail/index.ts";
+import { Ordered } from "../../../hearsay/src/gossip/ordering/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
+import { RumorMongering } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
 import { branchesOf, Coordinated, SpanningTree } from "../research/broadcast/index.ts";
-import type {
-  Broadcaster,
-  Delivered,
-  Skipped,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { Broadcaster, Delivered } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import type { Skipped } from "../../../hearsay/src/gossip/ordering/index.ts";
 import type { TreeConfig } from "../research/broadcast/index.ts";
 import { NO_PEER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Message, NodeEvent, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";

@@ -14,7 +14,11 @@
  * messages, in every engine.
  * @module
  */
-import type { CommandArgument, EventOf, NameArgument } from "../../../hearsay/src/api/index.ts";
+import type {
+  CommandArgument,
+  EventOf,
+  NameArgument,
+} from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import {
   invariant,
   later,

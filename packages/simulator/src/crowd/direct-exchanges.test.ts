@@ -1,7 +1,7 @@
 /** Exchanges without messages, compared with the same ones by messages. */
 import { expect, test } from "vitest";
-import { Averaging } from "../../../hearsay/src/protocols/state/aggregation/index.ts";
-import type { AggregateResult } from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+import { Averaging } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
+import type { AggregateResult } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { Command, NodeEvent, PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 

@@ -1,8 +1,8 @@
 /** Neighbours that lie: what honest nodes tell each other arrives all the same, and lies cost what limits allow. */
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
-import { Plumtree } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type { Delivered } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import type { Delivered } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import { later } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,
@@ -14,7 +14,7 @@ import type {
   TenantEffects,
   TenantInput,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { HyParView } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdContext } from "./crowd.ts";
 

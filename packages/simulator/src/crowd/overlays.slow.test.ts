@@ -1,12 +1,11 @@
 /** HyParView and what spreads over it, in crowds: the papers' shapes on a small scale. */
 import { expect, test } from "vitest";
-import { Flood, Plumtree } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type {
-  Delivered,
-  PlumtreeConfig,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Flood } from "../../../hearsay/src/gossip/flood/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import type { Delivered } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import type { PlumtreeConfig } from "../../../hearsay/src/gossip/plumtree/index.ts";
 import type { PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { HyParView } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
 import {
   asymmetry,
   clustering,

@@ -7,7 +7,7 @@ import {
   PeerSampling,
   resolvePeerSamplingConfig,
   SAMPLING_PRESETS,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+} from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import {
   clustering,
   components,
@@ -20,7 +20,7 @@ import {
 import type {
   PeerSamplingOptions,
   SamplingPreset,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+} from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import type { Graph } from "../research/overlay/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdOptions } from "./crowd.ts";

@@ -1,8 +1,8 @@
 /** Plumtree on random links, in crowds in which each node knows all others. */
 import { expect, test } from "vitest";
-import { Plumtree } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
 import type { PeerId } from "../../../hearsay/src/core/kernel/index.ts";
-import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/gossip/random-links/index.ts";
 import { components } from "../research/overlay/index.ts";
 import { Crowd } from "./crowd.ts";
 

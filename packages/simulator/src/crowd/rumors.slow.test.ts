@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import {
   resolveRumorConfig,
   RumorMongering,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type { RumorConfig } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+} from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
+import type { RumorConfig } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
 import type { PeerId } from "../../../hearsay/src/core/kernel/index.ts";
 import { Crowd } from "./crowd.ts";
 import type { CrowdOptions } from "./crowd.ts";

@@ -8,7 +8,7 @@
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { NodeOptions } from "../../../hearsay/src/api/index.ts";
+import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";
 import type { Program, VirtualCluster, VirtualPlatform } from "../programs/index.ts";
 import type { DeploymentSettings } from "./deployment-options.ts";
 

@@ -11,7 +11,7 @@
  * @module
  */
 import { checkInteger, HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { Program, VirtualCluster } from "../programs/index.ts";
 import { DEPLOYMENT_OPTIONS, MAX_INSTANCES, ROLL_OPTIONS } from "./deployment-options.ts";
 import type { DeploymentOptions, DeploymentSettings, RollOptions } from "./deployment-options.ts";

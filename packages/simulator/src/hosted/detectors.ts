@@ -5,14 +5,11 @@
 import {
   HEARTBEAT_CHANNEL,
   HeartbeatDetection,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
-import type {
-  DetectorName,
-  Judgement,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+} from "../../../hearsay/src/gossip/detection/index.ts";
+import type { DetectorName, Judgement } from "../../../hearsay/src/gossip/detection/index.ts";
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Speakers } from "../../../hearsay/src/gossip/overlay/index.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
 export const DETECTORS: ReadonlySet<string> = new Set<DetectorName>(["heartbeat", "phi", "gems"]);

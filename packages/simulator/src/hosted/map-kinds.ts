@@ -3,7 +3,7 @@
  * `maps=counter`.
  * @module
  */
-import type { KindLabel } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { KindLabel } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 
 /** The kind for a word of a scenario. */
 export const MAP_KINDS: ReadonlyMap<string, KindLabel> = new Map<string, KindLabel>([

@@ -6,16 +6,16 @@
 import {
   Averaging,
   AVERAGING_CHANNEL,
-} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type {
   AggregateResult,
   AveragingConfig,
   Contribution,
   Withdrawal,
-} from "../../../hearsay/src/protocols/state/aggregation/index.ts";
+} from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Speakers } from "../../../hearsay/src/gossip/overlay/index.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 import type { World } from "../world/world.ts";
 

@@ -6,12 +6,12 @@
  *
  * @module
  */
-import type { AntiEntropy } from "../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type { AntiEntropy } from "../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
-import type { PNCounter } from "../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { PNCounter } from "../../../hearsay/src/gossip/crdt/index.ts";
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { NodeEvent, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import {
   HostedMaps,
   kindOf,
@@ -21,7 +21,7 @@ import {
   readMapSnapshot,
   storeNameOf,
   writeMapSnapshot,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type {
   KindLabel,
   LastWriterMap,
@@ -32,7 +32,7 @@ import type {
   MapStore,
   MapStoreConfig,
   ObservedRemoveMap,
-} from "../../../hearsay/src/protocols/maps/replication/index.ts";
+} from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type { PartChecker } from "../checkers/checker.ts";
 import { Convergence } from "../checkers/convergence.ts";
 import { Counts } from "../checkers/counts.ts";

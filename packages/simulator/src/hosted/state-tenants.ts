@@ -3,13 +3,13 @@
  * @module
  */
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Speakers } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Speakers } from "../../../hearsay/src/gossip/overlay/index.ts";
 import {
   STATE_CHANNEL,
   ThreeWayExchange,
-} from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
-import type { StateConfig } from "../../../hearsay/src/protocols/state/scuttlebutt/index.ts";
+} from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
+import type { StateConfig } from "../../../hearsay/src/gossip/scuttlebutt/protocol/index.ts";
 import type { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 

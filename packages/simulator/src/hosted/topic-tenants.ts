@@ -2,19 +2,16 @@
  * The machines for topics in a simulated cluster: the same as on sockets.
  * @module
  */
-import { Plumtree, Repaired } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
 import type {
   PlumtreeConfig,
   PlumtreeOptions,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+} from "../../../hearsay/src/gossip/plumtree/index.ts";
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import {
-  HYPARVIEW,
-  HyParView,
-  RANDOM_LINKS,
-  RandomLinks,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { HYPARVIEW, HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/gossip/random-links/index.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 
 export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;

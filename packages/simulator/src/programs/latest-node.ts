@@ -3,8 +3,8 @@
  * simulation of many deployments does not grow.
  * @module
  */
-import { noop } from "../../../hearsay/src/api/index.ts";
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 
 export class LatestNode {
   readonly #make: () => HearsayNode;

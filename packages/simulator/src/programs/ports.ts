@@ -9,7 +9,7 @@ import {
   splitHostPort,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Ports, Resolver } from "../../../hearsay/src/api/index.ts";
+import type { Ports, Resolver } from "../../../hearsay/src/runtime/host/clock.ts";
 import { CountedNonces, virtualAead } from "../secrets/virtual-aead.ts";
 import { virtualNoise } from "../secrets/virtual-noise.ts";
 import type { EventLoop } from "../world/event-loop.ts";

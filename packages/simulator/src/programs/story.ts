@@ -9,7 +9,8 @@
 import { crc32 } from "../../../hearsay/src/core/codec/index.ts";
 import { addressHost } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayEvent, HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayEvent } from "../../../hearsay/src/node/events/node-events.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { sentence } from "../cluster/transcript.ts";
 
 /** Events about members. Others are for the application. */

@@ -1,10 +1,11 @@
 /** Ordinary programs in virtual time: what a user of `VirtualCluster` relies on. */
 import { describe, expect, test } from "vitest";
-import { diagnose } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { channel } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import { MemoryNetwork } from "../../../hearsay/src/api/index.ts";
-import type { HearsayNode, NodeOptions } from "../../../hearsay/src/api/index.ts";
+import { MemoryNetwork } from "../../../hearsay/src/runtime/host/memory-network.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

@@ -18,19 +18,15 @@
  */
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Database, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import {
-  GossipNode,
-  HearsayNode,
-  noop,
-  resolveNodeOptions,
-} from "../../../hearsay/src/api/index.ts";
-import type {
-  GossipOptions,
-  NodeOptions,
-  Ports,
-  ResolvedNodeOptions,
-  SimulatedNodes,
-} from "../../../hearsay/src/api/index.ts";
+import { GossipNode } from "../../../hearsay/src/gossip/node/api/gossip.ts";
+import { HearsayNode } from "../../../hearsay/src/node/node.ts";
+import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import type { GossipOptions } from "../../../hearsay/src/gossip/node/api/gossip-options.ts";
+import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";
+import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
+import type { ResolvedNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import type { SimulatedNodes } from "../../../hearsay/src/node/simulated-nodes.ts";
 import { HostClock } from "../world/host-clock.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { around } from "../network/place.ts";

@@ -13,7 +13,7 @@
  * @module
  */
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import type { SnapshotStore } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { SnapshotStore } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type { Timeline } from "../time/timeline.ts";
 
 /** The process that reads and writes. */

@@ -1,18 +1,18 @@
 /**
  * The sockets of one process: the transport contract on the simulator's UDP and TCP.
- * @see api/host/transport.ts
+ * @see runtime/host/transport.ts
  * @module
  */
 import type { StreamInput } from "../../../hearsay/src/core/composition/index.ts";
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, StreamId } from "../../../hearsay/src/core/kernel/index.ts";
-import { INERT_STREAM } from "../../../hearsay/src/api/index.ts";
+import { INERT_STREAM } from "../../../hearsay/src/runtime/host/transport.ts";
 import type {
   StreamListener,
   Transport,
   TransportListener,
   TransportStream,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 import type { Socket } from "../network/socket.ts";
 import type { VirtualTcp } from "../network/tcp.ts";
 import { poison } from "../network/udp.ts";

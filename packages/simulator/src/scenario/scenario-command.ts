@@ -8,9 +8,9 @@
  * @see docs/scenarios.md
  * @module
  */
-import type { DetectorName } from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type { DetectorName } from "../../../hearsay/src/gossip/detection/index.ts";
 import type { Address } from "../../../hearsay/src/core/kernel/index.ts";
-import type { KindLabel } from "../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { KindLabel } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
 import type { Latency } from "../network/distributions.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Place, Protocol } from "../network/place.ts";

@@ -15,7 +15,7 @@
  *
  * @module
  */
-import type { DetectorName } from "../../../hearsay/src/protocols/membership/detection/index.ts";
+import type { DetectorName } from "../../../hearsay/src/gossip/detection/index.ts";
 import { DETECTORS } from "../hosted/detectors.ts";
 import { MAP_KINDS } from "../hosted/map-kinds.ts";
 import type {
@@ -30,7 +30,7 @@ import { MAX_DRIFT } from "../world/host-clock.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Protocol } from "../network/place.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
-import { LATEST_PROTOCOL } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { LATEST_PROTOCOL } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Words } from "./scenario-words.ts";
 import { TOPIC_OVERLAYS } from "../hosted/topic-tenants.ts";
 import type { TopicOverlay } from "../hosted/topic-tenants.ts";

@@ -8,7 +8,7 @@
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { PartChecker } from "../checkers/checker.ts";
 import { Promises } from "../checkers/promises.ts";
 import { Scuttlebutt } from "../checkers/scuttlebutt.ts";

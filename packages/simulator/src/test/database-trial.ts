@@ -4,7 +4,7 @@
  * @module
  */
 import { decodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { Trial } from "../campaign/index.ts";
 import { VirtualDatabase } from "../programs/index.ts";
 import type { DatabaseBackup, VirtualCluster, VirtualPlatform } from "../programs/index.ts";

@@ -2,11 +2,8 @@
  * Faults, each with its true cause, and a judge of what a diagnosis says about them.
  * @module
  */
-import type {
-  Finding,
-  FindingCode,
-} from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { NodeOptions } from "../../../hearsay/src/api/index.ts";
+import type { Finding, FindingCode } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";
 import { around, between, way } from "../network/place.ts";
 import type { VirtualCluster } from "../programs/virtual-cluster.ts";
 

@@ -1,5 +1,6 @@
 /** A stateful firewall in front of each node. It can forget open connections, or pass their data slowly. */
-import type { Ports, StreamListener, Transport } from "../../../hearsay/src/api/index.ts";
+import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
+import type { StreamListener, Transport } from "../../../hearsay/src/runtime/host/transport.ts";
 import { later } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
 

@@ -1,5 +1,5 @@
 /** Gossip nodes in virtual time that publish distinct numbers on one topic, and note what they are told. */
-import type { MissedMessages } from "../../../hearsay/src/api/index.ts";
+import type { MissedMessages } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 import type { GossipNode, GossipOptions, HearsayError } from "../../../hearsay/src/entry/gossip.ts";
 import { VirtualCluster } from "../programs/index.ts";
 

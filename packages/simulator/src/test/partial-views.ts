@@ -1,25 +1,14 @@
 /** The protocols of `createGossip`, for a `Crowd` or a `World`. */
 import type { Peers, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import {
-  GOSSIP_PLUMTREE,
-  GOSSIP_RUMOR,
-  LargeRumors,
-  NamedSenders,
-  originOfRun,
-  Plumtree,
-  Repaired,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type {
-  PlumtreeOptions,
-  RumorConfig,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import {
-  GOSSIP_HYPARVIEW,
-  GOSSIP_SAMPLING,
-  HyParView,
-  PeerSampling,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import type { PeerEntry } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { GOSSIP_PLUMTREE, Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import { GOSSIP_RUMOR, LargeRumors } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
+import { NamedSenders, originOfRun } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
+import type { PlumtreeOptions } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import type { RumorConfig } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
+import { GOSSIP_HYPARVIEW, HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { GOSSIP_SAMPLING, PeerSampling } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
+import type { PeerEntry } from "../../../hearsay/src/gossip/overlay/index.ts";
 
 export type Protocol = "plumtree" | RumorConfig["direction"];
 

@@ -1,7 +1,7 @@
 /**
  * What must hold at every step of every run, whatever goes wrong in it.
  */
-import type { MembershipEvent } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { MembershipEvent } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 

@@ -4,13 +4,15 @@
  * A ledger outside the cluster notes what was sent, what arrived, and what the senders were told. Its checkers are named in errors:
  * `repeated`, `reordered`, `lost`, `ran` (a request that was said not to have run), and in a mild trial `failed`.
  */
-import { HearsayNode, RequestError, resolveNodeOptions } from "../../../hearsay/src/api/index.ts";
+import { HearsayNode } from "../../../hearsay/src/node/node.ts";
+import { RequestError } from "../../../hearsay/src/cluster/requests/api/request-error.ts";
+import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
+import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
 import type {
-  Ports,
   StreamListener,
   Transport,
   TransportStream,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 import type { Trial } from "../campaign/trial.ts";
 import { between } from "../network/place.ts";
 import type { VirtualCluster } from "../programs/virtual-cluster.ts";

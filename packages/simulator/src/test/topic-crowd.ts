@@ -2,19 +2,17 @@
  * Topics of a crowd on `Repaired(Plumtree)` over random links, without membership, sockets and
  * bytes. A story costs a hundredth of one with whole nodes. All nodes know at once who lives.
  */
-import { Plumtree, Repaired } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type {
-  Delivered,
-  PlumtreeOptions,
-  PublishCommand,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
+import type { Delivered, PublishCommand } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import type { PlumtreeOptions } from "../../../hearsay/src/gossip/plumtree/index.ts";
 import type { NodeEvent, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import { resolveTopicOptions } from "../../../hearsay/src/api/topics/topic-options.ts";
-import { Topic } from "../../../hearsay/src/api/topics/topic.ts";
+import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/gossip/random-links/index.ts";
+import { resolveTopicOptions } from "../../../hearsay/src/gossip/topic/api/topic-options.ts";
+import { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 import { Crowd } from "../crowd/crowd.ts";
 import type { TopicStage } from "./topic-story.ts";
-import { Calls } from "../../../hearsay/src/api/calls/calls.ts";
+import { Calls } from "../../../hearsay/src/runtime/calls/calls.ts";
 
 const CONFIG = {
   trees: "each",

@@ -3,7 +3,7 @@
  * subscriber has to get each message once.
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Topic } from "../../../hearsay/src/api/index.ts";
+import type { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 
 /** Where it is played. */
 export interface TopicStage {

@@ -4,7 +4,7 @@
  * Its checkers are named in errors: `repeated`, `reordered`, `lost` (published after `ready`, and neither delivered nor reported),
  * and `reported` (said to be lost, though a log has it, or more than was published).
  */
-import type { HearsayNode } from "../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import type { Trial } from "../campaign/trial.ts";
 import type { VirtualCluster } from "../programs/virtual-cluster.ts";
 import type { VirtualPlatform } from "../programs/virtual-platform.ts";

@@ -1,10 +1,10 @@
 /** Records what nodes send and receive, as an observer on the network would. It works on any transport. */
+import type { Ports } from "../../../hearsay/src/runtime/host/clock.ts";
 import type {
-  Ports,
   StreamListener,
   Transport,
   TransportStream,
-} from "../../../hearsay/src/api/index.ts";
+} from "../../../hearsay/src/runtime/host/transport.ts";
 
 type Address = Parameters<Transport["open"]>[0];
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { Flood, RumorMongering } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { Flood } from "../../../hearsay/src/gossip/flood/index.ts";
+import { RumorMongering } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
 import { line } from "../research/overlay/index.ts";
 import { ManualNetwork } from "./manual-network.ts";
 

@@ -2,7 +2,7 @@
  * Runs a protocol step by step. The caller is the network, and decides which effects take place.
  * @module
  */
-import type { CommandOf, EventOf } from "../../../hearsay/src/api/index.ts";
+import type { CommandOf, EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import {
   checkNames,

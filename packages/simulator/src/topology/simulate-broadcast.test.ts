@@ -2,13 +2,11 @@ import { expect, test } from "vitest";
 import { channelMessage } from "../../../hearsay/src/core/codec/index.ts";
 import { channel, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { SessionEffects } from "../../../hearsay/src/core/kernel/index.ts";
-import {
-  DirectMail,
-  Flood,
-  Plumtree,
-  Repaired,
-  RumorMongering,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { DirectMail } from "../../../hearsay/src/gossip/direct-mail/index.ts";
+import { Flood } from "../../../hearsay/src/gossip/flood/index.ts";
+import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
+import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
+import { RumorMongering } from "../../../hearsay/src/gossip/rumor-mongering/index.ts";
 import { branchesOf, SpanningTree } from "../research/broadcast/index.ts";
 import { line, ring } from "../research/overlay/index.ts";
 import { simulateBroadcast } from "./simulate-broadcast.ts";

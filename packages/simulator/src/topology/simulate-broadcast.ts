@@ -10,7 +10,7 @@ import {
   optionError,
 } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Message, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import type { PublishCommand } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import type { PublishCommand } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import { addressOfIndex } from "../network/address-book.ts";
 import type { NetworkCounts } from "../network/network-counts.ts";
 import type { NetworkOptions } from "../network/network-options.ts";

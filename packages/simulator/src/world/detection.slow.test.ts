@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import {
   HEARTBEAT_CHANNEL,
   HeartbeatDetection,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+} from "../../../hearsay/src/gossip/detection/index.ts";
 import type {
   JudgementEvent,
   DetectionOptions,
   DetectorName,
-} from "../../../hearsay/src/protocols/membership/detection/index.ts";
+} from "../../../hearsay/src/gossip/detection/index.ts";
 import { channelBit, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import { readPlain, writePlain } from "../../../hearsay/src/core/recording/index.ts";
 import { Roster } from "./roster.ts";

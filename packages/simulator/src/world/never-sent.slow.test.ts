@@ -10,8 +10,8 @@ import {
   TYPE_BYTE,
 } from "../../../hearsay/src/core/codec/index.ts";
 import type { Incarnation } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Messaging } from "../../../hearsay/src/protocols/messages/messaging/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Messaging } from "../../../hearsay/src/gossip/messaging/index.ts";
 import { World } from "./world.ts";
 
 /** Looks at all that is sealed. */

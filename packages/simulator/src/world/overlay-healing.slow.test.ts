@@ -2,15 +2,15 @@
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import type { Incarnation, PeerId, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import {
   GOSSIP_SAMPLING,
-  HyParView,
   PeerSampling,
-  RandomLinks,
   SAMPLING_PRESETS,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
-import type { SamplingPreset } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+} from "../../../hearsay/src/gossip/peer-sampling/index.ts";
+import { HyParView } from "../../../hearsay/src/gossip/hyparview/index.ts";
+import { RandomLinks } from "../../../hearsay/src/gossip/random-links/index.ts";
+import type { SamplingPreset } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import { components } from "../research/overlay/index.ts";
 import type { NodeContext } from "./node-spec.ts";
 import { World } from "./world.ts";

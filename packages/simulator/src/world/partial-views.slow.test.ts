@@ -1,11 +1,8 @@
 /** Broadcasts without membership, on the wire. Each node has its own table of peers. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
-import {
-  maxLinkedPayload,
-  nameOfOrigin,
-} from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import type { Delivered } from "../../../hearsay/src/protocols/topics/broadcast/index.ts";
+import { maxLinkedPayload, nameOfOrigin } from "../../../hearsay/src/gossip/broadcast/index.ts";
+import type { Delivered } from "../../../hearsay/src/gossip/broadcast/index.ts";
 import { partialViewTenants } from "../test/partial-views.ts";
 import type { Protocol } from "../test/partial-views.ts";
 import { rngOfSeed } from "../time/seed.ts";

@@ -1,13 +1,10 @@
 /** Peer sampling in whole nodes: on the wire, beside membership, and written out in between. */
 import { expect, test } from "vitest";
 import type { Incarnation, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import {
-  PEER_SAMPLING,
-  PeerSampling,
-} from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { PEER_SAMPLING, PeerSampling } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import { components } from "../research/overlay/index.ts";
-import type { PeerSamplingOptions } from "../../../hearsay/src/protocols/topics/overlay/index.ts";
+import type { PeerSamplingOptions } from "../../../hearsay/src/gossip/peer-sampling/index.ts";
 import type { NodeContext } from "./node-spec.ts";
 import { World } from "./world.ts";
 import type { WorldOptions } from "./world-options.ts";

@@ -9,14 +9,14 @@ import type {
   TenantEffects,
   TenantInput,
 } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { serfMembersOf } from "../../../hearsay/src/api/machine/serf-members.ts";
-import { SERF_MESSAGES, SerfLayer } from "../../../hearsay/src/protocols/serf/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { serfMembersOf } from "../../../hearsay/src/node/machine/serf-members.ts";
+import { SERF_MESSAGES, SerfLayer } from "../../../hearsay/src/gossip/serf/protocol/index.ts";
 import type {
   SerfCommand,
   SerfEvent,
   SerfMessage,
-} from "../../../hearsay/src/protocols/serf/index.ts";
+} from "../../../hearsay/src/gossip/serf/protocol/index.ts";
 import type { NetworkOptions } from "../network/network-options.ts";
 import { World } from "./world.ts";
 

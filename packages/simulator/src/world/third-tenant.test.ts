@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { Toy } from "../../../hearsay/src/core/composition/test/toy.ts";
 import type { ToyEvent } from "../../../hearsay/src/core/composition/test/toy.ts";
 import type { Incarnation } from "../../../hearsay/src/core/kernel/index.ts";
-import { Membership } from "../../../hearsay/src/protocols/membership/swim/index.ts";
-import { Messaging } from "../../../hearsay/src/protocols/messages/messaging/index.ts";
+import { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { Messaging } from "../../../hearsay/src/gossip/messaging/index.ts";
 import { World } from "./world.ts";
 import type { WorldOptions } from "./world-options.ts";
 

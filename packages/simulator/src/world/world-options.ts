@@ -2,7 +2,7 @@
  * Options and events of a world.
  * @module
  */
-import type { EventOf } from "../../../hearsay/src/api/index.ts";
+import type { EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import type { NodeInput, Packet } from "../../../hearsay/src/core/composition/index.ts";
 import type {
   Address,

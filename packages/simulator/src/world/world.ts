@@ -12,7 +12,11 @@
  * command.
  * @module
  */
-import type { CommandArgument, EventOf, NameArgument } from "../../../hearsay/src/api/index.ts";
+import type {
+  CommandArgument,
+  EventOf,
+  NameArgument,
+} from "../../../hearsay/src/runtime/driver/protocol-types.ts";
 import {
   crc32,
   matchingStreams,
@@ -21,7 +25,7 @@ import {
 } from "../../../hearsay/src/core/codec/index.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import type { NodeMachine, NodeStats } from "../../../hearsay/src/core/composition/index.ts";
-import type { RecentTroubles } from "../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import type { RecentTroubles } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { later, NEVER, optionError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,

@@ -1,9 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { nodeAead } from "../../platform/index.ts";
+import { nodeAead } from "../../runtime/platform/aead.ts";
 import { DecodeError } from "../kernel/index.ts";
-import { decodeTags } from "../../protocols/membership/swim/index.ts";
+import { decodeTags } from "../../gossip/swim/index.ts";
 import { compress } from "./compress.ts";
 import { DESCRIBED, describeStruct } from "./describe-struct.ts";
 import type { DescribedTable } from "./describe-struct.ts";

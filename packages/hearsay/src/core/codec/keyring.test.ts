@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nodeAead } from "../../platform/aead.ts";
+import { nodeAead } from "../../runtime/platform/aead.ts";
 import { decodeBase64 } from "./base64.ts";
 import { Keyring, MAX_KEYS, parseKey } from "./keyring.ts";
 import { testKey } from "./test/sealing.ts";

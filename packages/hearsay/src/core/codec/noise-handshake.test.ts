@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, hkdfSync } from "node:crypto";
 import { expect, test } from "vitest";
-import { keyPairOf, nodeNoise } from "../../platform/noise.ts";
+import { keyPairOf, nodeNoise } from "../../runtime/platform/noise.ts";
 import { TAG_BYTES } from "./aead.ts";
 import { NO_BYTES } from "./field.ts";
 import { hkdf, NoiseHandshake } from "./noise-handshake.ts";

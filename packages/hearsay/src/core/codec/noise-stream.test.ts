@@ -1,7 +1,7 @@
 /** Two stream envelopes with the handshake, without a network. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { nodeNoise } from "../../platform/noise.ts";
+import { nodeNoise } from "../../runtime/platform/noise.ts";
 import type { Address } from "../kernel/index.ts";
 import { joined, NO_BYTES } from "./field.ts";
 import { MAX_UNFINISHED_HANDSHAKES } from "./handshake-budget.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { PooledNonces } from "../../platform/aead.ts";
+import { PooledNonces } from "../../runtime/platform/aead.ts";
 import { NONCE_BYTES } from "./aead.ts";
 import { CompressingEnvelope } from "./compressing-envelope.ts";
 import { crc32 } from "./crc32.ts";

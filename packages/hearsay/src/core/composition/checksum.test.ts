@@ -11,8 +11,8 @@ import type {
   TenantInput,
   TenantWire,
 } from "../kernel/index.ts";
-import { MEMBERSHIP_MESSAGES } from "../../protocols/membership/swim/index.ts";
-import type { MembershipMessage } from "../../protocols/membership/swim/index.ts";
+import { MEMBERSHIP_MESSAGES } from "../../gossip/swim/index.ts";
+import type { MembershipMessage } from "../../gossip/swim/index.ts";
 import { NodeMachine } from "./node-machine.ts";
 import { PeerTable } from "./peer-table.ts";
 import { RecordedNodeEffects } from "./recording.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { compress, encodeBase64, StreamReader } from "../codec/index.ts";
 import { saveState } from "../kernel/index.ts";
-import { encodeKeyAnswer, encodeKeyRequest } from "../../protocols/serf/index.ts";
+import { encodeKeyAnswer, encodeKeyRequest } from "../../gossip/serf/protocol/index.ts";
 import { clearBuffers, packetWithoutKeys, StreamKeyFilter, withoutKeys } from "./key-filter.ts";
 
 /** All bytes are above those of msgpack headers and base64, so any of them shows a leak. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { AggregateResult } from "../../../../hearsay/src/protocols/state/aggregation/index.ts";
+import type { AggregateResult } from "../../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NODES = 33;

@@ -1,7 +1,7 @@
 /** Keys and secrets change while all nodes ask each other. */
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { Program } from "../virtual-cluster.ts";
 

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { decodeBase64, encodeBase64 } from "../../../../hearsay/src/core/codec/index.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
-import { replayNode } from "../../../../hearsay/src/api/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { replayNode } from "../../../../hearsay/src/node/machine/replayed-node.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const keyOf = (seed: number): Uint8Array => Uint8Array.from({ length: 32 }, (_, i) => seed + 3 * i);

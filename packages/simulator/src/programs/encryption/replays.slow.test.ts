@@ -1,8 +1,9 @@
 /** A network without the key records streams, replays them, and redirects offers. */
 import { afterEach, describe, expect, test, vi } from "vitest";
-import { HostEffects } from "../../../../hearsay/src/api/host/host-effects.ts";
-import { HearsayNode, resolveNodeOptions } from "../../../../hearsay/src/api/index.ts";
-import type { Transport } from "../../../../hearsay/src/api/index.ts";
+import { HostEffects } from "../../../../hearsay/src/runtime/driver/host-effects.ts";
+import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import type { Transport } from "../../../../hearsay/src/runtime/host/transport.ts";
 import type { Address, StreamId } from "../../../../hearsay/src/core/kernel/index.ts";
 import { bytesOf, hasHandshake, replay, Wiretap } from "../../test/wiretap.ts";
 import type { TappedStream } from "../../test/wiretap.ts";

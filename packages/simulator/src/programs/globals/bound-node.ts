@@ -5,21 +5,19 @@
  * `node.single` would run outside all machines, as would a watcher that the test's `map.set` calls.
  * @module
  */
-import {
-  Aggregate,
-  NodeSerf,
-  NodeState,
-  Presence,
-  ReliableChannel,
-  ReplicatedCounter,
-  ReplicatedMap,
-  ReplicatedSet,
-  Ring,
-  SerfKeys,
-  SerfQuery,
-  SingleJob,
-  Topic,
-} from "../../../../hearsay/src/api/index.ts";
+import { Aggregate } from "../../../../hearsay/src/gossip/aggregation/api/aggregate.ts";
+import { NodeSerf } from "../../../../hearsay/src/gossip/serf/api/node-serf.ts";
+import { NodeState } from "../../../../hearsay/src/gossip/scuttlebutt/api/node-state.ts";
+import { Presence } from "../../../../hearsay/src/cluster/presence/api/presence.ts";
+import { ReliableChannel } from "../../../../hearsay/src/cluster/channels/api/reliable-channel.ts";
+import { ReplicatedCounter } from "../../../../hearsay/src/gossip/maps/api/counter.ts";
+import { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
+import { ReplicatedSet } from "../../../../hearsay/src/gossip/maps/api/set.ts";
+import { Ring } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
+import { SerfKeys } from "../../../../hearsay/src/gossip/serf/api/serf-keys.ts";
+import { SerfQuery } from "../../../../hearsay/src/gossip/serf/api/serf-query.ts";
+import { SingleJob } from "../../../../hearsay/src/coordination/locks/api/single-job.ts";
+import { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import { runIn } from "./virtual-globals.ts";
 import type { ProcessGlobals } from "./virtual-globals.ts";
 

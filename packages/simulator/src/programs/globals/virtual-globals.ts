@@ -9,7 +9,7 @@
  * @module
  */
 import type { Rng } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { SimulatedNodes } from "../../../../hearsay/src/api/index.ts";
+import type { SimulatedNodes } from "../../../../hearsay/src/node/simulated-nodes.ts";
 import type { EventLoop } from "../../world/event-loop.ts";
 import { builtin, host } from "./host.ts";
 import type { ContextStorage } from "./host.ts";

@@ -1,7 +1,7 @@
 /** The topics of a gossip node, and how the node reports an application's mistakes. */
 import { expect, test } from "vitest";
-import type { Ports } from "../../../../hearsay/src/api/host/clock.ts";
-import type { TenantContext } from "../../../../hearsay/src/api/index.ts";
+import type { Ports } from "../../../../hearsay/src/runtime/host/clock.ts";
+import type { TenantContext } from "../../../../hearsay/src/runtime/options/tenant-context.ts";
 import { bytesEncoding, defineTopic, GossipNode } from "../../../../hearsay/src/entry/gossip.ts";
 import type { GossipOptions, HearsayError } from "../../../../hearsay/src/entry/gossip.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

@@ -1,6 +1,6 @@
 /** How nodes run an application's protocol, and report its mistakes. */
 import { describe, expect, expectTypeOf, test } from "vitest";
-import type { TenantContext } from "../../../../hearsay/src/api/index.ts";
+import type { TenantContext } from "../../../../hearsay/src/runtime/options/tenant-context.ts";
 import { channelMessage, list, record, text } from "../../../../hearsay/src/core/codec/index.ts";
 import {
   channel,
@@ -9,7 +9,7 @@ import {
   NO_PEER,
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Tenant } from "../../../../hearsay/src/core/kernel/index.ts";
-import { Speakers } from "../../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { Speakers } from "../../../../hearsay/src/gossip/overlay/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 type Note = { type: "note"; rows: readonly { word: string }[] };

@@ -1,11 +1,11 @@
 /** The application sees a gossip node without a name by its address, although its name on the wire has a run. */
 import { expect, test } from "vitest";
-import type { TenantContext } from "../../../../hearsay/src/api/index.ts";
+import type { TenantContext } from "../../../../hearsay/src/runtime/options/tenant-context.ts";
 import { createGossip } from "../../../../hearsay/src/entry/gossip.ts";
 import type { GossipNode } from "../../../../hearsay/src/entry/gossip.ts";
 import { NO_PEER } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Address } from "../../../../hearsay/src/core/kernel/index.ts";
-import { HyParView } from "../../../../hearsay/src/protocols/topics/overlay/index.ts";
+import { HyParView } from "../../../../hearsay/src/gossip/hyparview/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const [A, B] = ["10.1.0.1:7946", "10.1.0.2:7946"] as [Address, Address];

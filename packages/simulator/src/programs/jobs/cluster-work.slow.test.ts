@@ -1,6 +1,6 @@
 /** Any member shows the jobs, locks and rings of the cluster, and the jobs that keep failing. */
 import { expect, test } from "vitest";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const MAJORITY = { policy: "majority" } as const;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { MAX_TICKS } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
+import { MAX_TICKS } from "../../../../hearsay/src/coordination/agreement/protocol/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const BATCH = 1000;

@@ -8,7 +8,9 @@ import type {
   ArbiterRecord,
   HearsayError,
 } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode, SingleJob, SingleOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { SingleJob } from "../../../../hearsay/src/coordination/locks/api/single-job.ts";
+import type { SingleOptions } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { CommonOptions } from "../virtual-cluster.ts";

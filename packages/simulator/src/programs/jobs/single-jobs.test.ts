@@ -4,11 +4,11 @@
  */
 import { getEventListeners } from "node:events";
 import { expect, test } from "vitest";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type {
-  HearsayNode,
   SingleFunction,
   SingleOptions,
-} from "../../../../hearsay/src/api/index.ts";
+} from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { VirtualPlatform } from "../virtual-platform.ts";
 

@@ -1,7 +1,7 @@
 /** Calls that wait, and callers that do not want to wait any more. */
 import { expect, test } from "vitest";
 import type { AbortOptions } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const BYTES = new Uint8Array(1);

@@ -1,6 +1,6 @@
 /** What a program opens while its node stops, or after that: it is told so, and waits for nothing. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Everything that a program can open by a name, and what it does with it. */

@@ -9,8 +9,8 @@ import {
   Outputs,
   readRecording,
 } from "../../../../hearsay/src/core/recording/index.ts";
-import type { Blueprint } from "../../../../hearsay/src/api/machine/blueprint.ts";
-import { makeNode } from "../../../../hearsay/src/api/machine/make-node.ts";
+import type { Blueprint } from "../../../../hearsay/src/node/machine/blueprint.ts";
+import { makeNode } from "../../../../hearsay/src/node/machine/make-node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** The recording of each node's first process. */

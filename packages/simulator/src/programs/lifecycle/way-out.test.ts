@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { CommonOptions } from "../virtual-cluster.ts";
 

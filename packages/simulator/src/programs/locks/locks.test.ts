@@ -3,8 +3,9 @@
  * @module
  */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
-import type { HearsayNode, SingleRun } from "../../../../hearsay/src/api/index.ts";
+import { AgreementProtocol } from "../../../../hearsay/src/coordination/agreement/protocol/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { SingleRun } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const MAJORITY = { policy: "majority" } as const;

@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c", "d"];

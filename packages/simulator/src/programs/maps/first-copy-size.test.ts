@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { MapStore } from "../../../../hearsay/src/protocols/maps/replication/index.ts";
+import { MapStore } from "../../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 test("a newcomer learns the size of a map before the first row arrives", () => {

@@ -1,7 +1,7 @@
 /** A holder that ends waits until one that stays has the whole map, or says that none has. */
 import { describe, expect, test } from "vitest";
 import { isNightly } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const maps = { antiEntropy: { maxWordsRows: 128 } };

@@ -4,8 +4,8 @@
  */
 import { expect, test } from "vitest";
 import { hasTurn } from "../../../../../scripts/gate.mjs";
-import { MAX_KEPT_SUMS } from "../../../../hearsay/src/protocols/maps/replication/counter/folding-counter.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { MAX_KEPT_SUMS } from "../../../../hearsay/src/gossip/maps/protocol/counter/folding-counter.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const OPTIONS = {

@@ -1,6 +1,7 @@
 /** Limits of maps in bytes, and the calls that list and clear keys, in virtual time. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, ReplicatedMap } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

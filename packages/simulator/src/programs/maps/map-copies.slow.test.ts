@@ -1,6 +1,6 @@
 /** Writes that wait for copies, and large values, in clusters where not every member holds the map or answers. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NAMES = Array.from({ length: 12 }, (_, i) => `n${i}`);

@@ -1,6 +1,7 @@
 /** Writes, `copies` and `ready()` of a map go to its holders, whichever members these are. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** No regular comparison comes to the rescue. */

@@ -1,7 +1,7 @@
 /** What happens when shared maps are full, in virtual time. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

@@ -1,8 +1,8 @@
 /** What maps cost in larger clusters, on the wire. */
 import { describe, expect, test } from "vitest";
 import { hasTurn, sized } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/gossip/swim/index.ts";
 import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

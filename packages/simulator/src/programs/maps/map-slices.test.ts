@@ -1,8 +1,8 @@
 /** A node that ends works on its maps in slices, so that its event loop goes on. */
 import { afterEach, expect, test, vi } from "vitest";
-import { AntiEntropy } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import { HandOvers } from "../../../../hearsay/src/protocols/maps/anti-entropy/hand-overs.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { AntiEntropy } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import { HandOvers } from "../../../../hearsay/src/gossip/anti-entropy/hand-overs.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const LARGE = "x".repeat(20_000);

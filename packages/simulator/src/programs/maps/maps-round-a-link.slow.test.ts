@@ -1,6 +1,6 @@
 /** The only two holders of a map cannot reach each other, but a third member reaches both. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { way } from "../../index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -1,6 +1,6 @@
 /** Shared maps, sets and counters as applications use them, in virtual time. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

@@ -1,6 +1,6 @@
 /** A write with `copies: "all"` says which replicas have not confirmed it. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const ALL = { copies: "all" } as const;

@@ -1,10 +1,10 @@
 /** Which members are degraded, and which are not. */
 import { expect, test } from "vitest";
 import { seeds, sized } from "../../../../../scripts/gate.mjs";
-import { replayNode } from "../../../../hearsay/src/api/index.ts";
-import type { NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import { replayNode } from "../../../../hearsay/src/node/machine/replayed-node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { way } from "../../network/place.ts";
 import { afflict, AILMENTS } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

@@ -2,7 +2,8 @@ import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Discovery, HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode, NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const NAMES = Array.from({ length: 10 }, (_, i) => `n${i}`);

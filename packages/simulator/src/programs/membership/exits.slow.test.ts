@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { NEVER, NO_PEER } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Discovery, Tenant } from "../../../../hearsay/src/core/kernel/index.ts";
 import { discoveryConformance } from "../../conformance/discovery.ts";

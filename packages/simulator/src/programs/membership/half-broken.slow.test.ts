@@ -1,7 +1,7 @@
 /** With one half-broken member, the calls of the healthy members still succeed, and stay fast. */
 import { describe, expect, test } from "vitest";
 import { hasTurn, isNightly, sized } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { afflict, AILMENTS } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

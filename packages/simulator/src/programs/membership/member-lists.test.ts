@@ -1,6 +1,6 @@
 /** Looking at the list of another member changes neither side. */
 import { expect, it } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const stateOf = (nodes: readonly HearsayNode[]): string[] =>

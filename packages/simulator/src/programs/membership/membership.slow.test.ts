@@ -1,9 +1,9 @@
 /** What operators rely on of membership, in virtual time. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { NodeReport } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { NodeReport } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

@@ -1,6 +1,6 @@
 /** With `serf.ownPortFirst`, a seed without a port is tried on the node's own port, and then on 7946. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const SEED = "10.9.0.1";

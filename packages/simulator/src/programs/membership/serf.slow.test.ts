@@ -1,6 +1,7 @@
 /** Serf's events and queries as applications use them, in virtual time. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, SerfUserEvent } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { SerfUserEvent } from "../../../../hearsay/src/gossip/serf/api/node-serf.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;

@@ -1,7 +1,7 @@
 /** `node.channel` as programs use it, in virtual time. */
 import { expect, test } from "vitest";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 type Trio = readonly [a: HearsayNode, b: HearsayNode, c: HearsayNode];

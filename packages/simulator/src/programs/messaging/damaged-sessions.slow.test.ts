@@ -2,8 +2,9 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
-import { HearsayNode, resolveNodeOptions } from "../../../../hearsay/src/api/index.ts";
-import type { Transport, TransportStream } from "../../../../hearsay/src/api/index.ts";
+import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import type { Transport, TransportStream } from "../../../../hearsay/src/runtime/host/transport.ts";
 import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

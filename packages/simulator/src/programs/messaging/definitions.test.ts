@@ -1,8 +1,12 @@
 import { describe, expect, expectTypeOf, test } from "vitest";
 import * as z from "zod";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import { defineMap, defineRequest, defineTopic } from "../../../../hearsay/src/api/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import {
+  defineMap,
+  defineRequest,
+  defineTopic,
+} from "../../../../hearsay/src/runtime/schemas/definitions.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const order = z.object({ items: z.array(z.object({ price: z.number() })) });

@@ -1,6 +1,6 @@
 /** Nodes close and come while slow work and new requests go on. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { DirectoryInput, Peers, Tenant } from "../../../../hearsay/src/core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../../hearsay/src/core/multicast/index.ts";
-import type { TenantContext } from "../../../../hearsay/src/api/index.ts";
+import type { TenantContext } from "../../../../hearsay/src/runtime/options/tenant-context.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Declares what it is told, and keeps what it hears as "member name". */

@@ -1,6 +1,6 @@
 /** Requests for keys in clusters where only some members have the handler, in virtual time. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { way } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

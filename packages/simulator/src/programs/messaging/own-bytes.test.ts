@@ -1,7 +1,7 @@
 /** What an application has handed over is its own again at once: also a `Buffer`, whose `slice` is a view of the same bytes. */
 import { expect, test } from "vitest";
-import { bytesEncoding } from "../../../../hearsay/src/api/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import { bytesEncoding } from "../../../../hearsay/src/runtime/encoding/topic-encoding.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 test("a buffer that is used again does not change what was sent or written", async () => {

@@ -4,8 +4,9 @@
  */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode, Tracked } from "../../../../hearsay/src/api/index.ts";
-import { PresenceTable } from "../../../../hearsay/src/api/presence/presence-table.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { Tracked } from "../../../../hearsay/src/cluster/presence/api/presence.ts";
+import { PresenceTable } from "../../../../hearsay/src/cluster/presence/api/presence-table.ts";
 import { VirtualDeployment } from "../../deployments/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

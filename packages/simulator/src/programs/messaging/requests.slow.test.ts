@@ -1,7 +1,8 @@
 /** Requests between members as programs use them, in virtual time. */
 import { describe, expect, test } from "vitest";
-import { RequestError } from "../../../../hearsay/src/api/index.ts";
-import type { HearsayNode, ReceivedRequest } from "../../../../hearsay/src/api/index.ts";
+import { RequestError } from "../../../../hearsay/src/cluster/requests/api/request-error.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { ReceivedRequest } from "../../../../hearsay/src/runtime/options/request-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 type Pair = readonly [a: HearsayNode, b: HearsayNode];

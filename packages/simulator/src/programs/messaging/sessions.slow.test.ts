@@ -1,8 +1,8 @@
 /** What sessions give to requests: broken links, limits on links, slow members, and one time limit. In virtual time. */
 import { describe, expect, test } from "vitest";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { between, way } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

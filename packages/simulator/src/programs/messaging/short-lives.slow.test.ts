@@ -1,6 +1,6 @@
 /** Nodes that act right after their start, or leave while others ask them: scripts, and instances in a deployment. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const network = { latencyMs: [5, 40] } as const;

@@ -1,8 +1,9 @@
 /** A limit shows in the stats, in the doctor's findings, and in a `trouble` event. */
 import { expect, test } from "vitest";
-import type { HearsayNode, NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import { VirtualDatabase } from "../virtual-database.ts";
 

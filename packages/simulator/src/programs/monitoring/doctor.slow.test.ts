@@ -1,12 +1,9 @@
 /** The table of faults: every agent names the true cause, says nothing untrue, and changes nothing by looking. */
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type {
-  Finding,
-  NodeReport,
-} from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { NodeOptions } from "../../../../hearsay/src/api/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { Finding, NodeReport } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
 import { FAULTS, NAMES, objections, placeOf } from "../../test/doctors-faults.ts";
 import type { Fault } from "../../test/doctors-faults.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
-import { HearsayNode, resolveNodeOptions } from "../../../../hearsay/src/api/index.ts";
-import type { Logger } from "../../../../hearsay/src/api/index.ts";
+import { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { resolveNodeOptions } from "../../../../hearsay/src/node/lifecycle/engine.ts";
+import type { Logger } from "../../../../hearsay/src/runtime/host/clock.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const loggerOf = (log: (...given: unknown[]) => unknown): Logger => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
 import { around, between, way } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { CommonOptions } from "../virtual-cluster.ts";

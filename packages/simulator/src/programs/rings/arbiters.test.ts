@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { SingleRun } from "../../../../hearsay/src/api/index.ts";
+import type { SingleRun } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -3,8 +3,9 @@
  * @module
  */
 import { expect, test } from "vitest";
-import { diagnose } from "../../../../hearsay/src/protocols/membership/diagnosis/index.ts";
-import type { HearsayNode, SingleOptions } from "../../../../hearsay/src/api/index.ts";
+import { diagnose } from "../../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { SingleOptions } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Three workers with a job, and `agent` without. */

@@ -4,7 +4,7 @@
  */
 import { expect, onTestFinished, test, vi } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
+import { AgreementProtocol } from "../../../../hearsay/src/coordination/agreement/protocol/index.ts";
 import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { VirtualPlatform } from "../virtual-platform.ts";

@@ -4,8 +4,9 @@
  */
 import { expect, test } from "vitest";
 import { isNightly, SEED } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode, RingPolicy } from "../../../../hearsay/src/api/index.ts";
-import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/protocols/membership/swim/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/gossip/swim/index.ts";
 import { runCampaign } from "../../campaign/program-campaign.ts";
 import type { Trial } from "../../campaign/trial.ts";
 import { around, way } from "../../network/place.ts";

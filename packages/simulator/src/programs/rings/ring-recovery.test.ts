@@ -3,7 +3,7 @@
  * @module
  */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const TAGS = { role: "worker" };

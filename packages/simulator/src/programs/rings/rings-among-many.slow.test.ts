@@ -1,9 +1,10 @@
 /** A ring of a few members in a large cluster: all members learn of it, and no node sends to all of them. */
 import { afterEach, expect, test, vi } from "vitest";
 import { hasTurn } from "../../../../../scripts/gate.mjs";
-import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
-import { Notices } from "../../../../hearsay/src/protocols/locks/agreement/consensus/notices.ts";
-import type { HearsayNode, SingleRun } from "../../../../hearsay/src/api/index.ts";
+import { AgreementProtocol } from "../../../../hearsay/src/coordination/agreement/protocol/index.ts";
+import { Notices } from "../../../../hearsay/src/coordination/agreement/protocol/consensus/notices.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { SingleRun } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const OTHERS = Array.from({ length: hasTurn(1) ? 200 : 60 }, (_, i) => `n${i}`);

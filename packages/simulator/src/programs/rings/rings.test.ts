@@ -3,7 +3,8 @@
  * @module
  */
 import { expect, test } from "vitest";
-import type { HearsayNode, RingChange } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { RingChange } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const KEYS: readonly string[] = Array.from({ length: 200 }, (_, i) => `key-${i}`);

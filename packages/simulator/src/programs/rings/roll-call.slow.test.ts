@@ -1,6 +1,8 @@
 /** The rule for bootstrapping and recovering a ring, with whole programs. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, NodeOptions, RingPolicy } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
 import type { Discovery, HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -1,6 +1,8 @@
 /** Silence never reduces the voters below three, and fencing tokens grow across a recovery. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode, NodeOptions, RingPolicy } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Instances that count with one map. The voters are as old as their names suggest. */

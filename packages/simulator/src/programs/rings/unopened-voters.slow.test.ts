@@ -1,7 +1,7 @@
 /** Votes on disk count after a restart, also while their node has not opened the map. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { troublesOf } from "../../../../hearsay/src/api/test/troubles.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { troublesOf } from "../../../../hearsay/src/node/test/troubles.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { VirtualDisk } from "../virtual-disk.ts";
 

@@ -1,6 +1,6 @@
 /** Closing a map, a set or a counter loses nothing. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const network = { latencyMs: [5, 20] } as const;

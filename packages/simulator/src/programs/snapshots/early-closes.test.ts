@@ -1,6 +1,6 @@
 /** A map or node that closes before its snapshot is merged loses neither the snapshot nor a new write. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** A store of one map, whose reads and writes take time. */

@@ -1,6 +1,6 @@
 /** A snapshot does not bring a deleted key back, and does not hang a start. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const maps = { snapshots: "data", forgetAfterMs: 20_000 };

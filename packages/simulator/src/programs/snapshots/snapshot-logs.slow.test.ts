@@ -1,8 +1,9 @@
 /** Large maps append their changes to their snapshots, and load them in steps. */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode, ReplicatedMap } from "../../../../hearsay/src/api/index.ts";
-import type { SnapshotStore } from "../../../../hearsay/src/protocols/maps/replication/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
+import type { SnapshotStore } from "../../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { VirtualCluster } from "../index.ts";
 
 const FILE = "data/m";

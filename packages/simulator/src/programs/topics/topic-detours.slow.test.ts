@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { hasTurn, seeds } from "../../../../../scripts/gate.mjs";
 import { ringPlaceOf } from "../../../../hearsay/src/core/multicast/index.ts";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { afflict } from "../../test/half-broken.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

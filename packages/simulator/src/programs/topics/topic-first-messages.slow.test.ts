@@ -1,7 +1,7 @@
 /** The first messages of a topic wait for round trips, and for no timer of gossip or of probes. */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const LIMIT_MS = 50;

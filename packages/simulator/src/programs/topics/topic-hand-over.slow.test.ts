@@ -1,7 +1,7 @@
 /** A publisher ends right after its last messages: its subscribers get them, or are told. */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { way } from "../../index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

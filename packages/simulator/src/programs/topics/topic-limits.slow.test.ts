@@ -1,7 +1,7 @@
 /** "Every message once, or you are told" holds among very many topics. */
 import { expect, test } from "vitest";
 import { hasTurn } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** More than the streams that a node remembers without needing them. */

@@ -1,6 +1,6 @@
 /** The overlay starts only for floods, and no other delivery depends on it. */
 import { describe, expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { between } from "../../network/place.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -4,7 +4,8 @@
  */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode, RingOptions } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { RingOptions } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 import type { CommonOptions, Program } from "../virtual-cluster.ts";
 

@@ -1,7 +1,7 @@
 /** `latest` under a read lease, and optimistic updates: what they cost, and that they stay linearizable. */
 import { afterEach, expect, test, vi } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { AgreementProtocol } from "../../../../hearsay/src/protocols/locks/agreement/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { AgreementProtocol } from "../../../../hearsay/src/coordination/agreement/protocol/index.ts";
 import { firstIllegalCall } from "../../test/agreement/linearizability.ts";
 import type { Call } from "../../test/agreement/linearizability.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

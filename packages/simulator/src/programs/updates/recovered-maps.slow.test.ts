@@ -1,7 +1,7 @@
 /** A map with updates on disk continues without some voters, whose disks may return later. */
 import { expect, test } from "vitest";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { troublesOf } from "../../../../hearsay/src/api/test/troubles.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { troublesOf } from "../../../../hearsay/src/node/test/troubles.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const maps = { snapshots: "data" } as const;

@@ -1,8 +1,8 @@
 /** Committed updates outlive a change of policy and a restart of all nodes, and recordings replay them. */
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
-import { replayNode } from "../../../../hearsay/src/api/machine/replayed-node.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import { replayNode } from "../../../../hearsay/src/node/machine/replayed-node.ts";
 import { readRecording } from "../../../../hearsay/src/core/recording/index.ts";
 import { VirtualArbiter } from "../virtual-arbiter.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";

@@ -1,8 +1,8 @@
 /** What an update of a map with a policy waits for, apart from its messages. */
 import { expect, test, vi } from "vitest";
-import type { Rings } from "../../../../hearsay/src/api/coordination/rings/rings.ts";
+import type { Rings } from "../../../../hearsay/src/coordination/rings/api/rings.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
-import { SLICE_CALLS } from "../../../../hearsay/src/api/calls/time-slice.ts";
+import { SLICE_CALLS } from "../../../../hearsay/src/runtime/calls/time-slice.ts";
 
 const UPDATES = 20;
 

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const stock = (node: HearsayNode) => node.map<number>("stock");

@@ -8,13 +8,13 @@
 import { channelMessage, uint32 } from "../../../../hearsay/src/core/codec/index.ts";
 import { registeredChannel } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Channel, Message, MessageType } from "../../../../hearsay/src/core/kernel/index.ts";
-import { LARGEST_VALUE } from "../../../../hearsay/src/protocols/state/aggregation/limits.ts";
+import { LARGEST_VALUE } from "../../../../hearsay/src/gossip/aggregation/protocol/limits.ts";
 import {
   CYCLE_FIELD,
   AGGREGATE_FIELD,
   VALUE_FIELD,
   floatWithin,
-} from "../../../../hearsay/src/protocols/state/aggregation/wire.ts";
+} from "../../../../hearsay/src/gossip/aggregation/protocol/wire.ts";
 
 /** The channel of push-sum. */
 export const PUSH_SUM_CHANNEL: Channel = registeredChannel("pushSum");

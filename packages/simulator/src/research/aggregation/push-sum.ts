@@ -32,7 +32,7 @@ import type {
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import { resolvePushSumConfig } from "./push-sum-config.ts";
 import type { PushSumConfig } from "./push-sum-config.ts";
-import { isValue } from "../../../../hearsay/src/protocols/state/aggregation/limits.ts";
+import { isValue } from "../../../../hearsay/src/gossip/aggregation/protocol/limits.ts";
 import { PUSH_SUM_CHANNEL, PUSH_SUM_MESSAGES } from "./push-sum-wire.ts";
 import type { Half } from "./push-sum-wire.ts";
 

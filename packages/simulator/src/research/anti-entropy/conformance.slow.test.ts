@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import { isNewer } from "./entry.ts";
 import type { Entry } from "./entry.ts";
-import type { Direction } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import type { Direction } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { STRATEGIES } from "./index.ts";
 import { TwoStores } from "./test/two-stores.ts";
 

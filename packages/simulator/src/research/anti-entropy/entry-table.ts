@@ -6,7 +6,7 @@
  * About a hundred bytes an entry beside its key and value: there may be millions.
  * @module
  */
-import { FingerprintTree } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { FingerprintTree } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { positionOf, versionOf } from "./entry.ts";
 import type { Certificate, Entry } from "./entry.ts";
 import { TimeIndex } from "./time-index.ts";

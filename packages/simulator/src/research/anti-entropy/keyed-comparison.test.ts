@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { TwoStores } from "./test/two-stores.ts";
-import { converse } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { converse } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 
 test.each([
   { strategy: "recent", sums: [1], entries: [3] },

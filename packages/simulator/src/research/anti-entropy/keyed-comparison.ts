@@ -16,10 +16,7 @@ import type { OptionTable } from "../../../../hearsay/src/core/kernel/index.ts";
 import { versionOf } from "./entry.ts";
 import type { Entry } from "./entry.ts";
 import type { KeyedStore } from "./keyed-store.ts";
-import {
-  RANGE_TAG,
-  RangeComparison,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { RANGE_TAG, RangeComparison } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type {
   Comparison,
   Direction,
@@ -27,7 +24,7 @@ import type {
   RangeStrategy,
   StoreTurn,
   WordCounts,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+} from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { TIME_TAG, TimeComparison } from "./time-comparison.ts";
 import type { TimeStrategy } from "./time-comparison.ts";
 import { VECTOR_TAG, VectorComparison } from "./vector-comparison.ts";

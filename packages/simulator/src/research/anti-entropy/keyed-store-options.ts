@@ -12,7 +12,7 @@ import {
   optionTable,
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { OptionTable, Rng } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { ValueField } from "../../../../hearsay/src/protocols/maps/crdt/index.ts";
+import type { ValueField } from "../../../../hearsay/src/gossip/crdt/index.ts";
 import { MAX_ORIGIN_BYTES, MAX_SITES } from "./entry.ts";
 
 /** Limits of a `KeyedStore`. */

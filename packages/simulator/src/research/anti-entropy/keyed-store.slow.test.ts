@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { text } from "../../../../hearsay/src/core/codec/index.ts";
 import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
 import { TICKS_PER_MS } from "./entry.ts";
-import { writeField } from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { writeField } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { KeyedComparison, KeyedStore, STRATEGIES } from "./index.ts";
 import type { Entry } from "./entry.ts";
 import { Side, TwoStores } from "./test/two-stores.ts";

@@ -28,14 +28,8 @@ import {
 import type { Instant, NodeEvent, Rng, Saved } from "../../../../hearsay/src/core/kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
 import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
-import {
-  readField,
-  writeField,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import type {
-  Store,
-  StoreTurn,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { readField, writeField } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import type { Store, StoreTurn } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Entry } from "./entry.ts";
 import { resolveKeyedStoreOptions } from "./keyed-store-options.ts";
 import type { KeyedStoreConfig, KeyedStoreOptions } from "./keyed-store-options.ts";

@@ -19,11 +19,8 @@ import {
   sameFingerprint,
   versionKey,
   writeTagged,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import type {
-  StoreTurn,
-  WordCounts,
-} from "../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+} from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import type { StoreTurn, WordCounts } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Entry } from "./entry.ts";
 import type { KeyedStore } from "./keyed-store.ts";
 

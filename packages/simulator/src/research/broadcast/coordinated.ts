@@ -29,23 +29,23 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { Broadcaster } from "../../../../hearsay/src/protocols/topics/broadcast/broadcaster.ts";
-import { resolveMailConfig } from "../../../../hearsay/src/protocols/topics/broadcast/mail/config.ts";
-import type { MailConfig } from "../../../../hearsay/src/protocols/topics/broadcast/mail/config.ts";
-import { PacedSender } from "../../../../hearsay/src/protocols/topics/broadcast/mail/paced-sender.ts";
+import type { Broadcaster } from "../../../../hearsay/src/gossip/broadcast/broadcaster.ts";
+import { resolveMailConfig } from "../../../../hearsay/src/gossip/direct-mail/config.ts";
+import type { MailConfig } from "../../../../hearsay/src/gossip/direct-mail/config.ts";
+import { PacedSender } from "../../../../hearsay/src/gossip/direct-mail/paced-sender.ts";
 import {
   delivered,
   MAX_HOPS,
   PUBLICATION_FIELDS,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
 import type {
   Delivered,
   Publication,
   PublishCommand,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
-import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
-import type { PublishRefused } from "../../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
+import { Publisher } from "../../../../hearsay/src/gossip/broadcast/publisher.ts";
+import type { PublishRefused } from "../../../../hearsay/src/gossip/broadcast/index.ts";
+import { refuses } from "../../../../hearsay/src/gossip/broadcast/refusal.ts";
 
 /** Options of `Coordinated`. */
 export interface CoordinatedOptions {

@@ -29,22 +29,22 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../../../hearsay/src/core/kernel/index.ts";
-import type { Broadcaster } from "../../../../hearsay/src/protocols/topics/broadcast/broadcaster.ts";
-import { KeptPublications } from "../../../../hearsay/src/protocols/topics/broadcast/kept.ts";
+import type { Broadcaster } from "../../../../hearsay/src/gossip/broadcast/broadcaster.ts";
+import { KeptPublications } from "../../../../hearsay/src/gossip/broadcast/kept.ts";
 import {
   delivered,
   keyOf,
   MAX_HOPS,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
 import type {
   Delivered,
   Publication,
   PublicationId,
   PublishCommand,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
-import { Publisher } from "../../../../hearsay/src/protocols/topics/broadcast/publisher.ts";
-import type { PublishRefused } from "../../../../hearsay/src/protocols/topics/broadcast/index.ts";
-import { refuses } from "../../../../hearsay/src/protocols/topics/broadcast/refusal.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
+import { Publisher } from "../../../../hearsay/src/gossip/broadcast/publisher.ts";
+import type { PublishRefused } from "../../../../hearsay/src/gossip/broadcast/index.ts";
+import { refuses } from "../../../../hearsay/src/gossip/broadcast/refusal.ts";
 import { resolveTreeConfig } from "./tree-config.ts";
 import type { TreeConfig } from "./tree-config.ts";
 import { LEAF, MAX_NAMED, TREE_CHANNEL, TREE_MESSAGES } from "./tree-wire.ts";

@@ -15,11 +15,11 @@ import type { Channel, Message, MessageType } from "../../../../hearsay/src/core
 import {
   PUBLICATION_FIELDS,
   PUBLICATION_ID_FIELDS,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
 import type {
   Publication,
   PublicationId,
-} from "../../../../hearsay/src/protocols/topics/broadcast/publication.ts";
+} from "../../../../hearsay/src/gossip/broadcast/publication.ts";
 
 export const TREE_CHANNEL: Channel = registeredChannel("tree");
 

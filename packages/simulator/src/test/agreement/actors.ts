@@ -2,7 +2,7 @@
  * Who acts for the keys, jobs, locks and ticks of one ring, seen from outside the nodes.
  * @module
  */
-import type { Ring } from "../../../../hearsay/src/api/index.ts";
+import type { Ring } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
 import type { Process } from "./fleet.ts";
 
 /** One run of a job, or one holding of a lock. */

@@ -2,7 +2,7 @@
  * The processes of a history of agreement: carries out the commands of its plan, and keeps the books on what each has suffered.
  * @module
  */
-import type { HearsayNode } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualArbiter } from "../../programs/index.ts";
 import type { CommonOptions, Program } from "../../programs/index.ts";
 import type { VirtualCluster, VirtualPlatform } from "../../programs/index.ts";

@@ -10,7 +10,7 @@
  *
  * @module
  */
-import type { Ring } from "../../../../hearsay/src/api/index.ts";
+import type { Ring } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
 import type { Trial } from "../../campaign/index.ts";
 import type { NetworkOptions } from "../../network/network-options.ts";
 import type { MakeNode, Program, VirtualCluster } from "../../programs/index.ts";

@@ -2,8 +2,10 @@
  * What each node of a history of agreement does: a job, keys, ticks, locks, `add`, `update`, `take` and `latest`.
  * @module
  */
-import type { Ring, RingPolicy, SingleRun } from "../../../../hearsay/src/api/index.ts";
-import { GROUP_PREFIX } from "../../../../hearsay/src/protocols/maps/updates/index.ts";
+import type { Ring } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
+import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { SingleRun } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
+import { GROUP_PREFIX } from "../../../../hearsay/src/coordination/updates/protocol/index.ts";
 import type { Actors, Turn } from "./actors.ts";
 import type { Fleet, Process } from "./fleet.ts";
 import type { Call } from "./linearizability.ts";

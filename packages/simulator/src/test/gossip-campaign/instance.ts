@@ -4,7 +4,7 @@
  * @module
  */
 import { bytesEncoding } from "../../../../hearsay/src/entry/gossip.ts";
-import type { Topic } from "../../../../hearsay/src/api/index.ts";
+import type { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
 import type { GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
 import type { GossipPlan } from "./plan.ts";

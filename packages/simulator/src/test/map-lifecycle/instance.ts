@@ -2,7 +2,8 @@
  * One process of a lifecycle history. It makes public calls, and records their outcomes.
  * @module
  */
-import type { HearsayNode, ReplicatedMap } from "../../../../hearsay/src/api/index.ts";
+import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
+import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
 import type { LifecycleHistory, PublicCall, SeenError, SeenWrite } from "./history.ts";
 import type { UpdateVerb, WriteVerb } from "./plan.ts";

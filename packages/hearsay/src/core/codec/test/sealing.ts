@@ -2,7 +2,7 @@
  * Keys, nonces and envelopes for tests.
  * @module
  */
-import { nodeAead } from "../../../platform/aead.ts";
+import { nodeAead } from "../../../runtime/platform/aead.ts";
 import { NONCE_BYTES } from "../aead.ts";
 import type { NonceSource } from "../aead.ts";
 import { crc32 } from "../crc32.ts";

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { parseAddress, parseChannels, RecordedEffects, Sfc32 } from "../../kernel/index.ts";
 import type { Instant } from "../../kernel/index.ts";
-import { Requests } from "../../../protocols/messages/requests/index.ts";
-import type { RequestReceived } from "../../../protocols/messages/requests/index.ts";
+import { Requests } from "../../../cluster/requests/protocol/index.ts";
+import type { RequestReceived } from "../../../cluster/requests/protocol/index.ts";
 import { NodeMachine } from "../node-machine.ts";
 import { PeerTable } from "../peer-table.ts";
 import { Hand } from "../test/hand.ts";

@@ -1,6 +1,6 @@
 /**
  * A third tenant that uses everything that a tenant can. It needs no change in `core/composition/` or
- * `protocols/membership/swim/`.
+ * `gossip/swim/`.
  *
  * - timer: every `periodMs` it picks a live member
  * - datagram: it waves at that member, which waves back

@@ -4,8 +4,8 @@
 import { text } from "../../../../../hearsay/src/core/codec/index.ts";
 import { Sfc32 } from "../../../../../hearsay/src/core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../../hearsay/src/core/kernel/index.ts";
-import { converse } from "../../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
-import type { StoreTurn } from "../../../../../hearsay/src/protocols/maps/anti-entropy/index.ts";
+import { converse } from "../../../../../hearsay/src/gossip/anti-entropy/index.ts";
+import type { StoreTurn } from "../../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { KeyedComparison, KeyedStore } from "../index.ts";
 import type { KeyedComparisonOptions, KeyedStoreOptions } from "../index.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { PeerId, PeerSampler, Rng } from "../../../../../hearsay/src/core/kernel/index.ts";
-import { sampleOf } from "../../../../../hearsay/src/protocols/topics/overlay/view.ts";
+import { sampleOf } from "../../../../../hearsay/src/gossip/overlay/view.ts";
 
 /**
  * Samples uniformly from a node's neighbours, or from its live neighbours if `isAlive` is given.

@@ -1,0 +1,126 @@
+/**
+ * The maps, sets and counters that this node holds, for the dashboard. It is no part of the API.
+ *
+ *     GET /v1/dashboard/maps          their sizes; `/v1/maps` would name up to 1,000 holders of each
+ *     GET /v1/dashboard/maps/{map}    one page of keys with the beginning of each value; it opens nothing
+ *
+ * @module
+ */
+import type { HearsayNode, MapView } from "hearsay";
+import * as z from "zod";
+import { nextSchema } from "../../answers/maps.ts";
+import { ApiError } from "../server/errors.ts";
+import { Listing } from "../server/json-pieces.ts";
+import { KeyPage, pageQuery } from "../routes/maps/key-pages.ts";
+import { readingRoute } from "../server/route.ts";
+import type { Route } from "../server/route.ts";
+import { scanEntries } from "../routes/maps/scanned-entries.ts";
+
+/** Keys on one page of the dashboard's map browser. */
+const MAX_BROWSED_KEYS = 12;
+/** Characters of a value that the dashboard shows. */
+const MAX_BROWSED_VALUE = 4000;
+
+const heldSchema = z.object({
+  name: z.string(),
+  kind: z.enum(["map", "set", "counter"]),
+  keys: z.number(),
+  bytes: z.number(),
+  /** With this node's. */
+  copies: z.number(),
+  isDurable: z.boolean().optional(),
+});
+
+export type HeldMapJson = z.output<typeof heldSchema>;
+
+const browsedSchema = z.object({
+  /** `texts` has the values in JSON: none in a set, several in a conflict. A counter has one entry. */
+  entries: z.array(z.object({ key: z.string(), texts: z.array(z.string()) })),
+  next: nextSchema,
+});
+
+export type BrowsedJson = z.output<typeof browsedSchema>;
+
+export type BrowsedNode = Pick<HearsayNode, "counter" | "heldMaps" | "local" | "map" | "set">;
+
+export function mapBrowserRoutes(node: BrowsedNode): readonly Route[] {
+  return [
+    readingRoute({
+      method: "GET",
+      path: "/v1/dashboard/maps",
+      operation: "listHeldMaps",
+      role: "read",
+      summary: "the sizes of the open maps",
+      answer: z.object({ maps: z.array(heldSchema) }),
+      handle: () => ({ maps: new Listing(sizesOf(node)) }),
+    }),
+    readingRoute({
+      method: "GET",
+      path: "/v1/dashboard/maps/{map}",
+      operation: "browseMap",
+      role: "read",
+      summary: "a page of an open map",
+      answer: browsedSchema,
+      errors: ["ERR_NOT_FOUND", "ERR_DATABASE"],
+      query: { prefix: pageQuery.prefix, after: pageQuery.after },
+      handle: async ({ params: { map: name }, query }) => {
+        const held = node.heldMaps().find((one) => one.name === name);
+        if (held === undefined) {
+          throw new ApiError(
+            "ERR_NOT_FOUND",
+            `no map ${JSON.stringify(name)} is open on this node`,
+          );
+        }
+        const { kind } = held.view();
+        if (kind === "counter") {
+          return { entries: [{ key: name, texts: [`${node.counter(name).value}`] }] };
+        }
+        const map = kind === "set" ? undefined : node.map(name);
+        if (map?.isPartial === true) {
+          const { entries, next } = await scanEntries(map, { ...query, limit: MAX_BROWSED_KEYS });
+          return {
+            entries: entries.map(({ key, value }) => ({ key, texts: [shortJson(value)] })),
+            next,
+          };
+        }
+        const set = kind === "set" ? node.set(name) : undefined;
+        const page = new KeyPage(
+          node,
+          (prefix) => map?.keys({ prefix }) ?? set?.values({ prefix }) ?? [],
+          { ...query, limit: MAX_BROWSED_KEYS },
+          (key) => {
+            if ((map ?? set)?.has(key) !== true) return undefined;
+            return { key, texts: (map?.unvalidated(key) ?? map?.all(key) ?? []).map(shortJson) };
+          },
+        );
+        return {
+          entries: page.items,
+          get next() {
+            return page.next;
+          },
+        };
+      },
+    }),
+  ];
+}
+
+function* sizesOf(node: BrowsedNode): Generator<HeldMapJson | undefined> {
+  for (const held of node.heldMaps()) {
+    const { name, kind, keys, bytes, holders, isDurable }: MapView = held.view();
+    const shown = kind === "set" || kind === "counter" ? kind : "map";
+    yield { name, kind: shown, keys, bytes, copies: holders.length + 1, isDurable };
+    // A view costs much more than its text shows, so the listing may pause after each.
+    yield undefined;
+  }
+}
+
+function shortJson(value: unknown): string {
+  let text: string | undefined;
+  try {
+    text = value instanceof Uint8Array ? `(${value.length} bytes)` : JSON.stringify(value);
+  } catch {
+    // A program's own encoding may give values that JSON does not have.
+  }
+  text ??= "(not JSON)";
+  return text.length > MAX_BROWSED_VALUE ? `${text.slice(0, MAX_BROWSED_VALUE)} …` : text;
+}

@@ -1,0 +1,72 @@
+/**
+ * The clients that want to run jobs. A node takes part in a job once, so the clients of one agent queue for it.
+ * @module
+ */
+import type { HearsayNode } from "hearsay";
+import type { ClientLeases, LeaseClient } from "./client-leases.ts";
+import { ApiError } from "../../server/errors.ts";
+import { isTurnOver, nextTurn } from "../../../turns.ts";
+
+interface JobQueue {
+  readonly ring: string;
+  readonly clients: Set<LeaseClient>;
+}
+
+export class ClientJobs {
+  readonly #node: Pick<HearsayNode, "single">;
+  readonly #leases: ClientLeases;
+  readonly #queues = new Map<string, JobQueue>();
+
+  constructor(node: Pick<HearsayNode, "single">, leases: ClientLeases) {
+    this.#node = node;
+    this.#leases = leases;
+  }
+
+  /** The client takes part until its feed ends. @throws ApiError `ERR_IN_USE` */
+  join(name: string, ring: string, client: LeaseClient): void {
+    const known = this.#queues.get(name);
+    const queue = known ?? { ring, clients: new Set() };
+    if (queue.ring !== ring) {
+      const [job, other] = [name, queue.ring].map((text) => JSON.stringify(text));
+      throw new ApiError(
+        "ERR_IN_USE",
+        `job ${job} is already in ring ${other} on this agent; use the same ring`,
+      );
+    }
+    queue.clients.add(client);
+    client.feed.onEnd(() => queue.clients.delete(client));
+    if (known === undefined) void this.#serve(name, queue);
+  }
+
+  async #serve(name: string, queue: JobQueue): Promise<void> {
+    this.#queues.set(name, queue);
+    // The loop also reaches the clients that are added meanwhile.
+    for (const client of queue.clients) {
+      await this.#runFor(name, queue.ring, client).catch((error: unknown) =>
+        client.feed.fail(error),
+      );
+      if (queue.clients.delete(client)) queue.clients.add(client);
+    }
+    this.#queues.delete(name);
+  }
+
+  /** Until the client goes, or gives the job back. After a lost lease, the node asks for the job again by itself. */
+  async #runFor(name: string, ring: string, client: LeaseClient): Promise<void> {
+    // The request may have founded the ring in this turn.
+    if (isTurnOver()) await nextTurn();
+    if (client.feed.isOver) return;
+    let end = (): void => {};
+    const ended = new Promise<void>((resolve) => (end = resolve));
+    const job = this.#node.single(
+      name,
+      async (run) => {
+        if (await this.#leases.hold(client, run)) end();
+      },
+      { ring },
+    );
+    const off = client.feed.onEnd(end);
+    await ended;
+    off();
+    await job.stop();
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The grants of jobs and locks that clients hold.
+ *
+ *     granted ──▶ held ──the client goes, or the grant ends──▶ over ──the last promise has run out──▶ free
+ *                   └──────────────── the client gives it back ──┴──────────────────────────────────────┘
+ *
+ * A frozen agent sends no event. So a client asks how long the grant lasts, and counts from before its question, by its own clock.
+ * The answer is a promise: it is never longer than the lease of the node, and the agent keeps the grant for so long.
+ * @module
+ */
+import { randomUUID } from "node:crypto";
+import type { HearsayError, Ring, SingleRun } from "hearsay";
+import type { LeaseEventJson } from "../../../answers/rings.ts";
+import { ApiError } from "../../server/errors.ts";
+import type { Feed } from "../../server/feed.ts";
+
+/**
+ * Longest time in ms that one renewal guarantees to the holder of a job or lock. A node that shuts
+ * down waits for this time. It is below the 5 s of a lease with the preset `lan`.
+ */
+const MAX_PROMISE_MS = 4000;
+/** The library assumes the same of clocks: none is more than a fifth faster than another. */
+const DRIFT = 1.2;
+
+/** A client that wants a job or a lock. */
+export interface LeaseClient {
+  readonly feed: Feed<LeaseEventJson>;
+  readonly ring: Pick<Ring, "leaseMs">;
+  /** It counts as gone when it has not renewed its grant for so long. */
+  readonly ttlMs: number | undefined;
+}
+
+export class ClientLeases {
+  readonly #byId = new Map<string, ClientLease>();
+
+  /** Resolves when the client has surely stopped its work: with true if it gave the grant back while that lasted. */
+  async hold(client: LeaseClient, run: SingleRun): Promise<boolean> {
+    const id = randomUUID();
+    client.feed.push({ type: "granted", token: run.token, lease: id });
+    try {
+      return await new Promise((free) => {
+        this.#byId.set(id, new ClientLease(client, run.signal, free));
+      });
+    } finally {
+      this.#byId.delete(id);
+    }
+  }
+
+  /** @returns the ms that are promised @throws ApiError `ERR_LEASE_OVER` */
+  renew(id: string): number {
+    const validMs = this.#byId.get(id)?.renew() ?? 0;
+    if (validMs > 0) return validMs;
+    throw new ApiError(
+      "ERR_LEASE_OVER",
+      "this lease has expired or is unknown to this agent; stop the work that it protects",
+    );
+  }
+
+  /** @returns whether the agent still had it */
+  release(id: string): boolean {
+    this.#byId.get(id)?.release();
+    return this.#byId.delete(id);
+  }
+}
+
+class ClientLease {
+  readonly #client: LeaseClient;
+  readonly #free: (isReturned: boolean) => void;
+  readonly #unwatch: () => void;
+  #timer: NodeJS.Timeout | undefined;
+  #promisedUntil = 0;
+  #isOver = false;
+
+  constructor(client: LeaseClient, signal: AbortSignal, free: (isReturned: boolean) => void) {
+    this.#client = client;
+    this.#free = free;
+    const onAbort = (): void => this.#lose(signal.reason as HearsayError);
+    signal.addEventListener("abort", onAbort);
+    this.#awaitRenewal();
+    const off = client.feed.onEnd(() => this.#end());
+    this.#unwatch = () => {
+      signal.removeEventListener("abort", onAbort);
+      off();
+    };
+  }
+
+  renew(): number {
+    if (this.#isOver) return 0;
+    const validMs = Math.floor(Math.min(this.#client.ring.leaseMs, MAX_PROMISE_MS));
+    this.#promisedUntil = Math.max(this.#promisedUntil, performance.now() + DRIFT * validMs);
+    this.#awaitRenewal();
+    return validMs;
+  }
+
+  release(): void {
+    clearTimeout(this.#timer);
+    this.#unwatch();
+    this.#free(!this.#isOver);
+    this.#isOver = true;
+  }
+
+  #awaitRenewal(): void {
+    const { ttlMs, feed } = this.#client;
+    if (ttlMs === undefined) return;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#lose({ code: "ERR_TIMEOUT", message: `the lease was not renewed within ${ttlMs} ms` });
+      feed.end();
+    }, ttlMs).unref();
+  }
+
+  #lose({ code, message }: { readonly code: string; readonly message: string }): void {
+    if (this.#isOver) return;
+    const { feed } = this.#client;
+    feed.push({ type: "lost", code, message });
+    this.#end();
+    if (feed.isFull) feed.end();
+  }
+
+  #end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    clearTimeout(this.#timer);
+    const leftMs = Math.max(0, this.#promisedUntil - performance.now());
+    this.#timer = setTimeout(() => this.release(), leftMs);
+  }
+}

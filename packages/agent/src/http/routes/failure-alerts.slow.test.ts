@@ -1,0 +1,169 @@
+/** The shipped alerts, evaluated by promtool on the metrics of simulated applications. */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import type { HearsayNode, NodeOptions } from "hearsay";
+import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { lacksProgram } from "../../../../../scripts/gate.mjs";
+import { nodeFamilies } from "./metrics.ts";
+
+const RULES = fileURLToPath(
+  new URL("../../../../../deploy/prometheus/hearsay-alerts.yaml", import.meta.url),
+);
+
+/** Scrapes once a minute, which is the default of Prometheus. */
+class Monitor {
+  readonly cluster = new VirtualCluster({ seed: 1 });
+  readonly #nodes: HearsayNode[] = [];
+  readonly #series = new Map<string, number[]>();
+  readonly #expectations: object[] = [];
+  #minute = 0;
+
+  async launch(name: string, options: Partial<NodeOptions> = {}): Promise<HearsayNode> {
+    const seeds = options.database ? {} : { seeds: this.#nodes.map(({ address }) => address) };
+    const node = await this.cluster.launch({ name, ...seeds, ...options });
+    node.on("trouble", () => {});
+    this.#nodes.push(node);
+    await this.cluster.sleep("5s");
+    return node;
+  }
+
+  /** Lets time pass. Exactly these alerts must fire then, and `verify` checks that. */
+  async after(
+    minutes: number,
+    alerts: readonly string[],
+    firing = 'ALERTS{alertstate="firing"}',
+  ): Promise<void> {
+    for (let i = 0; i < minutes; i++, this.#minute++) {
+      await this.cluster.sleep(60_000);
+      for (const node of this.#nodes) this.#scrape(node);
+    }
+    this.#expectations.push({
+      expr: `group by (alertname) (${firing})`,
+      eval_time: `${this.#minute - 1}m`,
+      exp_samples: alerts.map((name) => ({ labels: `{alertname="Hearsay${name}"}`, value: 1 })),
+    });
+  }
+
+  /** Returns the complaints of promtool. */
+  verify(): string {
+    const folder = mkdtempSync(join(tmpdir(), "hearsay-alerts-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const input = Array.from(this.#series, ([series, values]) => ({
+      series,
+      values: Array.from({ length: this.#minute }, (_, i) => values[i] ?? "stale").join(" "),
+    }));
+    const tests = [{ interval: "1m", input_series: input, promql_expr_test: this.#expectations }];
+    const file = join(folder, "test.json");
+    writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests }));
+    const { status, stdout, stderr } = spawnSync("promtool", ["test", "rules", file], {
+      encoding: "utf8",
+    });
+    return status === 0 ? "" : `status ${status}: ${stdout}${stderr}`;
+  }
+
+  #scrape(node: HearsayNode): void {
+    const localHealth = node.explain(node.name)?.localHealth ?? 0;
+    const figures = { stats: node.stats(), name: node.name, localHealth, events: new Map() };
+    for (const { name, samples } of nodeFamilies(figures)) {
+      for (const { labels, value } of samples) {
+        const pairs = Object.entries({ job: "app", instance: node.name, ...labels });
+        const series = `${name}{${pairs.map(([key, text]) => `${key}="${text}"`).join(",")}}`;
+        const values = this.#series.get(series) ?? [];
+        values[this.#minute] = value;
+        this.#series.set(series, values);
+      }
+    }
+  }
+}
+
+async function fill(node: HearsayNode, keys: number): Promise<void> {
+  for (let i = 0; i < keys; i++) await node.map("users").set(`k${i}`, i, { copies: 0 });
+}
+
+describe.skipIf(lacksProgram("promtool", "prometheus"))("the alerts", () => {
+  test("are not even pending in a healthy cluster", async () => {
+    const monitor = new Monitor();
+    const options = {
+      database: new VirtualDatabase(monitor.cluster),
+      maps: { limits: { maxEntries: 10 } },
+    };
+    for (const name of ["a", "b"]) {
+      const node = await monitor.launch(name, options);
+      node.map("orders", { durable: true });
+      node.single("report", () => new Promise(() => {}));
+      await monitor.cluster.run(() => fill(node, 7));
+    }
+    await monitor.after(3, [], "count_over_time(ALERTS[1h])");
+    expect(monitor.verify()).toBe("");
+  });
+
+  test("fire while a job keeps failing", async () => {
+    const monitor = new Monitor();
+    let isBroken = true;
+    (await monitor.launch("a")).single("report", () => {
+      if (isBroken) throw new Error("no such table");
+      return new Promise(() => {});
+    });
+    await monitor.after(2, ["JobFailing"]);
+    isBroken = false;
+    await monitor.after(3, []);
+    expect(monitor.verify()).toBe("");
+  });
+
+  test.each([
+    ["isDown", true],
+    ["isPaused", false],
+  ] as const)("fire while the database %s (durable map: %s)", async (fault, durable) => {
+    const monitor = new Monitor();
+    const database = new VirtualDatabase(monitor.cluster);
+    (await monitor.launch("a", { database })).map("orders", { durable });
+    await monitor.after(1, []);
+    database[fault] = true;
+    await monitor.after(3, ["DatabaseFailing"]);
+    if (durable) await monitor.after(3, ["DatabaseFailing", "ReplicaBehind"]);
+    database.mend();
+    await monitor.after(1, []);
+    expect(monitor.verify()).toBe("");
+  });
+
+  test("fire while a map is 80% full", async () => {
+    const monitor = new Monitor();
+    const node = await monitor.launch("a", { maps: { limits: { maxEntries: 10 } } });
+    await monitor.cluster.run(() => fill(node, 8));
+    await monitor.after(3, ["NearlyFull"]);
+    await monitor.cluster.run(() => node.map("users").delete("k0"));
+    await monitor.after(1, []);
+    expect(monitor.verify()).toBe("");
+  });
+
+  test("fire while a replica has no room for the writes of others", async () => {
+    const monitor = new Monitor();
+    const node = await monitor.launch("a");
+    const small = await monitor.launch("b", { maps: { limits: { maxEntries: 10 } } });
+    small.map("users");
+    await monitor.cluster.run(() => fill(node, 30));
+    await monitor.after(6, ["NearlyFull", "ReplicaBehind"]);
+    expect(small.map("users").size).toBeLessThan(30);
+    await monitor.cluster.run(() => node.map("users").clear());
+    await monitor.after(1, []);
+    expect(monitor.verify()).toBe("");
+  });
+
+  test("fire while a member is degraded", async () => {
+    const monitor = new Monitor();
+    for (const name of ["a", "b", "c"]) await monitor.launch(name);
+    monitor.cluster.stall("c", "500ms", "1s");
+    await monitor.after(
+      7,
+      ["MemberDegraded"],
+      'ALERTS{alertstate="firing",alertname!="HearsayMachineSlow"}',
+    );
+    monitor.cluster.calm();
+    await monitor.after(4, []);
+    expect(monitor.verify()).toBe("");
+  });
+});

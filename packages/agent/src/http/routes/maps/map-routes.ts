@@ -1,0 +1,103 @@
+/**
+ * Maps over HTTP: values in JSON, changes as server-sent events.
+ *
+ *     GET    /v1/maps                     those that are open, sets and counters too
+ *     GET    /v1/maps/:map                keys with their values, sorted; ?prefix= for some, ?limit= and ?after= for a page
+ *     PUT    /v1/maps/:map                opens it; with ?policy=, this agent votes on its updates
+ *     GET    /v1/maps/:map/changes        what is there, then what changes, as server-sent events; ?prefix= for some
+ *
+ * A write opens a map that is not open yet: with last-writer-wins, or with
+ * ?conflict=observed-remove. Reading opens nothing.
+ *
+ * @module
+ */
+import { checkStoreName, kindOf } from "hearsay/replication";
+import * as z from "zod";
+import { entriesSchema, mapChangeSchema, mapsSchema } from "../../../answers/maps.ts";
+import type { MapJson } from "../../../answers/maps.ts";
+import { EventStream } from "../../server/event-stream.ts";
+import { pageQuery } from "./key-pages.ts";
+import { entriesOf } from "./map-json.ts";
+import { mapBackupRoutes } from "./map-backup-routes.ts";
+import type { BackupNode } from "./map-backup-routes.ts";
+import { MapChanges } from "./map-changes.ts";
+import { mapKeyRoutes } from "./map-key-routes.ts";
+import { kindQuery, OPEN_ERRORS, policyQuery } from "./map-queries.ts";
+import { isMapOpen, mapOf, readyMap } from "./opened-maps.ts";
+import { actionRoute, eventsRoute, readingRoute } from "../../server/route.ts";
+import type { Route } from "../../server/route.ts";
+import { scanEntries } from "./scanned-entries.ts";
+import type { StreamSlots } from "../../server/stream-slots.ts";
+
+export function mapRoutes(node: BackupNode, slots: StreamSlots): readonly Route[] {
+  return [
+    readingRoute({
+      method: "GET",
+      path: "/v1/maps",
+      operation: "listMaps",
+      role: "read",
+      summary: "the open maps",
+      answer: mapsSchema,
+      handle: () => ({ maps: node.maps() as MapJson[] }),
+    }),
+    readingRoute({
+      method: "GET",
+      path: "/v1/maps/{map}",
+      operation: "getMap",
+      role: "read",
+      summary: "list the entries of a map, sorted by key; supports a prefix and pagination",
+      answer: entriesSchema,
+      errors: [...OPEN_ERRORS, "ERR_DATABASE", "ERR_MESSAGE_TOO_LARGE"],
+      query: { ...kindQuery, ...pageQuery },
+      handle: async ({ params: { map }, query: { conflict, ...which } }) => {
+        const open = await readyMap(node, map, conflict);
+        if (open === undefined) return { map, entries: [] };
+        if (open.isPartial) return { map, ...(await scanEntries(open, which)) };
+        const page = entriesOf(node, open, which);
+        return {
+          map,
+          entries: page.items,
+          get next() {
+            return page.next;
+          },
+        };
+      },
+    }),
+    actionRoute({
+      method: "PUT",
+      path: "/v1/maps/{map}",
+      operation: "openMap",
+      role: "app",
+      summary: "open a map; with a policy, this agent votes on its updates from now on",
+      answer: z.object({ map: z.string() }),
+      errors: [...OPEN_ERRORS, "ERR_STATE"],
+      query: { ...kindQuery, ...policyQuery },
+      handle: ({ params: { map }, query: { conflict, policy } }) => {
+        return { map: mapOf(node, map, conflict, policy).name };
+      },
+    }),
+    eventsRoute({
+      method: "GET",
+      path: "/v1/maps/{map}/changes",
+      operation: "followMap",
+      role: "read",
+      summary: "stream the content of a map, and then its changes",
+      events: mapChangeSchema,
+      errors: [...OPEN_ERRORS, "ERR_TOO_MANY_STREAMS"],
+      query: { ...kindQuery, prefix: pageQuery.prefix },
+      handle: ({ params: { map }, query: { conflict, prefix = "" } }) => {
+        const find = () => (isMapOpen(node, map) ? mapOf(node, map, conflict) : undefined);
+        checkStoreName(kindOf(conflict ?? "last-writer-wins"), map);
+        const release = slots.take();
+        try {
+          return new EventStream(new MapChanges(node, map, prefix, find), release);
+        } catch (error) {
+          release();
+          throw error;
+        }
+      },
+    }),
+    ...mapKeyRoutes(node),
+    ...mapBackupRoutes(node),
+  ];
+}

@@ -1,0 +1,126 @@
+/**
+ * The events of one client, as a stream. What the client holds lasts as long as its feed.
+ *
+ *     push ──▶ a queue with a limit ──▶ EventStream ──▶ socket
+ *     end, or the client goes ──▶ the callbacks of `onEnd`
+ *
+ * @module
+ */
+import type * as z from "zod";
+import { failureSchema } from "../../answers/errors.ts";
+import { ApiError, errorAnswer } from "./errors.ts";
+import { EventStream, frame } from "./event-stream.ts";
+import type { StreamSlots } from "./stream-slots.ts";
+
+/**
+ * Streams with which clients hold jobs, locks, rings, handlers and presence entries. More are
+ * refused with `ERR_TOO_MANY_STREAMS`. Each stream takes a socket and a buffer.
+ */
+export const MAX_HELD_STREAMS = 256;
+/**
+ * Characters of events that wait for a client that holds such a stream, or follows Serf's events or
+ * a presence room. Beyond the limit, the client counts as too slow. A higher limit would tolerate
+ * longer stalls, but would take more memory for each stream.
+ */
+const MAX_FEED_CHARS = 1024 * 1024;
+
+export class Feed<Event extends { readonly type: string }> implements AsyncIterator<string, void> {
+  readonly #frames: string[] = [];
+  readonly #onEnd = new Set<() => void>();
+  #opening: AsyncIterator<Event, void> | undefined;
+  #chars = 0;
+  #wake: () => void = () => {};
+  #onRoom: (() => void) | undefined;
+  #isOver = false;
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Whether the client reads too slowly. The source decides what follows from that. */
+  get isFull(): boolean {
+    return this.#chars > MAX_FEED_CHARS;
+  }
+
+  /** These events come before all others, and are made only when the client has room for them. */
+  openWith(events: AsyncIterator<Event, void>): void {
+    this.#opening = events;
+  }
+
+  push(event: Event | z.input<typeof failureSchema>): void {
+    if (this.#isOver) return;
+    const text = frame(event);
+    this.#frames.push(text);
+    this.#chars += text.length;
+    this.#wake();
+  }
+
+  /** @returns what takes the callback off */
+  onEnd(callback: () => void): () => void {
+    if (this.#isOver) callback();
+    else this.#onEnd.add(callback);
+    return () => void this.#onEnd.delete(callback);
+  }
+
+  /** Calls back once, when the client has taken the events that wait. */
+  onRoom(callback: () => void): void {
+    this.#onRoom = callback;
+  }
+
+  fail(error: unknown): void {
+    this.push({ type: "error", ...errorAnswer(error).body.error });
+    this.end();
+  }
+
+  /** The client still gets the events that wait. */
+  end(): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    for (const callback of this.#onEnd) callback();
+    this.#wake();
+  }
+
+  async next(): Promise<IteratorResult<string, void>> {
+    const first = this.#isOver ? undefined : await this.#opening?.next();
+    if (first !== undefined && first.done !== true) return { value: frame(first.value) };
+    this.#opening = undefined;
+    while (this.#frames.length === 0 && !this.#isOver) {
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+    if (this.#frames.length === 0) return { done: true, value: undefined };
+    const value = this.#frames.splice(0).join("");
+    this.#chars = 0;
+    this.#onRoom?.();
+    this.#onRoom = undefined;
+    return { value };
+  }
+
+  async return(): Promise<IteratorResult<string, void>> {
+    this.end();
+    return { done: true, value: undefined };
+  }
+}
+
+/**
+ * A stream that `begin` connects with its source.
+ * @throws ApiError `ERR_TOO_MANY_STREAMS`; what `begin` throws
+ */
+export function openFeed<Event extends { readonly type: string }>(
+  slots: StreamSlots,
+  begin: (feed: Feed<Event>) => void,
+): EventStream {
+  const release = slots.take();
+  const feed = new Feed<Event>();
+  try {
+    begin(feed);
+  } catch (error) {
+    feed.end();
+    release();
+    throw error;
+  }
+  return new EventStream(feed, release);
+}
+
+export function tooSlow(): ApiError {
+  return new ApiError("ERR_TOO_SLOW", "the client read events too slowly; reconnect");
+}

@@ -1,0 +1,124 @@
+/**
+ * JSON of any size, made piece by piece at the speed of its reader.
+ *
+ *     value ──jsonParts──▶ "{" "entries": "[" {…} , {…} "" , {…} "]" "}" ──textOf──▶ one text, or pieces in turns
+ *
+ * An empty part marks a place to pause in work that has no output yet.
+ * @module
+ */
+import { isTurnOver, nextTurn } from "../../turns.ts";
+
+/** A short text at once, or the pieces of a long one. `return` ends them early. */
+export type LongText = string | AsyncIterator<string, void>;
+
+/** A list in an answer whose items are made while it is written. `undefined` is no item, but a place to pause. */
+export class Listing<T> {
+  readonly items: Iterable<T | undefined>;
+
+  constructor(items: Iterable<T | undefined>) {
+    this.items = items;
+  }
+}
+
+/** An answer in which a `Listing` may stand for a list. */
+export type Listed<T> = {
+  [K in keyof T]: T[K] | (T[K] extends readonly (infer I)[] ? Listing<I | Listed<I>> : never);
+};
+
+/**
+ * Characters of a response that are generated in one step, plus the rest of the last item. Longer
+ * responses are streamed. Larger pieces would need fewer writes, but would block the event loop for
+ * longer.
+ */
+const MAX_PIECE_CHARS = 16_384;
+/**
+ * Objects and lists below this level are written in one step, unless they hold a `Listing`. Long
+ * lists are near the top of an answer.
+ */
+const SPLIT_LEVELS = 2;
+
+/** A list whose items are converted while it is written. */
+export function listing<T, U>(items: Iterable<T>, convert: (item: T) => U | undefined): Listing<U> {
+  function* converted(): Generator<U | undefined> {
+    for (const item of items) yield convert(item);
+  }
+  return new Listing(converted());
+}
+
+/** The text of `JSON.stringify`, in parts. A property is read only after those before it are written. */
+export function* jsonParts(value: unknown, level = 0): Generator<string, void> {
+  if (!isSplit(value, level)) {
+    yield JSON.stringify(value) ?? "null";
+  } else if (value instanceof Listing) {
+    yield* listParts(value.items, level, true);
+  } else if (Array.isArray(value)) {
+    yield* listParts(value, level, false);
+  } else {
+    let before = "{";
+    for (const key of Object.keys(value as object)) {
+      const field = (value as Record<string, unknown>)[key];
+      if (field === undefined) continue;
+      yield `${before}${JSON.stringify(key)}:`;
+      yield* jsonParts(field, level + 1);
+      before = ",";
+    }
+    yield before === "{" ? "{}" : "}";
+  }
+}
+
+/** Makes the first piece at once, so that an error in it can still be answered with a status. */
+export function textOf(parts: Iterator<string, void>): LongText {
+  let { text, isLast } = takePiece(parts);
+  if (isLast) return text;
+  return {
+    async next() {
+      while (text === "" && !isLast) {
+        if (isTurnOver()) await nextTurn();
+        if (!isLast) ({ text, isLast } = takePiece(parts));
+      }
+      const value = text;
+      text = "";
+      return value === "" ? { done: true, value: undefined } : { done: false, value };
+    },
+    async return() {
+      [text, isLast] = ["", true];
+      parts.return?.();
+      return { done: true, value: undefined };
+    },
+  };
+}
+
+function* listParts(items: Iterable<unknown>, level: number, mayPause: boolean): Generator<string> {
+  let before = "[";
+  for (const item of items) {
+    if (item === undefined && mayPause) {
+      yield "";
+      continue;
+    }
+    if (isSplit(item, level + 1)) {
+      yield before;
+      yield* jsonParts(item, level + 1);
+    } else yield before + (JSON.stringify(item) ?? "null");
+    before = ",";
+  }
+  yield before === "[" ? "[]" : "]";
+}
+
+function isSplit(value: unknown, level: number): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  if (value instanceof Listing) return true;
+  if (Array.isArray(value)) return level <= SPLIT_LEVELS;
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  return level < SPLIT_LEVELS || Object.values(value).some((field) => field instanceof Listing);
+}
+
+function takePiece(parts: Iterator<string, void>): { text: string; isLast: boolean } {
+  let text = "";
+  while (text.length < MAX_PIECE_CHARS) {
+    const { done, value } = parts.next();
+    if (done === true) return { text, isLast: true };
+    if (value === "" && isTurnOver()) break;
+    text += value;
+  }
+  return { text, isLast: false };
+}

@@ -1,0 +1,127 @@
+/**
+ * Calls the listener of a channel: for each member in order, and the next call only when a promise of the one before has settled.
+ * @module
+ */
+import type { ChannelDownEvent, ChannelsCommand, ChannelsEvent } from "../protocol/index.ts";
+import type { ChannelValueEvent } from "../protocol/index.ts";
+import { decodeValue } from "../../requests/api/request-value.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+
+/**
+ * The callbacks of a channel. If a callback throws, the node emits `trouble` with `ERR_HANDLER`,
+ * and other calls are not affected.
+ */
+export interface ChannelListener<T = unknown> {
+  /**
+   * Receives each value once, in the order in which its sender sent it. If the callback returns a
+   * promise, further values from that sender wait until the promise settles.
+   */
+  readonly message?: (value: T, from: string) => unknown;
+  /** Called when another member has the channel open, before the first value from that member. */
+  readonly up?: (member: string) => void;
+  /**
+   * Called when a member has closed the channel or its process is gone, after the last value from
+   * that member. `lost` is the number of values, counted from the last one sent, that the member
+   * has not confirmed. Without this callback, the node reports a loss in a `trouble` event.
+   */
+  readonly down?: (member: string, lost: number) => void;
+}
+
+export interface ListenerPorts {
+  /** @internal */
+  readonly calls: Calls;
+  /** Does nothing while the node does not run. */
+  command(command: ChannelsCommand): void;
+  threw(what: string, error: unknown): void;
+}
+
+type Call = ChannelValueEvent | ChannelDownEvent | Extract<ChannelsEvent, { type: "channelUp" }>;
+
+export class ListenerCalls<T> {
+  readonly #listener: ChannelListener<T>;
+  readonly #ports: ListenerPorts;
+  /** By member, while a promise is open: the calls that wait for it. */
+  readonly #waiting = new Map<string, Call[]>();
+  /** Handled values that are not reported to the machine yet, by conversation. */
+  readonly #taken = new Map<number, { direction: number; count: number; bytes: number }>();
+  #isClosed = false;
+
+  constructor(listener: ChannelListener<T>, ports: ListenerPorts) {
+    this.#listener = listener;
+    this.#ports = ports;
+  }
+
+  add(call: Call): void {
+    const waiting = this.#waiting.get(call.member);
+    if (waiting !== undefined) return void waiting.push(call);
+    const open = this.#invoke(call);
+    if (open !== undefined) void this.#drain(call.member, open);
+  }
+
+  /** Reports the handled values to the machine, which acknowledges them. */
+  readonly report = (): void => {
+    const taken = [...this.#taken];
+    this.#taken.clear();
+    for (const [conversation, counts] of taken) {
+      this.#ports.command({ type: "take", conversation, ...counts });
+    }
+  };
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async #drain(member: string, first: Promise<void>): Promise<void> {
+    const waiting: Call[] = [];
+    this.#waiting.set(member, waiting);
+    await first;
+    while (waiting.length > 0) {
+      for (const call of waiting.splice(0)) {
+        const open = this.#invoke(call);
+        if (open !== undefined) await open;
+      }
+    }
+    this.#waiting.delete(member);
+  }
+
+  /** Returns a promise, which never rejects, if the listener is asynchronous. */
+  #invoke(call: Call): Promise<void> | undefined {
+    if (this.#isClosed) return undefined;
+    const threw = (error: unknown): void => {
+      this.#ports.threw(`the listener of channel ${call.name}`, error);
+    };
+    try {
+      const result = this.#ports.calls.detached(() => this.#call(call));
+      if (typeof (result as PromiseLike<unknown> | undefined)?.then === "function") {
+        return Promise.resolve(result)
+          .catch(threw)
+          .then(() => this.#done(call));
+      }
+    } catch (error) {
+      threw(error);
+    }
+    this.#done(call);
+    return undefined;
+  }
+
+  #call(call: Call): unknown {
+    const listener = this.#listener;
+    if (call.type === "channelValue")
+      return listener.message?.(decodeValue(call) as T, call.member);
+    if (call.type === "channelUp") return listener.up?.(call.member);
+    return listener.down?.(call.member, call.lost);
+  }
+
+  #done(call: Call): void {
+    if (call.type !== "channelValue") return;
+    if (this.#taken.size === 0) void Promise.resolve().then(this.report);
+    const { conversation, direction, bytes } = call;
+    const taken = this.#taken.get(conversation);
+    if (taken?.direction !== direction)
+      this.#taken.set(conversation, { direction, count: 1, bytes });
+    else {
+      taken.count++;
+      taken.bytes += call.bytes;
+    }
+  }
+}

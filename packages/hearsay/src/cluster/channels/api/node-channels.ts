@@ -1,0 +1,203 @@
+/**
+ * The channels of a node, and what the node itself asks of its sessions: to flush them, and which links are broken.
+ * @module
+ */
+import { MAX_CHANNEL_NAME_BYTES } from "../protocol/index.ts";
+import type { ChannelsCommand, ChannelsEvent } from "../protocol/index.ts";
+import type { LinkBrokenEvent } from "../../../core/composition/index.ts";
+import {
+  HearsayError,
+  LazyMap,
+  option,
+  optionError,
+  optionTable,
+} from "../../../core/kernel/index.ts";
+import { REPORT_INTERVAL_MS, Throttle, waitFor } from "../../../core/kernel/index.ts";
+import type { NodeEvent, OptionTable, Waiter } from "../../../core/kernel/index.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import { checkShortText } from "../../../runtime/options/request-options.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import type { ChannelListener } from "./listener-calls.ts";
+import { ReliableChannel } from "./reliable-channel.ts";
+import type { Capacity } from "../../diagnosis/api/index.ts";
+
+export interface NodeChannelsPorts {
+  readonly host: SubsystemHost;
+  readonly clock: Pick<Clock, "now" | "wake">;
+  readonly readiness: Readiness;
+}
+
+/**
+ * Channels of a node. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the
+ * limit catches a leak.
+ */
+const MAX_OPEN_CHANNELS = 1024;
+/**
+ * A broken link is reported once in this time, and only so many links. A relay works meanwhile, so
+ * it is not urgent.
+ */
+const REPORT_MS = 10 * REPORT_INTERVAL_MS;
+const REPORTED_LINKS = 64;
+
+export const LISTENER_OPTIONS: OptionTable<ChannelListener> = optionTable<ChannelListener>({
+  message: option.function(undefined),
+  up: option.function(undefined),
+  down: option.function(undefined),
+});
+
+/** Counters of the channels that the program and its adapters have used since the node started. */
+export interface ChannelStats {
+  readonly open: number;
+  /** The number of values sent. A value that is published to all members counts once. */
+  readonly sent: number;
+  readonly received: number;
+  /** The number of values that a member had not confirmed when it went away. */
+  readonly lost: number;
+}
+
+export class NodeChannels implements Subsystem {
+  readonly #ports: NodeChannelsPorts;
+  readonly #open = new LazyMap<string, ReliableChannel<never>>();
+  readonly #flushes = new LazyMap<number, Waiter<void>>();
+  readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
+  readonly #stats = { sent: 0, received: 0, lost: 0 };
+  #count = 0;
+  #error: Error | undefined;
+
+  constructor(ports: NodeChannelsPorts) {
+    this.#ports = ports;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "channels", used: this.#open.size, limit: MAX_OPEN_CHANNELS }];
+  }
+
+  /** Of the open channels. */
+  get names(): string[] {
+    return [...this.#open.keys()];
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
+  open<T>(name: string, listener: ChannelListener<T>): ReliableChannel<T> {
+    const { host, clock, readiness } = this.#ports;
+    checkShortText("name", name, MAX_CHANNEL_NAME_BYTES);
+    checkListener(listener);
+    if (this.#error !== undefined) throw this.#error;
+    if (this.#open.has(name)) throw optionError("name", "a channel that is not open yet", name);
+    if (this.#open.size >= MAX_OPEN_CHANNELS) {
+      const message = `${MAX_OPEN_CHANNELS} channels are already open: close those that you no longer need`;
+      throw host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
+    }
+    const channel = new ReliableChannel<T>(name, listener, {
+      calls: host.calls,
+      self: () => host.running?.machine.name,
+      machine: () => host.running?.channels,
+      command: (command) => {
+        if (command.type === "send") this.#stats.sent++;
+        this.#command(command);
+      },
+      isReady: () => readiness.by !== undefined,
+      clock,
+      threw: (what, error) => host.threw(what, error),
+      trouble: (error) => host.trouble(error),
+      closed: () => void this.#open.delete(name),
+    });
+    this.#open.set(name, channel as ReliableChannel<never>);
+    this.#command({ type: "open", name });
+    return channel;
+  }
+
+  get stats(): ChannelStats {
+    return { open: this.#open.size, ...this.#stats };
+  }
+
+  /** Resolves when all members have handled what was sent on the channels so far, or are gone. */
+  async handOn(): Promise<void> {
+    await Promise.allSettled(Array.from(this.#open.values(), (channel) => channel.handled()));
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all(Array.from(this.#open.values(), (channel) => channel.close()));
+  }
+
+  /** Resolves when a member has read all that was sent to it, is gone, or has no sessions. */
+  async flush(member: string): Promise<void> {
+    if (this.#ports.host.running === undefined) return;
+    const id = ++this.#count;
+    await waitFor<void>((waiter) => {
+      this.#flushes.set(id, waiter);
+      this.#command({ type: "flush", id, member });
+      return () => this.#flushes.delete(id);
+    });
+  }
+
+  /** Members that have not acknowledged all that was sent in their sessions. */
+  unflushed(): string[] {
+    return this.#ports.host.running?.machine.unflushed() ?? [];
+  }
+
+  start(): void {
+    for (const name of this.#open.keys()) this.#command({ type: "open", name });
+    const wake = (): void => {
+      for (const channel of this.#open.values()) channel.wake();
+    };
+    this.#ports.readiness.ready({}).then(wake, noop);
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const known = event as ChannelsEvent | LinkBrokenEvent;
+    if (known.type === "channelValue") this.#stats.received++;
+    if (known.type === "channelDown") this.#stats.lost += known.lost;
+    switch (known.type) {
+      case "channelValue":
+      case "channelUp":
+      case "channelDown":
+      case "channelProgress":
+        this.#open.get(known.name)?.deliver(known);
+        return true;
+      case "memberFlushed":
+        this.#flushes.get(known.id)?.resolve();
+        return true;
+      case "linkBroken":
+        this.#onBroken(known);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  close(error: Error): void {
+    this.#error = error;
+    for (const channel of this.#open.values()) channel.end(error);
+    for (const waiter of this.#flushes.values()) waiter.resolve();
+  }
+
+  #command(command: ChannelsCommand): void {
+    const { running } = this.#ports.host;
+    running?.driver.post(running.channels.name, command);
+  }
+
+  #onBroken({ member, relay }: LinkBrokenEvent): void {
+    const { host, clock } = this.#ports;
+    if (!this.#reported.passes(member, clock.now())) return;
+    const address = host.running?.membership.member(member)?.address ?? "its address";
+    const what = `the link to ${member} is broken: the member is alive, but TCP to ${address} does not work`;
+    const cure = "Check the firewall and the routes between the two machines";
+    const message = `${what}. Requests, channels and writes are relayed through ${relay} meanwhile. ${cure}`;
+    host.trouble(new HearsayError("ERR_LINK_BROKEN", message, { received: member }));
+  }
+}
+
+function checkListener(listener: ChannelListener<never>): void {
+  if (typeof listener !== "object" || listener === null) {
+    throw optionError("listener", "an object with the functions message, up and down", listener);
+  }
+  // An instance of a class may have fields of its own.
+  const isPlain = Object.getPrototypeOf(listener) === Object.prototype;
+  const { message, up, down } = listener;
+  LISTENER_OPTIONS.resolve(isPlain ? listener : { message, up, down });
+}

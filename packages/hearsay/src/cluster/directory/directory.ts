@@ -1,0 +1,520 @@
+/**
+ * The directory: each node has a row with the open names of each member. `core/kernel/directory.ts` has
+ * its guarantees.
+ *
+ * A member sends its changes to all in a wave. The echo names the members that have one of the
+ * opened names too, each with the version of its row. When this node has those versions, the change
+ * is settled. The first wave of a process is a survey: its echo names all members that have any
+ * name open.
+ * @see docs/protocols/directory.md
+ * @module
+ */
+import {
+  Deadlines,
+  earlier,
+  HAS_DIRECTORY,
+  later,
+  LazyMap,
+  LazySet,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type {
+  DegradedMembers,
+  DirectoryInput,
+  DirectoryKind,
+  DirectoryView,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  Rng,
+  Saved,
+  SessionInput,
+  Tenant,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import { EVERY_ZONE, Waves } from "../../core/multicast/index.ts";
+import { MemberRing } from "./member-ring.ts";
+import { MissingRows, WAVE_GRACE_MS } from "./missing-rows.ts";
+import { isWholeRow, JOIN_NEWS_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
+import { OwnRow } from "./own-row.ts";
+import { PacedPosts } from "./paced-posts.ts";
+import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
+import { DIRECTORY_MESSAGES } from "./wire.ts";
+import type {
+  DirectoryContext,
+  DirectoryMessage,
+  DirectoryRow,
+  RowChanges,
+  RowVersion,
+} from "./wire.ts";
+
+export interface DirectoryOptions {
+  readonly name: string;
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+  readonly peers: Peers;
+  /** The zone of a member or of this node; empty without one. */
+  readonly zoneOf: (member: string) => string;
+  readonly degraded?: DegradedMembers;
+}
+
+/**
+ * Time between two checks with a neighbour. Waves miss a member only while the members change,
+ * which has checks of its own. Little traffic at rest.
+ */
+const ROUND_MS = 5000;
+/**
+ * Bytes of directory updates that wait for one peer. The peer gets further changes when it reads
+ * again.
+ */
+const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
+
+type Effects = DirectoryContext["effects"];
+
+interface DelayedEcho {
+  readonly origin: string;
+  readonly versions: readonly RowVersion[];
+}
+
+/**
+ * After so many keys, an answer continues in another message. Decoding one must not block the event
+ * loop.
+ */
+const KEYS_A_MESSAGE = 8192;
+
+type RepairMessage = Exclude<DirectoryMessage, { readonly type: "changes" | "echo" }>;
+
+export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
+  readonly name = "hearsay.directory";
+  readonly wire: TenantWire<DirectoryMessage> = wiring({
+    capabilities: [HAS_DIRECTORY],
+    messages: DIRECTORY_MESSAGES,
+    sessions: { fullBytes: MAX_DIRECTORY_BACKLOG_BYTES },
+  });
+  readonly #peers: Peers;
+  private readonly ring: MemberRing;
+  private readonly table: DirectoryTable;
+  private readonly own: OwnRow;
+  private readonly posts = new PacedPosts();
+  private readonly missing: MissingRows;
+  private readonly newcomers: Newcomers;
+  private readonly waves: Waves<RowChanges, RowVersion, DirectoryContext>;
+  /** Echoes, by wave, that wait until their origin is a member here: only then does its row count. */
+  private readonly delayed = new LazyMap<number, DelayedEcho>();
+  private readonly delayedUntil = new Deadlines<number>();
+  /** `NEVER` while the directory sleeps. */
+  private roundAt: Instant = NEVER;
+  private waveAt: Instant = NEVER;
+  /** The wave of this node has come back, and waits for the rows that it has named. */
+  private hasEcho = false;
+  /** The members that the latest wave with the whole row has passed over. */
+  private passedOver: readonly string[] = [];
+  private checkAt: Instant = NEVER;
+  private neighbours: readonly PeerId[] = [];
+  /** Members whose rows have come by repair since the last announcement to the neighbours. */
+  private readonly fetched = new LazySet<string>();
+  private rounds = 0;
+
+  constructor({ name, epoch, peers, zoneOf, degraded }: DirectoryOptions) {
+    const posts = this.posts;
+    const ring = new MemberRing(name, peers, zoneOf, degraded);
+    const table = new DirectoryTable(ring);
+    const own = new OwnRow(name, epoch);
+    const missing = new MissingRows(ring, table, posts);
+    this.#peers = peers;
+    this.ring = ring;
+    this.table = table;
+    this.own = own;
+    this.missing = missing;
+    this.newcomers = new Newcomers(ring);
+    this.waves = new Waves(peers, {
+      treeOf: () => ring.tree,
+      send: (peer, id, reach, changes, context) => {
+        // A row counts only if its origin is a member, and this wave is faster than gossip.
+        if (isWholeRow(changes)) {
+          context.effects.signal({ type: "introduce", peer, name: changes.member });
+        }
+        if (id !== 0 || !posts.full.has(peer)) {
+          posts.add(peer, { type: "changes", id, reach, changes }, context);
+        }
+      },
+      echo: (peer, id, versions, context) => {
+        if (peer === NO_PEER) this.#onOwnEcho(versions, context);
+        else posts.add(peer, { type: "echo", id, versions }, context);
+      },
+      passedOver: (peer, { base }) => {
+        return base === 0 && peers.has(peer) ? [{ member: peers.nameOf(peer), version: 0 }] : [];
+      },
+    });
+  }
+
+  get deadline(): Instant {
+    const waves = earlier(earlier(this.waveAt, this.waves.deadline), this.delayedUntil.next);
+    const repair = earlier(earlier(this.roundAt, this.checkAt), this.missing.deadline);
+    return earlier(earlier(waves, repair), earlier(this.posts.deadline, this.newcomers.deadline));
+  }
+
+  get zone(): string {
+    return this.ring.zone;
+  }
+
+  get hasOthers(): boolean {
+    return this.ring.size > 0;
+  }
+
+  get members(): Iterable<PeerId> {
+    return this.ring.peers;
+  }
+
+  get isComplete(): boolean {
+    return this.own.isComplete;
+  }
+
+  get unheard(): readonly PeerId[] {
+    const table = this.table;
+    // A row that has only its first version comes from a survey, which has no keys.
+    const names = this.passedOver.filter((name) => table.versionOf(name) === table.runOf(name));
+    return names.flatMap((name) => this.ring.named(name) ?? []);
+  }
+
+  zoneOf(peer: PeerId): string {
+    return this.ring.zoneOf(peer);
+  }
+
+  distanceTo(peer: PeerId): number {
+    return this.ring.distanceTo(peer);
+  }
+
+  isDegraded(peer: PeerId): boolean {
+    return this.ring.isDegraded(peer);
+  }
+
+  membersWith(kind: DirectoryKind, name: string): readonly PeerId[] {
+    return this.table.membersWith(directoryKey(kind, name));
+  }
+
+  names(kind: DirectoryKind): Iterable<string> {
+    return namesAmong(this.table.keys, kind);
+  }
+
+  member(name: string): PeerId | undefined {
+    return this.ring.named(name);
+  }
+
+  isSettled(kind: DirectoryKind, name: string): boolean {
+    return this.own.isSettled(directoryKey(kind, name));
+  }
+
+  handle(input: TenantInput<DirectoryMessage>, now: Instant, rng: Rng, effects: Effects): void {
+    const context = { now, rng, effects };
+    if (input.type === "signal") this.#onSignal(input.signal, context);
+    else if (input.type === "timeout") this.#onTimeout(context);
+    // Sent when discovery has found the cluster. An earlier survey may have asked only other newcomers.
+    else if (input.type === "command") this.own.restartSurvey();
+    else if (input.type !== "message") return;
+    else if (input.isPosted === true) this.#onMessage(input.message, input.peer, context);
+    else effects.drop("notLinked");
+    this.#advance(context);
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
+    const context = { now, rng, effects };
+    const { type, peer } = input;
+    if (type === "sessionFull") this.posts.full.add(peer);
+    if (type === "sessionFree") this.posts.full.delete(peer);
+    if (type === "sessionDown") {
+      this.posts.forget(peer);
+      this.missing.onAnswered(peer, input.reason !== "replaced", now);
+    }
+    this.waves.onSession(input, context);
+    this.#advance(context);
+  }
+
+  handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
+    if (input.type !== "declare" && input.type !== "wake") return;
+    const context = { now, rng, effects };
+    this.#wake(context);
+    this.own.raiseAbove(0, rng);
+    if (input.type === "declare") {
+      this.own.declare(directoryKey(input.kind, input.name), input.isOpen);
+    }
+    this.#advance(context);
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #wake(context: DirectoryContext): void {
+    if (this.roundAt !== NEVER) return;
+    this.roundAt = later(context.now, 1 + context.rng.below(ROUND_MS));
+    this.#renewZones(context);
+    this.#checkSoon(context.now);
+  }
+
+  /**
+   * Ends this node's wave if it is complete. The next one begins at a timeout, so that names which
+   * are declared together share it.
+   */
+  #advance({ now, effects }: DirectoryContext): void {
+    if (this.hasEcho && !this.missing.areAwaited && !this.newcomers.areAwaited) {
+      const wasComplete = this.isComplete;
+      this.hasEcho = false;
+      this.own.endWave();
+      if (this.newcomers.endWave()) this.own.restartSurvey();
+      effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
+    }
+    if (this.own.isDue) this.waveAt = earlier(this.waveAt, now);
+  }
+
+  #onTimeout(context: DirectoryContext): void {
+    const { now } = context;
+    if (now >= this.waveAt) {
+      this.waveAt = NEVER;
+      const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
+      // Before a repeat, the keys are declared already, so a wave without them would protect nothing.
+      const changes = this.own.beginWave(this.ring.hasRelays && !this.newcomers.isRepeating);
+      this.newcomers.beginWave(changes);
+      this.waves.finish(this.waves.begin(source, changes, context), [], context);
+    }
+    if (now >= this.roundAt) {
+      this.roundAt = later(now, ROUND_MS);
+      this.#renewZones(context);
+      this.table.sweep(now);
+      this.#checkNext(context);
+    }
+    for (let wave; (wave = this.delayedUntil.takeDue(now)) !== undefined;)
+      this.#release(wave, context);
+    this.waves.timeout(context);
+    this.missing.timeout(context);
+    this.newcomers.timeout(now);
+    this.#checkNewNeighbours(context);
+    this.posts.timeout(context, (peer) => this.#peers.has(peer));
+  }
+
+  #renewZones({ effects }: DirectoryContext): void {
+    if (this.ring.renewZones()) effects.signalDirectory({ type: "zonesChanged" });
+  }
+
+  #onMessage(message: DirectoryMessage, peer: PeerId, context: DirectoryContext): void {
+    this.#wake(context);
+    if (message.type === "echo") this.waves.onEcho(peer, message.id, message.versions, context);
+    else if (message.type !== "changes") this.#onRepair(message, peer, context);
+    else {
+      const { id, reach, changes } = message;
+      this.#onChanges(
+        this.waves.begin({ peer, id, reach }, changes, context),
+        changes,
+        peer,
+        context,
+      );
+    }
+  }
+
+  #onChanges(wave: number, changes: RowChanges, from: PeerId, context: DirectoryContext): void {
+    const { member: origin, run, version, keys } = changes;
+    const own = this.own;
+    const table = this.table;
+    if (origin === own.member) return this.waves.finish(wave, [], context);
+    if (table.apply(changes, context)) this.missing.review(origin);
+    else this.missing.note(changes, from, context.now);
+    const needed = own.versionFor(changes, this.ring.hasRelays);
+    const isDirect = this.#peers.nameOf(from) === origin;
+    const versions = this.newcomers.onWave(changes, isDirect, context.now);
+    if (needed !== 0) versions.push({ member: own.member, version: needed });
+    // The origin has restarted within a second, or its clock was set back.
+    if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
+      versions.push({ member: origin, version: table.versionOf(origin) + 1 });
+    }
+    if (keys.length === 0 || this.ring.named(origin) !== undefined) {
+      return this.waves.finish(wave, versions, context);
+    }
+    this.delayed.set(wave, { origin, versions });
+    this.delayedUntil.set(wave, later(context.now, JOIN_NEWS_MS));
+  }
+
+  #release(wave: number, context: DirectoryContext): void {
+    const { versions } = this.delayed.get(wave) as DelayedEcho;
+    this.delayed.delete(wave);
+    this.delayedUntil.delete(wave);
+    this.waves.finish(wave, versions, context);
+  }
+
+  #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryContext): void {
+    const versions = all.filter(({ version }) => version > NEWCOMER_VERSION);
+    for (const { member, version } of all) {
+      if (version === NEWCOMER_VERSION) this.newcomers.onIntroduced(member, now);
+    }
+    if (!this.own.isComplete) {
+      this.passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
+    }
+    // Prefers a neighbour that is named in the echo: it is alive, and has most rows.
+    const source = this.ring.tree.branches(EVERY_ZONE).find(({ peer }) => {
+      const name = this.#peers.nameOf(peer);
+      return versions.some(({ member }) => member === name);
+    });
+    this.hasEcho = true;
+    for (const one of versions) {
+      if (one.member === this.own.member) this.own.raiseAbove(one.version, rng);
+      else this.missing.note(one, source?.peer ?? NO_PEER, now, true);
+    }
+  }
+
+  #onSignal(signal: NodeSignal, context: DirectoryContext): void {
+    const { type, peer } = signal;
+    if (type === "peerDown") this.#onDown(peer, signal.reason !== "left", context);
+    else if (type === "peerUp" || type === "channelsLearnt") this.#onUp(peer, context);
+  }
+
+  #onUp(peer: PeerId, context: DirectoryContext): void {
+    const name = this.#peers.nameOf(peer);
+    const known = this.ring.named(name);
+    if (known === peer && this.#peers.understands(peer, HAS_DIRECTORY)) return;
+    if (known !== undefined) this.#onDown(known, false, context);
+    this.ring.remove(peer);
+    if (name === this.own.member || !this.ring.add(peer)) return;
+    // No member knows the names that this node declared while it was alone.
+    if (this.ring.size === 1) this.own.restartSurvey();
+    this.table.attach(name, peer, context);
+    this.newcomers.onUp(name);
+    for (const [wave, { origin }] of this.delayed)
+      if (origin === name) this.#release(wave, context);
+    if (this.roundAt !== NEVER) this.#checkSoon(context.now);
+  }
+
+  #onDown(peer: PeerId, hasFailed: boolean, context: DirectoryContext): void {
+    const wasListed = this.ring.has(peer);
+    this.ring.remove(peer);
+    if (!wasListed) return;
+    const name = this.#peers.nameOf(peer);
+    this.table.detach(name, hasFailed, context);
+    this.newcomers.onDown(name);
+    this.missing.review(name);
+    this.missing.onAnswered(peer, true, context.now);
+    // A neighbour that returns counts as new.
+    this.neighbours = this.neighbours.filter((other) => other !== peer);
+    this.waves.onGone(peer, context);
+    if (this.roundAt !== NEVER) this.#checkSoon(context.now);
+  }
+
+  // Repair finds and fetches what waves have missed, as after a partition (van Renesse et al. 2008).
+  // Every few seconds, and with each new neighbour in the multicast tree, it compares the sum over
+  // all rows. The version of a fetched row goes to all neighbours, which request it if they lack it.
+
+  /** Schedules a check: the neighbours may have changed, or rows have come by repair. */
+  #checkSoon(now: Instant): void {
+    this.checkAt = earlier(this.checkAt, later(now, WAVE_GRACE_MS));
+  }
+
+  /** Checks with the next neighbour in turn. */
+  #checkNext(context: DirectoryContext): void {
+    const branches = this.ring.tree.branches(EVERY_ZONE);
+    const branch = branches[this.rounds++ % branches.length];
+    if (branch !== undefined) this.#check([branch.peer], context);
+  }
+
+  #checkNewNeighbours(context: DirectoryContext): void {
+    if (context.now < this.checkAt) return;
+    const { ring, table, posts } = this;
+    const before = this.neighbours;
+    this.checkAt = NEVER;
+    this.neighbours = ring.tree.branches(EVERY_ZONE).map(({ peer }) => peer);
+    const added = this.neighbours.filter((peer) => !before.includes(peer));
+    this.#check(added, context);
+    if (this.fetched.size === 0) return;
+    const versions = Array.from(this.fetched, (member) => {
+      return { member, version: table.versionOf(member) };
+    });
+    const message = { type: "versions", versions, isAll: false } as const;
+    this.fetched.clear();
+    for (const peer of this.neighbours) posts.add(peer, message, context);
+  }
+
+  #onRepair(message: RepairMessage, peer: PeerId, context: DirectoryContext): void {
+    switch (message.type) {
+      case "check": {
+        if (this.#sum() === message.sum) return;
+        const versions = this.#versions();
+        return this.posts.add(peer, { type: "versions", versions, isAll: true }, context);
+      }
+      case "versions":
+        return this.#onVersions(message.versions, message.isAll, peer, context);
+      case "want":
+        return this.#onWant(message.members, peer, context);
+      case "rows":
+        for (const row of message.rows) this.#onRow(row, context);
+        if (message.isLast) this.missing.onAnswered(peer, true, context.now);
+    }
+  }
+
+  #versions(): RowVersion[] {
+    const { member, version } = this.own;
+    const versions = this.table.versions();
+    if (version > 0) versions.push({ member, version });
+    return versions;
+  }
+
+  #sum(): number {
+    return (this.table.sum + versionHash(this.own)) >>> 0;
+  }
+
+  #check(peers: readonly PeerId[], context: DirectoryContext): void {
+    if (peers.length === 0) return;
+    const check = { type: "check", sum: this.#sum() } as const;
+    for (const peer of peers) this.posts.add(peer, check, context);
+  }
+
+  #onVersions(
+    theirs: readonly RowVersion[],
+    isAll: boolean,
+    peer: PeerId,
+    context: DirectoryContext,
+  ): void {
+    const { own, missing, posts } = this;
+    for (const one of theirs) {
+      if (one.member === own.member) own.raiseAbove(one.version, context.rng);
+      else missing.note(one, peer, later(context.now, WAVE_GRACE_MS));
+    }
+    if (!isAll) return;
+    const known = new Map(theirs.map(({ member, version }) => [member, version]));
+    const versions = this.#versions().filter((one) => one.version > (known.get(one.member) ?? 0));
+    if (versions.length > 0) posts.add(peer, { type: "versions", versions, isAll: false }, context);
+  }
+
+  #onWant(members: readonly string[], peer: PeerId, context: DirectoryContext): void {
+    const { own, table, posts } = this;
+    let rows: DirectoryRow[] = [];
+    let keys = 0;
+    for (const member of posts.full.has(peer) ? [] : new Set(members)) {
+      const row = member === own.member ? own.row : table.rowOf(member);
+      if (row === undefined) continue;
+      rows.push(row);
+      keys += row.keys.length;
+      if (keys < KEYS_A_MESSAGE) continue;
+      posts.add(peer, { type: "rows", rows, isLast: false }, context);
+      [rows, keys] = [[], 0];
+    }
+    posts.add(peer, { type: "rows", rows, isLast: true }, context);
+  }
+
+  #onRow(row: DirectoryRow, context: DirectoryContext): void {
+    const { own, table, missing } = this;
+    if (row.member === own.member || !table.replace(row, context)) return;
+    // What a newcomer fetches is no news to its neighbours.
+    if (!missing.isAwaited(row.member)) {
+      this.fetched.add(row.member);
+      this.#checkSoon(context.now);
+    }
+    missing.review(row.member);
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * The living members that have a directory, each with its place and zone.
+ * @module
+ */
+import { HAS_DIRECTORY, LazyMap, PeerSet } from "../../core/kernel/index.ts";
+import type { DegradedMembers, MemberPlaces, PeerId, Peers } from "../../core/kernel/index.ts";
+import { EVERY_ZONE, MulticastTree, ringPlaceOf, WHOLE_RING } from "../../core/multicast/index.ts";
+
+export class MemberRing implements MemberPlaces {
+  zone = "";
+  readonly #self: string;
+  readonly #place: number;
+  readonly #peers: Peers;
+  readonly #lookUpZone: (member: string) => string;
+  readonly #degraded: DegradedMembers | undefined;
+  private readonly members: PeerSet;
+  /** Only the members that have a zone. */
+  private readonly zones = new LazyMap<PeerId, string>();
+  /** A cache, which stays empty until a protocol needs a tree. */
+  readonly #distances = new LazyMap<PeerId, number>();
+  #tree: MulticastTree | undefined;
+
+  constructor(
+    self: string,
+    peers: Peers,
+    lookUpZone: (member: string) => string,
+    degraded?: DegradedMembers,
+  ) {
+    this.#degraded = degraded;
+    this.members = new PeerSet(peers);
+    this.#self = self;
+    this.#place = ringPlaceOf(self);
+    this.#peers = peers;
+    this.#lookUpZone = lookUpZone;
+  }
+
+  get size(): number {
+    return this.members.size;
+  }
+
+  get peers(): Iterable<PeerId> {
+    return this.members.all;
+  }
+
+  /** The tree over all members. */
+  get tree(): MulticastTree {
+    return (this.#tree ??= new MulticastTree(this.members.all, this));
+  }
+
+  /** Whether members pass messages on: there are many, or several zones. */
+  get hasRelays(): boolean {
+    return this.tree.branches(EVERY_ZONE).some(({ reach }) => reach > 0);
+  }
+
+  has(peer: PeerId): boolean {
+    return this.members.has(peer);
+  }
+
+  named(name: string): PeerId | undefined {
+    return this.members.named(name);
+  }
+
+  zoneOf(peer: PeerId): string {
+    return this.zones.get(peer) ?? "";
+  }
+
+  distanceTo(peer: PeerId): number {
+    let distance = this.#distances.get(peer);
+    if (distance !== undefined || !this.has(peer)) return distance ?? 0;
+    distance = (ringPlaceOf(this.#peers.nameOf(peer)) - this.#place + WHOLE_RING) % WHOLE_RING;
+    this.#distances.set(peer, distance);
+    return distance;
+  }
+
+  isDegraded(peer: PeerId): boolean {
+    const names = this.#degraded?.names;
+    if (names === undefined || names.size === 0) return false;
+    return this.has(peer) && names.has(this.#peers.nameOf(peer));
+  }
+
+  /** Adds a living member, if it has a directory. Returns whether it has one. */
+  add(peer: PeerId): boolean {
+    if (this.#peers.understands(peer, HAS_DIRECTORY)) {
+      this.members.add(peer);
+      this.#renewZoneOf(peer);
+      this.#tree = undefined;
+    }
+    return this.has(peer);
+  }
+
+  remove(peer: PeerId): void {
+    if (!this.members.delete(peer)) return;
+    this.zones.delete(peer);
+    this.#distances.delete(peer);
+    this.#tree = undefined;
+  }
+
+  /** Reads the zones again. Returns whether one has changed. */
+  renewZones(): boolean {
+    const own = this.#lookUpZone(this.#self);
+    let hasChanged = own !== this.zone;
+    this.zone = own;
+    for (const peer of this.members.all) if (this.#renewZoneOf(peer)) hasChanged = true;
+    if (hasChanged) this.#tree = undefined;
+    return hasChanged;
+  }
+
+  /** Returns whether the zone has changed. */
+  #renewZoneOf(peer: PeerId): boolean {
+    const zone = this.#lookUpZone(this.#peers.nameOf(peer));
+    if (zone === this.zoneOf(peer)) return false;
+    if (zone === "") this.zones.delete(peer);
+    else this.zones.set(peer, zone);
+    return true;
+  }
+}

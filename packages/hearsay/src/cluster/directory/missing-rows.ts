@@ -1,0 +1,141 @@
+/**
+ * Rows of which another node has a newer version, and the requests for them.
+ *
+ * The node that has named the version is asked, twice if need be. If a wave of this node waits for
+ * the rows, their owners are asked next: one at a time, each for all remaining rows. So a newcomer
+ * gets the whole table on few connections, even if many join at once.
+ * @module
+ */
+import {
+  Deadlines,
+  later,
+  LazyMap,
+  NO_PEER,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import type { MemberRing } from "./member-ring.ts";
+import type { PacedPosts } from "./paced-posts.ts";
+import type { DirectoryTable } from "./table.ts";
+import type { DirectoryContext, RowVersion } from "./wire.ts";
+
+/**
+ * Time for a wave that is under way to arrive by itself. As long as a wave waits before it probes.
+ */
+export const WAVE_GRACE_MS: number = ROUND_TRIP_MS;
+/**
+ * A node that has not answered by then is not waited for, unless the row is its own. A dial between
+ * continents fits.
+ */
+const ANSWER_MS = RESPONSE_MS;
+/** The source may itself still wait for the row the first time. */
+const ATTEMPTS_AT_SOURCE = 2;
+
+interface MissingRow {
+  version: number;
+  readonly source: PeerId;
+  attempts: number;
+  /** The node whose answer is open, or `NO_PEER`. */
+  asked: PeerId;
+  /** Whether a wave of this node waits for it. */
+  isAwaited: boolean;
+}
+
+export class MissingRows {
+  readonly #ring: MemberRing;
+  readonly #table: DirectoryTable;
+  readonly #posts: PacedPosts;
+  private readonly rows = new LazyMap<string, MissingRow>();
+  private readonly timers = new Deadlines<string>();
+  private awaited = 0;
+
+  constructor(ring: MemberRing, table: DirectoryTable, posts: PacedPosts) {
+    this.#ring = ring;
+    this.#table = table;
+    this.#posts = posts;
+  }
+
+  get deadline(): Instant {
+    return this.timers.next;
+  }
+
+  /** Whether a wave of this node waits for any row. */
+  get areAwaited(): boolean {
+    return this.awaited > 0;
+  }
+
+  isAwaited(member: string): boolean {
+    return this.rows.get(member)?.isAwaited === true;
+  }
+
+  /** `source` may have this version. It is asked at `at`, if the row is still behind then. */
+  note({ member, version }: RowVersion, source: PeerId, at: Instant, isAwaited = false): void {
+    if (version <= this.#table.versionOf(member) || this.#ring.named(member) === undefined) return;
+    const known = this.rows.get(member);
+    const row = known ?? { version, source, attempts: 0, asked: NO_PEER, isAwaited: false };
+    // A member that changes names all the time is always ahead, so an earlier goal stays.
+    if (isAwaited && !row.isAwaited) {
+      row.version = version;
+      row.isAwaited = true;
+      this.awaited++;
+    }
+    this.rows.set(member, row);
+    if (row.asked === NO_PEER && at < this.timers.get(member)) this.timers.set(member, at);
+  }
+
+  /** The row of this member has changed, or the member is gone. */
+  review(member: string): void {
+    const row = this.rows.get(member);
+    if (row === undefined) return;
+    const isGone = this.#ring.named(member) === undefined;
+    if (isGone || this.#table.versionOf(member) >= row.version) this.#delete(member, row);
+  }
+
+  /**
+   * The peer has answered in full, or its session has ended. With `isFinal`, its own row is not
+   * requested again.
+   */
+  onAnswered(peer: PeerId, isFinal: boolean, now: Instant): void {
+    for (const [member, row] of this.rows) {
+      if (row.asked !== peer) continue;
+      row.asked = NO_PEER;
+      if (isFinal && this.#ring.named(member) === peer) this.#delete(member, row);
+      else this.timers.set(member, later(now, WAVE_GRACE_MS));
+    }
+  }
+
+  timeout(context: DirectoryContext): void {
+    const wanted = new Map<PeerId, string[]>();
+    let firstOwner: PeerId | undefined;
+    for (;;) {
+      const member = this.timers.takeDue(context.now);
+      if (member === undefined) break;
+      const row = this.rows.get(member) as MissingRow;
+      const owner = this.#ring.named(member) as PeerId;
+      const hasFailed = row.asked !== NO_PEER || row.attempts >= ATTEMPTS_AT_SOURCE;
+      if (!hasFailed && this.#ring.has(row.source)) {
+        row.attempts++;
+        row.asked = row.source;
+      } else if (row.isAwaited) {
+        row.attempts = ATTEMPTS_AT_SOURCE;
+        row.asked = firstOwner ??= owner;
+      } else {
+        // A neighbour names it again when it has it.
+        this.#delete(member, row);
+        continue;
+      }
+      if (row.asked !== owner) this.timers.set(member, later(context.now, ANSWER_MS));
+      const members = wanted.get(row.asked) ?? [];
+      members.push(member);
+      wanted.set(row.asked, members);
+    }
+    for (const [peer, members] of wanted) this.#posts.add(peer, { type: "want", members }, context);
+  }
+
+  #delete(member: string, row: MissingRow): void {
+    this.rows.delete(member);
+    this.timers.delete(member);
+    if (row.isAwaited) this.awaited--;
+  }
+}

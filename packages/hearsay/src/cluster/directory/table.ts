@@ -1,0 +1,226 @@
+/**
+ * The keys of the other members, and for each key the living members that have it.
+ *
+ * The row of a member that is not known to live is kept for a while, outside the index: it may have
+ * arrived before the news of the join, or its member may return.
+ * @module
+ */
+import { later, LazyMap, NO_PEER, OUTAGE_MS } from "../../core/kernel/index.ts";
+import type { DirectoryKind, Instant, PeerId } from "../../core/kernel/index.ts";
+import { ringPlaceOf } from "../../core/multicast/index.ts";
+import type { MemberRing } from "./member-ring.ts";
+import type { DirectoryContext, DirectoryRow, RowChanges, RowVersion } from "./wire.ts";
+
+/**
+ * Rows of the directory whose members are not known to be alive. Beyond the limit, the oldest row
+ * is removed.
+ */
+const MAX_ABSENT_ROWS = 1024;
+/**
+ * How long such a row is kept. A member that returns later costs one transfer of its row. It covers
+ * a short partition.
+ */
+const ABSENT_MS = OUTAGE_MS;
+
+const NOBODY: readonly PeerId[] = [];
+
+interface KeptRow {
+  run: number;
+  version: number;
+  readonly keys: Set<string>;
+  /** `NO_PEER` while its member is absent. */
+  peer: PeerId;
+}
+
+export class DirectoryTable {
+  readonly #ring: MemberRing;
+  private readonly rows = new LazyMap<string, KeptRow>();
+  private readonly index = new LazyMap<string, readonly PeerId[]>();
+  /** When each such row is forgotten, the soonest first. */
+  private readonly absent = new LazyMap<string, Instant>();
+  /** The sum of `versions()`. */
+  sum = 0;
+
+  constructor(ring: MemberRing) {
+    this.#ring = ring;
+  }
+
+  get keys(): Iterable<string> {
+    return this.index.keys();
+  }
+
+  membersWith(key: string): readonly PeerId[] {
+    return this.index.get(key) ?? NOBODY;
+  }
+
+  /** 0 without a row. */
+  versionOf(member: string): number {
+    return this.rows.get(member)?.version ?? 0;
+  }
+
+  runOf(member: string): number {
+    return this.rows.get(member)?.run ?? 0;
+  }
+
+  rowOf(member: string): DirectoryRow | undefined {
+    const row = this.rows.get(member);
+    return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
+  }
+
+  /** Of the living members. */
+  versions(): RowVersion[] {
+    const versions: RowVersion[] = [];
+    for (const [member, { version, peer }] of this.rows) {
+      if (peer !== NO_PEER) versions.push({ member, version });
+    }
+    return versions;
+  }
+
+  /** Returns false if earlier changes are missing. */
+  apply(changes: RowChanges, context: DirectoryContext): boolean {
+    const { member, run, base, version } = changes;
+    const row = this.rows.get(member);
+    if (row !== undefined && version <= row.version) return true;
+    if (base === 0 || base === run) return this.replace(changes, context);
+    if (row?.run !== run || row.version < base) return false;
+    this.#update(member, row, version, row.peer);
+    this.#close(row, changes.closed, context);
+    this.#open(row, changes.keys, context);
+    return true;
+  }
+
+  /** Returns whether the row is news. */
+  replace({ member, run, version, keys }: DirectoryRow, context: DirectoryContext): boolean {
+    if (version <= this.versionOf(member)) return false;
+    const row = this.rows.get(member) ?? this.#add(member, context.now);
+    const kept = new Set(keys);
+    const closed = [...row.keys].filter((key) => !kept.has(key));
+    const opened = row.run === run ? keys.filter((key) => !row.keys.has(key)) : keys;
+    if (row.run !== run && row.run !== 0 && row.peer !== NO_PEER) {
+      context.effects.signalDirectory({ type: "restarted", peer: row.peer });
+    }
+    row.run = run;
+    this.#update(member, row, version, row.peer);
+    this.#close(row, closed, context);
+    this.#open(row, opened, context);
+    return true;
+  }
+
+  /** The member lives. */
+  attach(member: string, peer: PeerId, context: DirectoryContext): void {
+    const row = this.rows.get(member);
+    if (row === undefined) return;
+    this.absent.delete(member);
+    this.#update(member, row, row.version, peer);
+    this.#list(peer, [...row.keys], context);
+  }
+
+  /** The member is gone. */
+  detach(member: string, hasFailed: boolean, context: DirectoryContext): void {
+    const row = this.rows.get(member);
+    if (row === undefined) return;
+    this.#unlist(row.peer, [...row.keys], hasFailed, context);
+    this.#update(member, row, row.version, NO_PEER);
+    this.#setAbsent(member, context.now);
+  }
+
+  /** Forgets the rows of members that have been absent for long, or of too many. */
+  sweep(now: Instant): void {
+    for (const [member, until] of this.absent) {
+      if (until > now && this.absent.size <= MAX_ABSENT_ROWS) return;
+      this.absent.delete(member);
+      this.rows.delete(member);
+    }
+  }
+
+  #add(member: string, now: Instant): KeptRow {
+    const peer = this.#ring.named(member) ?? NO_PEER;
+    const row: KeptRow = { run: 0, version: 0, keys: new Set(), peer };
+    this.rows.set(member, row);
+    if (peer === NO_PEER) this.#setAbsent(member, now);
+    return row;
+  }
+
+  #update(member: string, row: KeptRow, version: number, peer: PeerId): void {
+    const before = row.peer === NO_PEER ? 0 : versionHash({ member, version: row.version });
+    const after = peer === NO_PEER ? 0 : versionHash({ member, version });
+    this.sum = (this.sum - before + after) >>> 0;
+    row.version = version;
+    row.peer = peer;
+  }
+
+  #setAbsent(member: string, now: Instant): void {
+    this.absent.set(member, later(now, ABSENT_MS));
+    this.sweep(now);
+  }
+
+  #open(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
+    for (const key of keys) row.keys.add(key);
+    if (row.peer !== NO_PEER) this.#list(row.peer, keys, context);
+  }
+
+  #close(row: KeptRow, keys: readonly string[], context: DirectoryContext): void {
+    const closed = keys.filter((key) => row.keys.delete(key));
+    if (row.peer !== NO_PEER) this.#unlist(row.peer, closed, false, context);
+  }
+
+  #list(peer: PeerId, keys: readonly string[], context: DirectoryContext): void {
+    // Most keys have one member, and share this list.
+    const alone = [peer];
+    for (const key of keys) {
+      const others = this.index.get(key);
+      if (others === undefined) this.index.set(key, alone);
+      else if (!others.includes(peer)) this.index.set(key, others.concat(peer));
+    }
+    report(peer, keys, { isOpen: true }, context);
+  }
+
+  #unlist(
+    peer: PeerId,
+    keys: readonly string[],
+    hasFailed: boolean,
+    context: DirectoryContext,
+  ): void {
+    for (const key of keys) {
+      const members = this.membersWith(key);
+      const at = members.indexOf(peer);
+      if (at < 0) continue;
+      if (members.length === 1) this.index.delete(key);
+      else this.index.set(key, members.toSpliced(at, 1));
+    }
+    report(peer, keys, { isOpen: false, hasFailed }, context);
+  }
+}
+
+/** What a row adds to a sum of versions, modulo 2^32. Without a version, there is no row. */
+export function versionHash({ member, version }: RowVersion): number {
+  return version === 0 ? 0 : ringPlaceOf(`${version} ${member}`);
+}
+
+function report(
+  peer: PeerId,
+  keys: readonly string[],
+  change: { readonly isOpen: boolean; readonly hasFailed?: boolean },
+  context: DirectoryContext,
+): void {
+  if (keys.length === 0) return;
+  for (const kind of DIRECTORY_KINDS) {
+    const names = [...namesAmong(keys, kind)];
+    if (names.length === 0) continue;
+    context.effects.signalDirectory({ type: "changed", kind, peer, names, ...change });
+  }
+}
+
+/** The kinds whose changes tenants follow. */
+const DIRECTORY_KINDS: readonly DirectoryKind[] = ["topic", "store", "flood", "durable"];
+
+/** The names of all kinds share one table. */
+export function directoryKey(kind: DirectoryKind, name: string): string {
+  return kind.charAt(0) + name;
+}
+
+/** The names of one kind among keys. */
+export function* namesAmong(keys: Iterable<string>, kind: DirectoryKind): Generator<string> {
+  const first = kind.charCodeAt(0);
+  for (const key of keys) if (key.charCodeAt(0) === first) yield key.slice(1);
+}

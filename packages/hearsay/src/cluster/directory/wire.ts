@@ -1,0 +1,134 @@
+/**
+ * Messages of the directory in sessions, each `08 6d kind [fields]`. They share the channel id of
+ * messages to members.
+ *
+ *     changes ──▶ down the tree      keys that one member has opened and closed
+ *     ◀── echo                       all below have them; which of those have such a key too
+ *     check ──▶                      a sum over all rows
+ *     ◀── versions ──▶               of all rows if the sums differ, or of rows that the receiver may lack
+ *     want ──▶  ◀── rows
+ *
+ * A key is the first letter of its kind, and a name.
+ * @module
+ */
+import { bool, channelMessage, int, list, record, text, uint32 } from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import type {
+  DirectoryEffects,
+  Instant,
+  MessageType,
+  Rng,
+  RouteEffects,
+} from "../../core/kernel/index.ts";
+import { EVERY_ZONE } from "../../core/multicast/index.ts";
+
+/**
+ * Keys of one member: its topics and stores. A message with more is invalid (`tooMany`). The limit
+ * is far above real use.
+ */
+const MAX_MEMBER_KEYS: number = 1 << 21;
+/**
+ * Members in one message of the directory. A message with more is invalid (`tooMany`). The limit is
+ * far above any real cluster.
+ */
+const MAX_LISTED_MEMBERS: number = 1 << 16;
+/**
+ * Bytes of a key of the directory. Longer ones are invalid (`tooLarge`). The limit is twice the
+ * longest name of a topic.
+ */
+const MAX_DIRECTORY_KEY_BYTES = 256;
+
+/** A version of one member's keys. Versions increase, even across restarts. */
+export interface RowVersion {
+  readonly member: string;
+  readonly version: number;
+}
+
+export interface DirectoryRow extends RowVersion {
+  /** The first version of the member's process. */
+  readonly run: number;
+  readonly keys: readonly string[];
+}
+
+/**
+ * The keys that changed between two versions, or all keys if `base` equals `run`. If `base` is 0,
+ * the message is a survey and contains all keys of its version.
+ */
+export interface RowChanges extends DirectoryRow {
+  readonly base: number;
+  readonly closed: readonly string[];
+}
+
+interface Changes {
+  readonly type: "changes";
+  readonly id: number;
+  readonly reach: number;
+  readonly changes: RowChanges;
+}
+
+interface Echo {
+  readonly type: "echo";
+  readonly id: number;
+  readonly versions: readonly RowVersion[];
+}
+
+interface Check {
+  readonly type: "check";
+  readonly sum: number;
+}
+
+interface Versions {
+  readonly type: "versions";
+  readonly versions: readonly RowVersion[];
+  /**
+   * Whether these are all the versions that the sender has, in which case the sender asks for newer
+   * rows.
+   */
+  readonly isAll: boolean;
+}
+
+interface Want {
+  readonly type: "want";
+  readonly members: readonly string[];
+}
+
+interface Rows {
+  readonly type: "rows";
+  readonly rows: readonly DirectoryRow[];
+  /** Whether this is the last answer to the `want`. */
+  readonly isLast: boolean;
+}
+
+export type DirectoryMessage = Changes | Echo | Check | Versions | Want | Rows;
+
+const CHANNEL = registeredChannel("messaging");
+const member = text(MAX_NAME_BYTES);
+const count = int(0);
+/** Three quarters of the safe integers, so that a version from a peer can still grow. */
+const version = int(0, 0x18_0000_0000_0000);
+const keys = list(text(MAX_DIRECTORY_KEY_BYTES), MAX_MEMBER_KEYS);
+const versions = list(record<RowVersion>({ member, version }), MAX_LISTED_MEMBERS);
+const ROW = { member, version, run: version, keys };
+
+export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
+  channelMessage<Changes>(CHANNEL, 48, "changes", {
+    id: count,
+    reach: int(0, EVERY_ZONE - 1),
+    changes: record<RowChanges>({ ...ROW, base: version, closed: keys }),
+  }),
+  channelMessage<Echo>(CHANNEL, 49, "echo", { id: count, versions }),
+  channelMessage<Check>(CHANNEL, 50, "check", { sum: uint32() }),
+  channelMessage<Versions>(CHANNEL, 51, "versions", { versions, isAll: bool() }),
+  channelMessage<Want>(CHANNEL, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),
+  channelMessage<Rows>(CHANNEL, 53, "rows", {
+    rows: list(record<DirectoryRow>(ROW), MAX_LISTED_MEMBERS),
+    isLast: bool(),
+  }),
+];
+
+/** What the parts of the directory get with each input. */
+export interface DirectoryContext {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: DirectoryEffects<DirectoryMessage> & RouteEffects;
+}

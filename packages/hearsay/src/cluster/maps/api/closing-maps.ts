@@ -1,0 +1,314 @@
+/**
+ * Performs the hand-overs of replicas: when the program closes a map, the node shuts down, or a peer no longer needs this node's snapshot.
+ * @see gossip/maps/protocol/replica.ts
+ * @see gossip/anti-entropy/hand-overs.ts
+ * @module
+ */
+import {
+  DAY_MS,
+  HearsayError,
+  later,
+  LazyMap,
+  OUTAGE_MS,
+  RESPONSE_MS,
+} from "../../../core/kernel/index.ts";
+import type { WaitDeadline } from "../../../core/kernel/index.ts";
+import { mutationOf, readStoreName } from "../../../gossip/maps/protocol/index.ts";
+import type {
+  HostedMap,
+  HostedMaps,
+  NodeMapHost,
+  ReplicaDrain,
+  ReplicaReference,
+} from "../../../gossip/maps/protocol/index.ts";
+import { FIRST_JOIN_MS } from "../../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import {
+  noSuccessorError,
+  unclaimedVotesError,
+  untransferredPart,
+} from "../../../gossip/maps/api/map-reports.ts";
+import type { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
+import type { Snapshots } from "./snapshots.ts";
+import { WorkSlices } from "../../../gossip/maps/api/work-slices.ts";
+import type { CloseOptions } from "../../../gossip/maps/api/write-options.ts";
+
+export interface ClosingPorts {
+  readonly host: NodeMapHost<Snapshots>;
+  readonly readiness: Pick<Readiness, "successorSearch" | "successorOverdue">;
+  readonly trouble: (error: HearsayError) => void;
+}
+
+/** A peer's request for a snapshot. */
+interface SnapshotRequest {
+  readonly onLoaded: () => void;
+  /** Whether the store must remain open for now. */
+  readonly mustStay: () => boolean;
+  /** Gets the outcome of the opening if the program opens the map meanwhile. */
+  readonly settle: (error?: Error) => void;
+}
+
+/** How long `map.close` waits for silent replicas, in ms. As long as `leave` waits. */
+const CLOSE_TIMEOUT_MS = RESPONSE_MS;
+/** How long `map.close` waits for a replica that is copying the map, in ms. */
+const COPY_TIMEOUT_MS = OUTAGE_MS;
+/**
+ * How long a replica that serves its snapshot stays open when it is ready, in ms. Searching nodes ask at least twice in
+ * this time, so they find a complete replica and do not ask for the snapshot again.
+ */
+const SERVE_MS = 2 * RESPONSE_MS;
+/** The share of an event-loop iteration that starting one hand-over takes. */
+const START_SHARE = 1 / 64;
+
+export class ClosingMaps {
+  readonly #ports: ClosingPorts;
+  readonly #hosted: HostedMaps;
+  readonly #writes: MapWrites;
+  readonly #slices: WorkSlices;
+  readonly #requests = new LazyMap<
+    string,
+    Pick<SnapshotRequest, "mustStay"> & { cancelTimer?: () => void }
+  >();
+  /** The outcome of `beginAll`, until `all` has reported it. */
+  #begun: Promise<string[]> | undefined;
+  /** A node that shuts down confirms no writes of others, also in maps that it opens later. */
+  #isNodeEnding = false;
+  #isDraining = false;
+  #isFinished = false;
+
+  constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites) {
+    this.#ports = ports;
+    this.#hosted = hosted;
+    this.#writes = writes;
+    this.#slices = new WorkSlices((callback) => ports.host.nextTurn(callback));
+  }
+
+  get isNodeEnding(): boolean {
+    return this.#isNodeEnding;
+  }
+
+  /** Starts the hand-overs of a node that shuts down. A later call of `all` sets their time limit and reports their outcome. */
+  beginAll(open: ReadonlyMap<string, unknown>): void {
+    this.#begun = this.all(open, DAY_MS);
+  }
+
+  /** Like `beginAll`, unless the last hand-overs are still running or cover everything. */
+  drain(open: ReadonlyMap<string, unknown>): void {
+    if (this.#isDraining || this.#isFinished) return;
+    if (this.#isNodeEnding && !this.lacksSuccessor(open)) return;
+    this.#isDraining = true;
+    this.beginAll(open);
+    void this.#begun?.then(() => (this.#isDraining = false));
+  }
+
+  lacksSuccessor(open: ReadonlyMap<string, unknown>): boolean {
+    return [...open.keys(), ...this.#unowned.map(({ store }) => store)].some((name) => {
+      const store = this.#ports.host.store(name);
+      return (
+        store === undefined || (store.hasContents && store.copies.custody.successor === undefined)
+      );
+    });
+  }
+
+  /**
+   * The node shuts down: hands over these open stores, and those that are being closed. Resolves with the open stores that could not be
+   * transferred within `limitMs`. A map that is being closed reports its own failure.
+   */
+  async all(open: ReadonlyMap<string, unknown>, limitMs: number): Promise<string[]> {
+    const stores = [...open.keys(), ...this.#unowned.map(({ store }) => store)];
+    const begun = this.#begun;
+    this.#begun = undefined;
+    const requests = this.#isNodeEnding ? [] : this.#requests;
+    this.#isNodeEnding = true;
+    for (const [store, { mustStay }] of requests) {
+      if (mustStay()) this.#ports.trouble(unclaimedVotesError(store));
+    }
+    const one = async (store: string): Promise<string[]> =>
+      (await this.#handOver(store, limitMs, limitMs)) || !open.has(store) ? [] : [store];
+    return [...new Set((await Promise.all([begun ?? [], ...stores.map(one)])).flat())];
+  }
+
+  /** Describes what a failed hand-over of this store has left behind. */
+  describe(name: string): string {
+    const store = this.#ports.host.store(name);
+    return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
+  }
+
+  /**
+   * `remove` takes the map from the program. Writes that still wait for copies at the end reject with the error that it returns.
+   * @param onDrained called just before the store closes, unless the replica gets a new reference
+   */
+  close(
+    store: string,
+    remove: () => Error,
+    { keepSnapshot }: CloseOptions,
+    onDrained?: () => void,
+  ): Promise<void> {
+    const { snapshots } = this.#ports.host;
+    if (keepSnapshot === false) snapshots?.discardLedger(store);
+    const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
+    return this.#release(store, remove(), isKept, onDrained);
+  }
+
+  /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
+  start(): void {
+    const { host } = this.#ports;
+    const { snapshots } = host;
+    if (snapshots?.isExclusive !== true) return;
+    host.command({ type: "saved", stores: undefined });
+    snapshots.scan(
+      (stores) => host.command({ type: "saved", stores }),
+      // The failure is reported, and other nodes do not wait for this store.
+      () => host.command({ type: "saved", stores: [] }),
+    );
+  }
+
+  /**
+   * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
+   */
+  lend(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
+    const { host } = this.#ports;
+    const read = readStoreName(store);
+    if (this.#hosted.get(store) !== undefined) return;
+    const withdraw = (): void => host.command({ type: "kept", store, isKept: false });
+    if (read === undefined || this.#isNodeEnding) return withdraw();
+    const closed = new HearsayError("ERR_STATE", `${JSON.stringify(read.name)} was closed`);
+    const serve = (): void => {
+      const request = this.#requests.get(store);
+      if (request === undefined) return;
+      request.cancelTimer = host.after(SERVE_MS, () => {
+        if (mustStay() && !this.#isNodeEnding) serve();
+        else void this.#release(store, closed, true);
+      });
+    };
+    const onReady = (error?: Error): void => {
+      if (this.#hosted.get(store)?.state.reference !== "peer") return settle(error);
+      if (error === undefined) {
+        onLoaded();
+        return serve();
+      }
+      void this.drop(store, closed, true);
+      withdraw();
+    };
+    this.#requests.set(store, { mustStay });
+    this.#hosted.open(read.name, read.kind, onReady, undefined, "peer");
+  }
+
+  /** Closes a store at once. */
+  drop(store: string, closed: Error, isKept: boolean): Promise<void> {
+    this.#endWrites(store, closed);
+    this.#endRequest(store);
+    return new Promise((resolve) => this.#hosted.close(store, isKept, resolve));
+  }
+
+  /** A map is opened again. Returns whether its replica was draining or serving a peer, and now has this reference. */
+  cancel(store: string, reference: ReplicaReference): boolean {
+    const map = this.#hosted.get(store);
+    this.#endRequest(store);
+    if (map === undefined || !isUnowned(map) || map.state.phase === "failed") return false;
+    map.acquire(reference);
+    return true;
+  }
+
+  /** Call this when a store has been opened, or opened again. */
+  opened(store: string): void {
+    this.#setEnding(store, this.#isNodeEnding);
+  }
+
+  /** The node stops, and the time for hand-overs is over. `HostedMaps.end` waits for the replicas that are being closed. */
+  finish(): void {
+    this.#isFinished = true;
+    for (const { store } of this.#unowned) {
+      this.#endRequest(store);
+      void this.#handOver(store, 0, 0);
+    }
+  }
+
+  get #unowned(): HostedMap[] {
+    return this.#hosted.all.filter(isUnowned);
+  }
+
+  #endRequest(store: string): void {
+    this.#requests.get(store)?.cancelTimer?.();
+    this.#requests.delete(store);
+  }
+
+  #endWrites(store: string, closed: Error): void {
+    this.#writes.spread();
+    this.#writes.abandon(store, closed);
+  }
+
+  #release(
+    store: string,
+    closed: Error,
+    keepsSnapshot: boolean | undefined,
+    onDrained?: () => void,
+  ): Promise<void> {
+    const { host, readiness, trouble } = this.#ports;
+    let discovery = readiness.successorSearch?.then(() => {
+      discovery = undefined;
+      this.#hosted.get(store)?.hurry();
+    });
+    const isAlone = (): boolean =>
+      host.isAlone && !host.others && host.store(store)?.hasReplicas !== true;
+    const drain: ReplicaDrain = {
+      peers: () => (discovery !== undefined ? "unknown" : isAlone() ? "none" : "possible"),
+      handOver: (done) => {
+        const silentMs = CLOSE_TIMEOUT_MS + (host.isJoining ? FIRST_JOIN_MS : 0);
+        // A closing node sets the limit itself, in `all`.
+        const leastMs = readiness.successorOverdue === undefined ? 0 : DAY_MS;
+        const [silent, copying] = [Math.max(leastMs, silentMs), Math.max(leastMs, COPY_TIMEOUT_MS)];
+        void this.#handOver(store, silent, copying).then((isSafe) => {
+          if (!isSafe) trouble(noSuccessorError(this.describe(store)));
+          done();
+        });
+      },
+      closing: () => {
+        onDrained?.();
+        this.#endWrites(store, closed);
+      },
+    };
+    this.#endRequest(store);
+    return new Promise((resolve) => {
+      this.#hosted.release(store, keepsSnapshot, drain, resolve);
+      // The node finishes the hand-over, but its votes must not wait for a hook that closes a map.
+      void readiness.successorOverdue?.then(() => resolve());
+    });
+  }
+
+  /** Resolves with `false` if the hand-over has failed, so that data may be lost. */
+  #handOver(store: string, silentMs: number, copyingMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      this.#slices.add(START_SHARE, () => {
+        this.#writes.spread();
+        this.#setEnding(store, this.#isNodeEnding || isUnowned(this.#hosted.get(store)));
+        this.#ports.host.command({ type: "handOver", store, silentMs, copyingMs }, (error) => {
+          resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
+        });
+      });
+    });
+  }
+
+  #setEnding(store: string, isEnding: boolean): void {
+    const { host } = this.#ports;
+    if (host.store(store)?.copies.isEnding !== !isEnding) return;
+    host.command(mutationOf(host, store, { type: "ending", isEnding }));
+  }
+}
+
+/** Whether a replica is open only for its hand-over, or for a peer. */
+function isUnowned(map: HostedMap | undefined): boolean {
+  if (map === undefined) return false;
+  const { use, reference } = map.state;
+  return use === "referenced" ? reference === "peer" : use !== "closing";
+}
+
+/** A deadline `ms` from now, on the timers of the maps' host. */
+export function deadlineAfter<T>(
+  host: NodeMapHost,
+  ms: number,
+  onTimeout: () => T,
+): WaitDeadline<T> {
+  const clock = { wake: (_: unknown, callback: () => void) => host.after(ms, callback) };
+  return { clock, at: later(host.now(), ms), onTimeout };
+}

@@ -1,0 +1,193 @@
+/**
+ * The replicas that a node has because of `holdAll`: opens them, evicts them when the node is full, and removes abandoned ones.
+ *
+ * Nodes with `holdAll` would keep each other's replicas open for ever. So each declares its empty, unused replicas as `idle` in the
+ * directory, and removes a replica when all replicas have been idle for `forgetAfterMs`.
+ * @see docs/protocols/replica-lifecycle.md
+ * @module
+ */
+import {
+  earlier,
+  LazyMap,
+  LazySet,
+  MINUTE_MS,
+  NEVER,
+  OUTAGE_MS,
+  SECOND_MS,
+} from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type {
+  HostedMap,
+  HostedMaps,
+  MapStore,
+  NodeMapHost,
+} from "../../../gossip/maps/protocol/index.ts";
+import type { ResolvedMaps } from "./map-options.ts";
+import type { Snapshots } from "./snapshots.ts";
+
+export interface HeldMapsPorts {
+  readonly host: NodeMapHost<Snapshots>;
+  readonly hosted: HostedMaps;
+  readonly options: ResolvedMaps;
+  /** Considers opening a store that a member or a snapshot has. */
+  heardOf(store: string): void;
+  isFull(): boolean;
+  /** Whether an open map has a watcher or a policy, which closing it would lose. */
+  isPinned(store: string): boolean;
+  /** Closes a map without a hand-over. */
+  drop(store: string, keepsSnapshot: boolean): void;
+}
+
+/** Sweeps in `forgetAfterMs`. There is at least one in a minute, and at most one in a second. */
+const SWEEPS = 16;
+/** Limits the event-loop pause and the disk calls of one sweep. */
+const REMOVALS_PER_SWEEP = 64;
+
+export class HeldMaps {
+  readonly #ports: HeldMapsPorts;
+  /** The stores that this node has declared idle, with the time since which they are unchanged and all replicas are idle. */
+  readonly #idle = new LazyMap<string, { changes: number; since: Instant }>();
+  /** Stores that this node has removed, and that other members still list as idle. */
+  readonly #removed = new LazySet<string>();
+  /** The store that `hold` is opening, unless a listener of the program has asked for it meanwhile. */
+  #opening: string | undefined;
+  #cancelRetry: (() => void) | undefined;
+  #cancelSweep: (() => void) | undefined;
+  #isStopped = false;
+
+  constructor(ports: HeldMapsPorts) {
+    this.#ports = ports;
+  }
+
+  /** Opens the maps that have snapshots on this machine. */
+  start(): void {
+    const { host, options, heardOf } = this.#ports;
+    if (options.holdAll) host.snapshots?.scan((stores) => stores.forEach((one) => heardOf(one)));
+    if (options.holdAll || options.closeUnused === true) this.#sweepLater();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#cancelRetry?.();
+    this.#cancelSweep?.();
+  }
+
+  /** Whether a store is open only because of `holdAll`. */
+  has(store: string): boolean {
+    return this.#ports.hosted.get(store)?.state.reference === "holdAll";
+  }
+
+  /** Calls `open` if this node should replicate the store, and has room. */
+  hold(store: string, open: () => void): void {
+    const { host, hosted, options } = this.#ports;
+    if (!options.holdAll) return;
+    const isIdle = host.otherReplicas(store) === "idle";
+    if ((isIdle && this.#removed.has(store)) || !this.makeRoom()) return this.#retrySoon();
+    // A new member must not restart the others' wait.
+    if (isIdle) this.#setIdle(store, true);
+    this.#opening = store;
+    open();
+    const map = this.#opening === store ? hosted.get(store) : undefined;
+    if (map?.state.reference === "program") map.acquire("holdAll");
+  }
+
+  /** The program has asked for a store, or a migration takes it over. */
+  used(store: string, reference: "program" | "migration" = "program"): void {
+    if (this.#opening === store) this.#opening = undefined;
+    if (this.has(store)) this.#ports.hosted.get(store)?.acquire(reference);
+    this.#setIdle(store, false);
+  }
+
+  /** The next `hold` opens the store even if this node has removed it. */
+  wanted(store: string): void {
+    this.#removed.delete(store);
+  }
+
+  closed(store: string): void {
+    this.#setIdle(store, false);
+    this.#retrySoon();
+  }
+
+  /** If necessary, evicts the held map that no replica has mentioned for longest. Returns whether one more map can be opened. */
+  makeRoom(): boolean {
+    const { host, hosted, isFull, drop } = this.#ports;
+    if (!isFull()) return true;
+    if (this.#isStopped) return false;
+    let oldest: string | undefined;
+    let longestMs = 0;
+    for (const { store, state } of hosted.all) {
+      if (state.reference !== "holdAll") continue;
+      const heardAt = host.store(store)?.heardAt ?? 0;
+      const silentMs = heardAt === 0 ? Infinity : host.now() - heardAt;
+      if (silentMs > longestMs) [oldest, longestMs] = [store, silentMs];
+    }
+    if (oldest === undefined || longestMs < OUTAGE_MS) return false;
+    drop(oldest, true);
+    return true;
+  }
+
+  /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
+  #retrySoon(): void {
+    const { host, options, heardOf } = this.#ports;
+    if (!options.holdAll || this.#isStopped) return;
+    this.#cancelRetry ??= host.after(SECOND_MS, () => {
+      this.#cancelRetry = undefined;
+      for (const store of this.#removed) {
+        if (host.otherReplicas(store) !== "idle") this.#removed.delete(store);
+      }
+      for (const store of host.listedStores) {
+        if (!this.#removed.has(store)) heardOf(store);
+        if (this.#cancelRetry !== undefined) return;
+      }
+      if (this.#removed.size > 0) this.#retrySoon();
+    });
+  }
+
+  #sweepLater(): void {
+    const { host, hosted, options, drop } = this.#ports;
+    const ms = Math.min(Math.max(options.config.forgetAfterMs / SWEEPS, SECOND_MS), MINUTE_MS);
+    this.#cancelSweep = host.after(ms, () => {
+      this.#sweepLater();
+      let removals = 0;
+      for (const map of hosted.all) {
+        if (!this.#review(map) || removals++ >= REMOVALS_PER_SWEEP) continue;
+        const { store } = map;
+        if (options.holdAll) this.#removed.add(store);
+        // Withdrawn after the store, because other members would take the replica for a used one in between.
+        this.#idle.delete(store);
+        drop(store, host.snapshots?.isNeeded(store) === true);
+        host.declareIdle(store, false);
+      }
+    });
+  }
+
+  /** Updates the declaration of a replica, and returns whether the replica is abandoned. */
+  #review({ store: name, state }: HostedMap): boolean {
+    const { host, options, isPinned } = this.#ports;
+    const store = host.store(name);
+    const { reference, phase, snapshot } = state;
+    const mayClose =
+      reference === "holdAll" || (reference === "program" && options.closeUnused === true);
+    this.#setIdle(name, mayClose && store !== undefined && isEmpty(store) && !isPinned(name));
+    const idle = this.#idle.get(name);
+    if (idle === undefined || store === undefined) return false;
+    const isComplete = phase === "ready" && snapshot === "read" && !store.isLoading;
+    if (!isComplete || store.changes !== idle.changes || host.otherReplicas(name) === "used") {
+      idle.changes = store.changes;
+      idle.since = NEVER;
+    } else idle.since = earlier(idle.since, host.now());
+    return host.now() - idle.since >= options.config.forgetAfterMs;
+  }
+
+  #setIdle(store: string, isIdle: boolean): void {
+    if (this.#idle.has(store) === isIdle) return;
+    if (isIdle) this.#idle.set(store, { changes: 0, since: NEVER });
+    else this.#idle.delete(store);
+    this.#ports.host.declareIdle(store, isIdle);
+  }
+}
+
+/** A counter has no keys, and is empty only if no node has added to it. */
+function isEmpty(store: MapStore): boolean {
+  return (store.kind.label === "counter" ? store.index.tree.size : store.size) === 0;
+}

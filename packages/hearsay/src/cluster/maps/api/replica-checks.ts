@@ -1,0 +1,241 @@
+/**
+ * Verifies a replica for a backup. A replica cannot know which writes it has missed, so it asks their sources:
+ *
+ *     in memory    it pulls from every other replica, and must refuse no row meanwhile
+ *     durable      it polls the database
+ *
+ * @module
+ */
+import { HearsayError, later, RESPONSE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
+import type { AbortOptions, Instant, Latch } from "../../../core/kernel/index.ts";
+import { DURABLE } from "../../../coordination/database/protocol/index.ts";
+import type { DurableCommand } from "../../../coordination/database/protocol/index.ts";
+import { KIND_NAMES, storeNameOf } from "../../../gossip/maps/protocol/index.ts";
+import type { MapStore, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
+import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
+import type { DurablePorts } from "../../../coordination/database/api/durable-commands.ts";
+import { describeKind, partialError } from "../../../gossip/maps/api/map-reports.ts";
+
+/** What a map offers to backups. @internal */
+export interface ReplicaChecks {
+  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
+  loaded(options?: AbortOptions): Promise<void>;
+  /** Resolves when the map is loaded, unless a partition may separate it from another replica. */
+  connected(): Promise<void>;
+  /** Resolves when this replica has every write that another replica or the database had at the time of the call. */
+  complete(): Promise<void>;
+}
+
+export interface CheckedMap {
+  /** The name in the cluster. */
+  readonly store: string;
+  readonly shared: { readonly name: string; ready(options: { complete: true }): Promise<void> };
+  readonly ready: Latch;
+  readonly backend: { readonly table?: unknown };
+  /** Rejects when the replica first refuses a value that is too large. */
+  readonly blocked: Latch;
+  /** The latest time that the replica has refused rows of another node, unless a check has passed since. */
+  refusal?: Refusal | undefined;
+}
+
+interface Refusal {
+  readonly at: Instant;
+  readonly error: HearsayError;
+  /** The other replicas at that time. */
+  readonly replicas: readonly string[];
+}
+
+export interface ReplicaChecksPorts extends Pick<DurablePorts, "durableNode"> {
+  readonly host: NodeMapHost;
+  /** The replicas that were declared dead, and that may still run. @internal */
+  separated?(store: string): readonly string[];
+}
+
+/** Below the 15 s for which the command line waits for an agent, so that the user learns the reason. */
+const TIMEOUT_MS = 12 * SECOND_MS;
+const POLL_MS = 10;
+/** Pulls that are in flight at a time. Each needs a connection. */
+const PULLS_AT_ONCE = 32;
+const NAMED_REPLICAS = 5;
+
+export function replicaChecks(ports: ReplicaChecksPorts, open: () => CheckedMap): ReplicaChecks {
+  return {
+    loaded(options) {
+      const { ready, blocked } = open();
+      return Promise.race(
+        (ready.isSettled ? [ready] : [ready, blocked]).map((l) => l.wait(options)),
+      );
+    },
+    connected: () => new Verification(ports, open()).connected(),
+    complete: () => new Verification(ports, open()).complete(),
+  };
+}
+
+/** The lost replicas of a store, except those whose process is known to have exited, and those that an operator has removed. */
+export function separatedReplicas(
+  { antiEntropy, membership }: RunningNode,
+  store: string,
+  now: Instant,
+): string[] {
+  return (antiEntropy?.lostReplicas(store, now) ?? []).filter((name) => {
+    const { lost, history = [] } = membership.explain(name, now) ?? {};
+    return lost !== undefined && history.at(-1)?.reason.type !== "exited";
+  });
+}
+
+class Verification {
+  readonly #ports: ReplicaChecksPorts;
+  readonly #open: CheckedMap;
+  readonly #name: string;
+  readonly #since: Instant;
+
+  constructor(ports: ReplicaChecksPorts, open: CheckedMap) {
+    this.#ports = ports;
+    this.#open = open;
+    this.#name = JSON.stringify(open.shared.name);
+    this.#since = ports.host.now();
+  }
+
+  /** A durable map has a store only while it migrates. */
+  get #store(): MapStore | undefined {
+    return this.#ports.host.store(this.#open.store);
+  }
+
+  async connected(): Promise<void> {
+    await this.#load();
+    if (this.#open.backend.table === undefined) this.#checkConnected();
+  }
+
+  async complete(): Promise<void> {
+    const { shared, backend } = this.#open;
+    await this.#load();
+    await shared.ready({ complete: true });
+    await this.#pullAll();
+    if (backend.table !== undefined) await this.#pollDatabase();
+    // A map that has closed meanwhile looks empty.
+    await shared.ready({ complete: true });
+    this.#checkRefusal();
+    this.#checkDeparted();
+    this.#open.refusal = undefined;
+  }
+
+  async #load(): Promise<void> {
+    const { ready, backend } = this.#open;
+    while (!ready.isSettled || this.#store?.isLoading === true) {
+      await this.#pause(() => {
+        if (backend.table !== undefined) return this.#databaseError();
+        const message = `${this.#name} is still loading after ${TIMEOUT_MS} ms. Check that all members are reachable, and try again`;
+        return new HearsayError("ERR_TIMEOUT", message);
+      });
+    }
+    await ready.wait();
+  }
+
+  async #pullAll(): Promise<void> {
+    const { host } = this.#ports;
+    const name = this.#open.store;
+    const refusals = this.#store?.map.refusals;
+    const pulls = new Map<string, Pull>();
+    for (let store; (store = this.#store) !== undefined;) {
+      if (store.map.isFull || store.room.shortage !== undefined)
+        throw partialError(this.#open.shared.name, "full");
+      if (store.map.refusals !== refusals) {
+        const message = `${this.#name} is incomplete because this node refuses rows of another replica. Its statistics of dropped messages have the reason`;
+        throw new HearsayError("ERR_SEPARATED", message);
+      }
+      this.#checkRefusal();
+      this.#checkConnected();
+      const replicas = host.replicasOf(name);
+      const listed = new Set(replicas);
+      // A replica that has closed may have transferred its rows to a replica that has already answered.
+      if ([...pulls].some(([replica, { isDone }]) => !isDone && !listed.has(replica)))
+        pulls.clear();
+      for (const replica of replicas)
+        if (!pulls.has(replica)) pulls.set(replica, { isDone: false });
+      const pending = [...pulls].filter(([, { isDone }]) => !isDone);
+      if (pending.length === 0) return;
+      for (const [replica, pull] of pending.slice(0, PULLS_AT_ONCE))
+        this.#advance(store, replica, pull);
+      await this.#pause(() => {
+        const names = namesOf(pending.map(([replica]) => replica));
+        const message = `${this.#name} may be incomplete because this node could not catch up with ${names} within ${TIMEOUT_MS} ms. Check that those replicas are reachable and not blocked, and try again`;
+        return new HearsayError("ERR_TIMEOUT", message);
+      });
+    }
+  }
+
+  #advance({ transfer }: MapStore, pullFrom: string, pull: Pull): void {
+    const { host } = this.#ports;
+    const now = host.now();
+    const isOpen = transfer.pulls.has(pullFrom);
+    if (pull.repeatAt !== undefined && !isOpen && !pull.isShared) return void (pull.isDone = true);
+    if (isOpen && (transfer.isUnderWay(now) || now < (pull.repeatAt ?? now))) return;
+    if (!isOpen || pull.repeatAt === undefined) pull.isShared = isOpen;
+    pull.repeatAt = later(now, RESPONSE_MS);
+    host.command({ type: "reconcile", store: this.#open.store, pullFrom });
+  }
+
+  async #pollDatabase(): Promise<void> {
+    const node = this.#ports.durableNode;
+    const map = this.#open.store;
+    node?.need().driver.command(DURABLE, { type: "poll" } satisfies DurableCommand);
+    do await this.#pause(() => this.#databaseError());
+    while (node?.need().durable?.isCaughtUp(map) !== true);
+  }
+
+  #checkRefusal(): void {
+    const { refusal } = this.#open;
+    if (refusal !== undefined && refusal.at >= this.#since) throw refusal.error;
+  }
+
+  /** The replicas that remain after a refusal may all have this node's limits, and lack the same value. */
+  #checkDeparted(): void {
+    const { refusal, store } = this.#open;
+    if (refusal?.error.code !== "ERR_MESSAGE_TOO_LARGE") return;
+    const replicas = this.#ports.host.replicasOf(store);
+    if (replicas.some((name) => !refusal.replicas.includes(name))) return;
+    if (replicas.length > 0 && replicas.length === refusal.replicas.length) return;
+    const message = `${refusal.error.message}. The replica with that key may have exited; if the key is gone, start another replica or restart this node`;
+    throw new HearsayError(refusal.error.code, message);
+  }
+
+  #checkConnected(): void {
+    const { host, separated } = this.#ports;
+    const { store, shared } = this.#open;
+    for (const kind of Object.values(KIND_NAMES)) {
+      const other = storeNameOf(kind, shared.name);
+      if (other === store || host.replicasOf(other).length === 0) continue;
+      const message = `another node shares ${this.#name} as ${describeKind(kind)}, so this node has none of its keys. Open it as the same kind on all nodes`;
+      throw new HearsayError("ERR_KIND", message);
+    }
+    const names = separated?.(store) ?? [];
+    if (names.length === 0) return;
+    const message = `${this.#name} has replicas that this node cannot reach, and that may still accept writes: ${namesOf(names)}. Repair the network, or remove each crashed member with \`hearsay force-leave\``;
+    throw new HearsayError("ERR_SEPARATED", message);
+  }
+
+  #databaseError(): HearsayError {
+    const message = `${this.#name} has not caught up with the database within ${TIMEOUT_MS} ms. Check the database and this node's log, and try again`;
+    return Object.assign(new HearsayError("ERR_DATABASE", message), { mayHaveRun: false });
+  }
+
+  async #pause(timeoutError: () => HearsayError): Promise<void> {
+    const { host } = this.#ports;
+    this.#checkRefusal();
+    if (host.now() - this.#since >= TIMEOUT_MS) throw timeoutError();
+    await new Promise<void>((resolve) => host.after(POLL_MS, resolve));
+  }
+}
+
+interface Pull {
+  isDone: boolean;
+  /** Unset until the pull has begun. */
+  repeatAt?: Instant;
+  /** Whether it continues an earlier pull, which may miss later writes. Another pull follows then. */
+  isShared?: boolean;
+}
+
+function namesOf(replicas: readonly string[]): string {
+  const more = replicas.length - NAMED_REPLICAS;
+  return replicas.slice(0, NAMED_REPLICAS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}

@@ -1,0 +1,283 @@
+/**
+ * Snapshots of maps in a store of the user's: read when a map is opened, written when it has changed.
+ *
+ *     open ───▶ read ──▶ whole ──▶ the map
+ *                │  └──▶ damaged ──▶ what is whole of it, and the one before it; set aside, and reported
+ *                └──▶ unreadable, too slow or too large ──▶ left alone, reported once, tried again: nothing replaces it until then
+ *     change ─▶ write ─▶ failed ──▶ reported once, tried again
+ *     close ──▶ delete
+ *
+ * No failure here makes a map fail: the other nodes hold it, too.
+ * @module
+ */
+import type { Crc32 } from "../../../core/codec/index.ts";
+import type { ReportedSnapshot } from "../../diagnosis/api/index.ts";
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type {
+  MapSnapshots,
+  MapStore,
+  SavedContents,
+  SnapshotRead,
+} from "../../../gossip/maps/protocol/index.ts";
+import type { ReplicaStorage } from "./replica-storage.ts";
+import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
+import type { DecodedSnapshot } from "./snapshot-decoder.ts";
+import { SnapshotWriter } from "./snapshot-writer.ts";
+
+export interface SnapshotsPorts {
+  readonly storage: ReplicaStorage;
+  readonly trouble: (error: HearsayError) => void;
+  readonly wallMs: () => number;
+  readonly crc32: Crc32 | undefined;
+  /** The ledgers of maps with a policy, which the same disk keeps. @default there are none */
+  readonly ledgers?: {
+    isKept(map: string): boolean;
+    discard(map: string): void;
+  };
+  /** Calls back in a later event-loop iteration. */
+  readonly nextTurn: (callback: () => void) => void;
+}
+
+/** Counters of a node's snapshots since the node was created. */
+export interface SnapshotStats {
+  /** Snapshots that were written. */
+  readonly written: number;
+  /** Reads and writes that have failed. */
+  readonly failures: number;
+  /** Damaged snapshots that were set aside. */
+  readonly damaged: number;
+  /** Maps whose snapshot cannot be read or written at present. */
+  readonly failing: number;
+}
+
+/** @internal Of a node that keeps none. */
+export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0, failing: 0 };
+
+export class Snapshots implements MapSnapshots {
+  readonly #ports: SnapshotsPorts;
+  /** By map. Each was reported. */
+  readonly #troubles = new Map<string, ReportedSnapshot>();
+  readonly #decoder: SnapshotDecoder;
+  readonly #writer: SnapshotWriter;
+  readonly #storage: ReplicaStorage;
+  #written = 0;
+  #failures = 0;
+  #damaged = 0;
+
+  constructor(ports: SnapshotsPorts) {
+    this.#ports = ports;
+    this.#storage = ports.storage;
+    this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn);
+    this.#writer = new SnapshotWriter(ports.storage.store, ports.crc32);
+  }
+
+  get stats(): SnapshotStats {
+    const [written, failures, damaged] = [this.#written, this.#failures, this.#damaged];
+    return { written, failures, damaged, failing: this.#troubles.size };
+  }
+
+  /** Maps whose snapshot cannot be read or written at present. */
+  get troubles(): readonly ReportedSnapshot[] {
+    return [...this.#troubles.values()];
+  }
+
+  /** Whether no other node uses these snapshots. */
+  get isExclusive(): boolean {
+    return this.#storage.store.isExclusive === true;
+  }
+
+  /** Of which maps there are snapshots; `undefined` if that cannot be read at present. */
+  async maps(): Promise<readonly string[] | undefined> {
+    try {
+      const maps = await this.#storage.list();
+      this.#troubles.delete(ALL);
+      return maps;
+    } catch (error) {
+      this.#listingFailed(error);
+      return undefined;
+    }
+  }
+
+  /** Follows the startup scan: see `ReplicaStorage.scan`. */
+  scan(listed: (maps: readonly string[]) => void, failed?: () => void): void {
+    this.#storage.scan(
+      (maps) => {
+        this.#troubles.delete(ALL);
+        listed(maps);
+      },
+      (error) => {
+        this.#listingFailed(error);
+        failed?.();
+      },
+    );
+  }
+
+  /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
+  isNeeded(map: string): boolean {
+    return this.#storage.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
+  }
+
+  /** The snapshot of a closing map will be deleted, so its ledger must go too. */
+  discardLedger(map: string): void {
+    this.#ports.ledgers?.discard(map);
+  }
+
+  /** The node has written its last snapshot. */
+  async close(): Promise<void> {
+    try {
+      await this.#storage.close();
+    } catch (error) {
+      this.#report("the snapshot store cannot be closed", error);
+    }
+  }
+
+  read(store: MapStore, done: (read: SnapshotRead) => void): void {
+    const refused = (error: unknown): SnapshotRead => {
+      if (!(error instanceof NoRoomError)) throw error;
+      this.#failed(store.name, "read", error);
+      return "unreadable";
+    };
+    void this.#read(store)
+      .catch(refused)
+      .then((read) => {
+        if (read !== "unreadable") this.#troubles.delete(store.name);
+        this.#decoder.release(store);
+        done(read);
+      });
+  }
+
+  write(store: MapStore, done: (isWritten: boolean) => void): void {
+    void this.#storage.inOrder(store.name, () => this.#write(store).then(done));
+  }
+
+  delete(store: MapStore, done: () => void): void {
+    void this.#storage.inOrder(store.name, () => this.#delete(store.name).then(done));
+  }
+
+  /** The listing is retried often, and a store's errors may differ each time. */
+  #listingFailed(error: unknown): void {
+    if (!this.#storage.isStopped && !this.#troubles.has(ALL)) this.#failed(ALL, "read", error);
+  }
+
+  /** Never rejects. */
+  async #delete(map: string): Promise<void> {
+    this.#troubles.delete(map);
+    try {
+      await this.#storage.store.delete?.(map);
+    } catch (error) {
+      this.#failures++;
+      this.#report(`the snapshot of map ${map}, which is closed, cannot be deleted`, error);
+    }
+  }
+
+  /** @throws NoRoomError */
+  async #read(store: MapStore): Promise<SnapshotRead> {
+    const map = store.name;
+    let bytes: Uint8Array | undefined;
+    try {
+      bytes = await this.#storage.read(map);
+    } catch (error) {
+      if (!this.#storage.isStopped) this.#failed(map, "read", error);
+      return "unreadable";
+    }
+    if (bytes === undefined) return contentsOf(await this.#previous(store));
+    let snapshot: DecodedSnapshot;
+    try {
+      snapshot = await this.#decoder.decode(store, bytes);
+    } catch (error) {
+      if (error instanceof NoRoomError) throw error;
+      await this.#setAside(map, "cannot be used", error);
+      return contentsOf(await this.#previous(store));
+    }
+    const { head, damage, rowCount } = snapshot;
+    if (head !== undefined && head.of !== map) {
+      await this.#setAside(map, `belongs to map ${head.of}`);
+      return contentsOf(await this.#previous(store));
+    }
+    if (damage === undefined) return contentsOf(snapshot);
+    const older = await this.#previous(store);
+    const rest = older === undefined ? "" : ", and the previous snapshot supplies the rest";
+    await this.#setAside(map, `is damaged (${damage}): ${rowCount} keys could be read${rest}`);
+    return contentsOf(older, snapshot);
+  }
+
+  /** The snapshot before the last one, as far as it is whole. This step is optional, so its errors are ignored. @throws NoRoomError */
+  async #previous(store: MapStore): Promise<DecodedSnapshot | undefined> {
+    try {
+      const bytes = await this.#storage.inTime(this.#storage.store.readPrevious?.(store.name));
+      if (bytes === undefined) return undefined;
+      const snapshot = await this.#decoder.decode(store, bytes);
+      return (snapshot.head?.of ?? store.name) === store.name ? snapshot : undefined;
+    } catch (error) {
+      if (error instanceof NoRoomError) throw error;
+      return undefined;
+    }
+  }
+
+  /** Never rejects. */
+  async #write(store: MapStore): Promise<boolean> {
+    const { name } = store;
+    const writtenAtMs = Math.max(0, Math.floor(this.#ports.wallMs()));
+    try {
+      await this.#writer.write(store, writtenAtMs);
+    } catch (error) {
+      this.#failed(name, "write", error);
+      return false;
+    }
+    this.#written++;
+    this.#troubles.delete(name);
+    return true;
+  }
+
+  #failed(map: string, act: "read" | "write", error: unknown): void {
+    this.#failures++;
+    const reason = error instanceof Error ? error.message : String(error);
+    const known = this.#troubles.get(map);
+    if (known?.act === act && known.reason === reason) return;
+    const isReported = [...this.#troubles.values()].some((one) => one.reason === reason);
+    this.#troubles.set(map, { map, act, reason });
+    if (isReported) return;
+    this.#report(failureWords(map, act), error);
+  }
+
+  async #setAside(map: string, what: string, error?: unknown): Promise<void> {
+    this.#damaged++;
+    let kept = "";
+    try {
+      const where = await this.#storage.inTime(this.#storage.store.setAside?.(map));
+      if (where !== undefined) kept = `; it is kept at ${where}`;
+    } catch {
+      // The damage is reported, and the next snapshot replaces the file.
+    }
+    this.#report(`the snapshot of map ${map} ${what}${kept}`, error);
+  }
+
+  #report(message: string, cause?: unknown): void {
+    const why = cause instanceof Error ? `: ${cause.message}` : "";
+    this.#ports.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
+  }
+}
+
+/** The rows of these snapshots, the oldest first. Only the first can be intact, and so have a context. */
+function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | "none" {
+  const snapshots = given.filter((one) => one !== undefined);
+  if (snapshots[0] === undefined) return "none";
+  const { context, floor } = snapshots[0];
+  const encoded = {
+    pages: snapshots.flatMap(({ pages }) => pages),
+    rowCount: snapshots.reduce((sum, { rowCount }) => sum + rowCount, 0),
+    weight: snapshots.reduce((sum, { weight }) => sum + weight, 0),
+  };
+  return { context, floor, rows: [], encoded };
+}
+
+/** Stands for the list of all snapshots. */
+const ALL = "*";
+
+function failureWords(map: string, act: "read" | "write"): string {
+  if (map === ALL)
+    return "the snapshots of maps cannot be read: the node leaves them unchanged and retries. Until then, other nodes lack them, and new maps with a policy may not start";
+  return act === "read"
+    ? `the snapshot of map ${map} cannot be read: the node leaves it unchanged and retries, and saves no new snapshot of the map until then`
+    : `the snapshot of map ${map} cannot be written: the node tries again`;
+}

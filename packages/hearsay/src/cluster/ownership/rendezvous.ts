@@ -1,0 +1,159 @@
+/**
+ * Rendezvous hashing (highest random weight): each member draws a number for each key, and the
+ * member with the highest number owns the key.
+ *
+ *     key "report"    ann 0.31    bob 0.87 ◀ owner    cem 0.52 ◀ next in line
+ *
+ * All nodes with the same members and weights compute the same owners. When a member comes or goes,
+ * only its own share of the keys moves. A member with twice the weight of another one owns twice as
+ * many keys.
+ *
+ * The numbers are part of the protocol: a node with other numbers would disagree with the cluster
+ * about all owners.
+ * @see docs/run-it-once.md#one-owner-for-each-key
+ * @module
+ */
+import { ln } from "../../core/kernel/index.ts";
+
+/** A member that can own keys. */
+export interface WeightedMember {
+  readonly name: string;
+  /** Above 0. */
+  readonly weight: number;
+}
+
+/** Members of one weight, ordered by name, with the two hashes of each name. */
+interface Group {
+  readonly weight: number;
+  readonly names: readonly string[];
+  readonly high: Int32Array;
+  readonly low: Int32Array;
+}
+
+interface Ranked {
+  readonly name: string;
+  readonly draw: number;
+  readonly weight: number;
+}
+
+const MIN_DRAW = -0x8000_0000;
+const TWO_32 = 0x1_0000_0000;
+
+export class Rendezvous {
+  /** All candidates, ordered by name. */
+  readonly candidates: readonly WeightedMember[];
+  // Made at the first lookup: most views are replaced, or only serve jobs, before any key is asked for.
+  #groups: readonly Group[] | undefined;
+
+  constructor(candidates: readonly WeightedMember[]) {
+    this.candidates = [...candidates].sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The member that owns a key; `undefined` if there are no candidates. */
+  owner(key: string): string | undefined {
+    const high = highHash(key);
+    const low = lowHash(key);
+    let best: Ranked | undefined;
+    this.#groups ??= groupsOf(this.candidates);
+    for (const { names, weight, high: highs, low: lows } of this.#groups) {
+      let winner = 0;
+      let most = MIN_DRAW;
+      for (let i = 0; i < highs.length; i++) {
+        const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
+        if (draw <= most) continue;
+        most = draw;
+        winner = i;
+      }
+      const next = { name: names[winner] as string, draw: most, weight };
+      if (best === undefined || isBefore(next, best)) best = next;
+    }
+    return best?.name;
+  }
+
+  /** The owner of a key and the members that are next in line for it, at most `count`. */
+  owners(key: string, count: number): string[] {
+    const high = highHash(key);
+    const low = lowHash(key);
+    const best: Ranked[] = [];
+    this.#groups ??= groupsOf(this.candidates);
+    for (const { names, weight, high: highs, low: lows } of this.#groups) {
+      // Members of one weight are ordered by their numbers. Only those that can be among the first
+      // are compared by weight.
+      let least = MIN_DRAW - 1;
+      const ofGroup: Ranked[] = [];
+      for (let i = 0; i < names.length; i++) {
+        const draw = drawOf((highs[i] as number) ^ high, (lows[i] as number) ^ low);
+        if (draw <= least) continue;
+        insert(ofGroup, { name: names[i] as string, draw, weight }, count);
+        if (ofGroup.length === count) least = (ofGroup[count - 1] as Ranked).draw;
+      }
+      for (const ranked of ofGroup) insert(best, ranked, count);
+    }
+    return best.map(({ name }) => name);
+  }
+}
+
+function groupsOf(candidates: readonly WeightedMember[]): Group[] {
+  const byWeight = new Map<number, string[]>();
+  for (const { name, weight } of candidates) {
+    const names = byWeight.get(weight);
+    if (names === undefined) byWeight.set(weight, [name]);
+    else names.push(name);
+  }
+  return Array.from(byWeight, ([weight, names]) => {
+    const [high, low] = [new Int32Array(names.map(highHash)), new Int32Array(names.map(lowHash))];
+    return { weight, names, high, low };
+  });
+}
+
+/** Inserts a member among the first `count`. */
+function insert(best: Ranked[], next: Ranked, count: number): void {
+  let at = best.length;
+  while (at > 0 && isBefore(next, best[at - 1] as Ranked)) at--;
+  if (at >= count) return;
+  best.splice(at, 0, next);
+  if (best.length > count) best.pop();
+}
+
+function isBefore(a: Ranked, b: Ranked): boolean {
+  if (a.weight === b.weight) return a.draw > b.draw || (a.draw === b.draw && a.name < b.name);
+  const [ofA, ofB] = [delayOf(a), delayOf(b)];
+  return ofA < ofB || (ofA === ofB && a.name < b.name);
+}
+
+/**
+ * Converts a number into an exponentially distributed time, with the weight as its rate. The first
+ * member wins, in proportion to its weight.
+ */
+function delayOf({ draw, weight }: Ranked): number {
+  return -ln((draw - MIN_DRAW + 0.5) / TWO_32) / weight;
+}
+
+/** The number that a member draws for a key, from their hashes: 32 bits, signed. */
+function drawOf(high: number, low: number): number {
+  let mixed = Math.imul(high ^ (high >>> 16), 0x85eb_ca6b);
+  mixed = Math.imul(mixed ^ (mixed >>> 13) ^ low, 0xc2b2_ae35);
+  return mixed ^ (mixed >>> 16);
+}
+
+function highHash(text: string): number {
+  return hashOf(text, 0x9e37_79b1);
+}
+
+function lowHash(text: string): number {
+  return hashOf(text, 0x85eb_ca77);
+}
+
+/** 32 bits of a text, from its UTF-16 units: MurmurHash3 with a unit in place of four bytes. */
+function hashOf(text: string, seed: number): number {
+  let hash = seed | 0;
+  for (let i = 0; i < text.length; i++) {
+    const unit = Math.imul(text.charCodeAt(i), 0xcc9e_2d51);
+    hash ^= Math.imul((unit << 15) | (unit >>> 17), 0x1b87_3593);
+    hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe654_6b64) | 0;
+  }
+  hash ^= text.length;
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae35);
+  return hash ^ (hash >>> 16);
+}

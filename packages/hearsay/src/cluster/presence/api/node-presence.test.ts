@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { HearsayError } from "../../../core/kernel/index.ts";
+import { VirtualCluster } from "../../../../../simulator/src/index.ts";
+import type { ChannelListener } from "../../channels/api/listener-calls.ts";
+import { NodePresence } from "./node-presence.ts";
+
+test("a watcher that has ended gets no more changes, and the others do", async () => {
+  const cluster = new VirtualCluster();
+  const room = (await cluster.launch({ name: "a" })).presence("lobby");
+  const calls: string[] = [];
+  const unwatch = room.watch(() => calls.push("first"));
+  room.watch(() => calls.push("second"));
+  room.track("ann");
+  await cluster.sleep(10);
+  unwatch();
+  room.track("bob");
+  await cluster.sleep(10);
+  expect(calls).toEqual(["first", "second", "second"]);
+});
+
+test.each([
+  ["ERR_QUEUE_FULL", 1],
+  ["ERR_STATE", 0],
+] as const)("entries that the channel refuses with %s make %d troubles", async (code, count) => {
+  const troubles: Error[] = [];
+  let listener: ChannelListener<unknown> = {};
+  const refusal = Promise.reject(new HearsayError(code, "refused"));
+  const open = (_: string, given: typeof listener) => ((listener = given), { post: () => refusal });
+  const host = {
+    calls: undefined as never,
+    trouble: (error: Error) => void troubles.push(error),
+    threw: () => expect.unreachable(),
+  };
+  new NodePresence("a", host, { open } as never, { hasUnreached: false }).open();
+  listener.up?.("b");
+  await expect(refusal).rejects.toThrow("refused");
+  expect(troubles).toHaveLength(count);
+});

@@ -1,0 +1,137 @@
+/**
+ * Who is present in which room, by the member that tracks each entry. A member is the only writer of its entries, so nothing conflicts.
+ * @module
+ */
+import { LazyMap } from "../../../core/kernel/index.ts";
+
+/** One appearance of a key in a room, such as one tab of a user. */
+export interface PresenceEntry {
+  readonly member: string;
+  /** Unique among all entries that the member has tracked. */
+  readonly ref: number;
+  readonly room: string;
+  readonly key: string;
+  /** JSON; empty if there is none. */
+  readonly meta: string;
+}
+
+/** The entries of a key before and after some changes. */
+export interface PresenceChange {
+  readonly key: string;
+  readonly before: readonly PresenceEntry[];
+  readonly after: readonly PresenceEntry[];
+}
+
+interface MemberEntries {
+  readonly entries: Map<number, PresenceEntry>;
+  bytes: number;
+}
+
+/** Memory of an entry beside its texts. An estimate. */
+const ENTRY_BYTES = 300;
+
+export class PresenceTable {
+  readonly #isWatched: (room: string) => boolean;
+  readonly #members = new LazyMap<string, MemberEntries>();
+  /** By room and key. */
+  readonly #rooms = new LazyMap<string, Map<string, Set<PresenceEntry>>>();
+  /** In watched rooms: the keys that were touched since `takeChanges`, as they were then. */
+  readonly #before = new LazyMap<string, Map<string, readonly PresenceEntry[]>>();
+
+  constructor(isWatched: (room: string) => boolean) {
+    this.#isWatched = isWatched;
+  }
+
+  entry(member: string, ref: number): PresenceEntry | undefined {
+    return this.#members.get(member)?.entries.get(ref);
+  }
+
+  refsOf(member: string): number[] {
+    return [...(this.#members.get(member)?.entries.keys() ?? [])];
+  }
+
+  /** The memory that the entries of its member would take with this one. */
+  bytesWith(entry: PresenceEntry): number {
+    const replaced = this.entry(entry.member, entry.ref);
+    const bytes = this.bytesOf(entry.member);
+    return bytes + memoryOf(entry) - (replaced === undefined ? 0 : memoryOf(replaced));
+  }
+
+  bytesOf(member: string): number {
+    return this.#members.get(member)?.bytes ?? 0;
+  }
+
+  keys(room: string): string[] {
+    return [...(this.#rooms.get(room)?.keys() ?? [])];
+  }
+
+  /** In the same order on all nodes. */
+  entries(room: string, key: string): PresenceEntry[] {
+    return [...(this.#rooms.get(room)?.get(key) ?? [])].sort((a, b) => {
+      if (a.member === b.member) return a.ref - b.ref;
+      return a.member < b.member ? -1 : 1;
+    });
+  }
+
+  /** Adds an entry, or replaces the one with its member and number. */
+  put(entry: PresenceEntry): void {
+    this.remove(entry.member, entry.ref);
+    this.#touch(entry);
+    const owned = valueOf(this.#members, entry.member, () => ({ entries: new Map(), bytes: 0 }));
+    owned.entries.set(entry.ref, entry);
+    owned.bytes += memoryOf(entry);
+    const keys = valueOf(this.#rooms, entry.room, () => new Map<string, Set<PresenceEntry>>());
+    valueOf(keys, entry.key, () => new Set<PresenceEntry>()).add(entry);
+  }
+
+  remove(member: string, ref: number): void {
+    const owned = this.#members.get(member);
+    const entry = owned?.entries.get(ref);
+    if (owned === undefined || entry === undefined) return;
+    this.#touch(entry);
+    owned.entries.delete(ref);
+    owned.bytes -= memoryOf(entry);
+    if (owned.entries.size === 0) this.#members.delete(member);
+    const keys = this.#rooms.get(entry.room) as Map<string, Set<PresenceEntry>>;
+    const entries = keys.get(entry.key) as Set<PresenceEntry>;
+    entries.delete(entry);
+    if (entries.size === 0) keys.delete(entry.key);
+    if (keys.size === 0) this.#rooms.delete(entry.room);
+  }
+
+  /** By watched room: the keys whose metas differ from those at the last call. */
+  takeChanges(): Map<string, PresenceChange[]> {
+    const changes = new Map<string, PresenceChange[]>();
+    for (const [room, keys] of this.#before) {
+      for (const [key, before] of keys) {
+        const after = this.entries(room, key);
+        const isSame =
+          before.length === after.length && before.every(({ meta }, i) => meta === after[i]?.meta);
+        if (!isSame)
+          valueOf(changes, room, (): PresenceChange[] => []).push({ key, before, after });
+      }
+    }
+    this.#before.clear();
+    return changes;
+  }
+
+  clear(): void {
+    for (const map of [this.#members, this.#rooms, this.#before]) map.clear();
+  }
+
+  #touch({ room, key }: PresenceEntry): void {
+    if (!this.#isWatched(room)) return;
+    const keys = valueOf(this.#before, room, () => new Map<string, readonly PresenceEntry[]>());
+    if (!keys.has(key)) keys.set(key, this.entries(room, key));
+  }
+}
+
+export function memoryOf({ room, key, meta }: PresenceEntry): number {
+  return ENTRY_BYTES + 2 * (room.length + key.length + meta.length);
+}
+
+function valueOf<Value>(map: Map<string, Value>, key: string, make: () => Value): Value {
+  let value = map.get(key);
+  if (value === undefined) map.set(key, (value = make()));
+  return value;
+}

@@ -1,0 +1,163 @@
+/**
+ * Who is in one room, on all instances. Made by `node.presence`.
+ *
+ * A key, such as a user, is present while at least one living member tracks it.
+ * @see docs/guides/members.md#presence
+ * @module
+ */
+import { HearsayError, optionError } from "../../../core/kernel/index.ts";
+import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
+import { checkShortText } from "../../../runtime/options/request-options.ts";
+import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
+import type { NodePresence } from "./node-presence.ts";
+import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
+
+/** A key that is present in a room. */
+export interface Present<Meta = unknown> {
+  readonly key: string;
+  /** One `meta` for each time that the key is tracked, in the same order on all nodes. */
+  readonly metas: readonly Meta[];
+}
+
+/** The changes in a room. Each key appears in at most one of the lists. */
+export interface PresenceDiff<Meta = unknown> {
+  /** Keys that have become present. */
+  readonly joins: readonly Present<Meta>[];
+  /** Keys that no member tracks any more, with their last `metas`. */
+  readonly leaves: readonly Present<Meta>[];
+  /** Keys that remain present, with their new `metas`. */
+  readonly updates: readonly Present<Meta>[];
+}
+
+/** An entry that this node tracks. */
+export interface Tracked<Meta = unknown> {
+  /**
+   * Replaces the entry's `meta`. It throws the same errors as `track`, and does nothing after
+   * `untrack`.
+   */
+  update(meta: Meta): void;
+  /** Removes the entry. You can call it more than once, even after the node has stopped. */
+  untrack(): void;
+}
+
+/**
+ * Bytes of the name of a presence room, and of a presence key. Keys of maps have the same limit.
+ */
+const MAX_PRESENCE_KEY_BYTES = 1024;
+/** Characters of the `meta` of a presence entry, as JSON. Every member stores every entry. */
+const MAX_META_LENGTH = 16_384;
+
+/**
+ * A presence room, returned by `node.presence`. A key, such as a user id, is present while at least
+ * one live member tracks it. See docs/guides/members.md#presence.
+ */
+export class Presence<Meta = unknown> {
+  /** The name of the room. */
+  readonly room: string;
+  readonly #node: NodePresence;
+
+  /** @internal */
+  constructor(room: string, node: NodePresence) {
+    checkShortText("room", room, MAX_PRESENCE_KEY_BYTES);
+    this.room = room;
+    this.#node = node;
+    node.open();
+  }
+
+  /**
+   * Resolves when this node has the entries of all live members that use presence. Until then,
+   * `list` may be incomplete. If the node cannot reach its seeds or the instances that discovery
+   * lists, the promise resolves and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the node closes first; with `complete`, `ERR_SEPARATED` if
+   *   instances are unreachable; `ERR_OPTION`; the signal's reason if the signal aborts
+   */
+  ready(options: ReadyOptions = {}): Promise<void> {
+    return this.#node.calls.abortable(async () => {
+      const { complete = false } = options;
+      if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
+      await this.#node.ready(complete);
+    }, options);
+  }
+
+  /**
+   * Marks a key as present until you call `untrack` or this process exits. Call `track` once for
+   * each connection.
+   * @throws HearsayError `ERR_OPTION`, also if JSON cannot represent `meta`;
+   *   `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  track(key: string, meta?: Meta): Tracked<Meta> {
+    checkShortText("key", key, MAX_PRESENCE_KEY_BYTES);
+    let ref: number | undefined = this.#node.track(this.room, key, textOf(meta));
+    return {
+      update: (next) => {
+        if (ref !== undefined) this.#node.track(this.room, key, textOf(next), ref);
+      },
+      untrack: () => {
+        if (ref !== undefined) this.#node.untrack(ref);
+        ref = undefined;
+      },
+    };
+  }
+
+  /** Returns one entry for each key that is present, sorted by key. */
+  list(): Present<Meta>[] {
+    const keys = this.keys().sort();
+    return keys.map((key) => this.get(key) as Present<Meta>);
+  }
+
+  /** @internal In no order. The agent lists a large room in parts. @deprecated Internal. */
+  keys(): string[] {
+    return this.#node.table.keys(this.room);
+  }
+
+  /** Returns the entry of one key, or `undefined` if the key is absent. */
+  get(key: string): Present<Meta> | undefined {
+    const entries = this.#node.table.entries(this.room, key);
+    return entries.length === 0 ? undefined : presentOf(key, entries);
+  }
+
+  /**
+   * Calls `watcher` with all future joins, leaves and updates, including those of this node. If
+   * `watcher` throws, the node emits `trouble`.
+   * @returns a function that removes the watcher
+   * @throws HearsayError `ERR_OPTION`
+   */
+  watch(watcher: (diff: PresenceDiff<Meta>) => void): Unsubscribe {
+    if (typeof watcher !== "function") throw optionError("watcher", "a function", watcher);
+    return this.#node.watch(this.room, (changes) => watcher(diffOf(changes)));
+  }
+}
+
+function diffOf<Meta>(changes: readonly PresenceChange[]): PresenceDiff<Meta> {
+  const [joins, leaves, updates]: [Present<Meta>[], Present<Meta>[], Present<Meta>[]] = [
+    [],
+    [],
+    [],
+  ];
+  for (const { key, before, after } of changes) {
+    if (after.length === 0) leaves.push(presentOf(key, before));
+    else (before.length === 0 ? joins : updates).push(presentOf(key, after));
+  }
+  return { joins, leaves, updates };
+}
+
+function presentOf<Meta>(key: string, entries: readonly PresenceEntry[]): Present<Meta> {
+  const metas = entries.map(({ meta }) => (meta === "" ? undefined : JSON.parse(meta)) as Meta);
+  return { key, metas };
+}
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE` */
+function textOf(meta: unknown): string {
+  let text;
+  try {
+    text = meta === undefined ? "" : jsonText(meta);
+  } catch (cause) {
+    const details = { option: "meta", expected: "a value that JSON can represent", cause };
+    throw new HearsayError("ERR_OPTION", `meta: ${(cause as Error).message}`, details);
+  }
+  if (text.length <= MAX_META_LENGTH) return text;
+  const expected = `at most ${MAX_META_LENGTH} characters of JSON`;
+  const message = `meta: expected ${expected}, got ${text.length}. Keep large values in a map`;
+  throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, { expected, received: text.length });
+}

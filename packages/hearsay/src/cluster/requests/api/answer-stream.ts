@@ -1,0 +1,104 @@
+/**
+ * A streamed answer at its reader, with back-pressure.
+ *
+ *     part ──▶ buffer ──next()──▶ program
+ *                └─ taken ─▶ the other side may send more
+ *
+ * The other side is at most `STREAM_WINDOW_BYTES` ahead, so the buffer is bounded.
+ * @module
+ */
+import type { EncodedValue } from "../protocol/index.ts";
+import { decodeValue } from "./request-value.ts";
+
+export interface AnswerStreamPorts {
+  /** The program has taken a part of so many bytes. */
+  take(bytes: number): void;
+  /** The program wants no more. */
+  cancel(): void;
+}
+
+/** A value, and the bytes that it takes of the window. */
+type Part = EncodedValue & { readonly bytes: number };
+
+interface Reader<T> {
+  readonly resolve: (result: IteratorResult<T, undefined>) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
+
+export class AnswerStream<T> implements AsyncIterableIterator<T> {
+  readonly #ports: AnswerStreamPorts;
+  #parts: Part[] = [];
+  /** Those that wait for a part. */
+  readonly #readers: Reader<T>[] = [];
+  #isOver = false;
+  /** Thrown once, after the parts that came before it. */
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(ports: AnswerStreamPorts) {
+    this.#ports = ports;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  push(part: Part): void {
+    const reader = this.#readers.shift();
+    if (reader === undefined) this.#parts.push(part);
+    else this.#give(part, reader);
+  }
+
+  /** The whole answer was one value. */
+  finish(value: EncodedValue): void {
+    this.push({ payload: value.payload, isJson: value.isJson, bytes: 0 });
+    this.end();
+  }
+
+  end(): void {
+    this.#isOver = true;
+    for (const { resolve } of this.#readers.splice(0)) resolve(DONE);
+  }
+
+  fail(error: unknown): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    const first = this.#readers.shift();
+    if (first === undefined) this.#failure = { error };
+    else first.reject(error);
+    for (const { resolve } of this.#readers.splice(0)) resolve(DONE);
+  }
+
+  next(): Promise<IteratorResult<T, undefined>> {
+    return new Promise((resolve, reject) => {
+      const part = this.#parts.shift();
+      if (part !== undefined) return this.#give(part, { resolve, reject });
+      if (!this.#isOver) return void this.#readers.push({ resolve, reject });
+      const failure = this.#failure;
+      this.#failure = undefined;
+      if (failure === undefined) resolve(DONE);
+      else reject(failure.error);
+    });
+  }
+
+  /** The program leaves its loop. */
+  return(): Promise<IteratorResult<T, undefined>> {
+    this.#parts = [];
+    this.#failure = undefined;
+    if (!this.#isOver) {
+      this.end();
+      this.#ports.cancel();
+    }
+    return Promise.resolve(DONE);
+  }
+
+  #give(part: Part, { resolve, reject }: Reader<T>): void {
+    if (!this.#isOver && part.bytes > 0) this.#ports.take(part.bytes);
+    try {
+      resolve({ done: false, value: decodeValue(part) as T });
+    } catch (error) {
+      reject(error);
+    }
+  }
+}

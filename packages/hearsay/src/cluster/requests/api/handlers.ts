@@ -1,0 +1,331 @@
+/**
+ * The functions of an application that answer requests, and the requests that they are handling.
+ *
+ *     requestReceived ──▶ is there a handler, and ──▶ it runs ──┬─ a value ─────▶ answer
+ *                         is the key ours? else refuse          ├─ a generator ─▶ part, wait for room, part, … end
+ *                                                               └─ it throws ───▶ refuse
+ *     requestCancelled ─▶ its signal aborts, its answer is dropped
+ *
+ * A key of another member is ours if the machine grants it: all members before this node in line lack the handler.
+ * @module
+ */
+import {
+  describeThrown,
+  IdTable,
+  LazyMap,
+  LazySet,
+  optionError,
+} from "../../../core/kernel/index.ts";
+import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
+import { MAX_HANDLER_BYTES } from "../protocol/index.ts";
+import type { RequestReceived, RequestsCommand } from "../protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../../coordination/updates/protocol/index.ts";
+import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { Work } from "../../../runtime/calls/work.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { checkShortText } from "../../../runtime/options/request-options.ts";
+import type { ReceivedRequest, RequestHandler } from "../../../runtime/options/request-options.ts";
+import { decodeValue, encodeValue } from "./request-value.ts";
+import { withinTrace } from "../../../runtime/options/tracing.ts";
+import type { Tracing } from "../../../runtime/options/tracing.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+
+export interface HandlerPorts {
+  /** @internal */
+  readonly calls: Calls;
+  readonly tracing?: Tracing | undefined;
+  /** Calls back when what has come behind the request at hand has been read. */
+  whenRead(callback: () => void): void;
+  command(command: RequestsCommand): void;
+  /** Whether this node owns a key of the requests of a name. */
+  isMine(name: string, key: string): boolean;
+  /** The members before this node in line for a key; `undefined` if it cannot serve the key in their place. */
+  before(name: string, key: string): readonly string[] | undefined;
+  /** A handler was added or removed. */
+  changed(name: string, isPresent: boolean): void;
+  /** Largest value of an answer, encoded. */
+  maxValueBytes(): number;
+}
+
+/** Handlers of a node. More are refused with `ERR_OPTION`. */
+const MAX_HANDLERS = 1024;
+
+/** A request as hearsay's own handlers see it: they set `onCancel`, because `signal` costs more. */
+export type CancellableRequest = ReceivedRequest & { onCancel: (() => void) | undefined };
+
+/** Thrown by hearsay's own handlers, for another failure than `ERR_HANDLER`. */
+export class HandlerRefusal extends Error {
+  readonly code: ErrorCode;
+  readonly #hasRun: boolean;
+
+  constructor(code: ErrorCode, message: string, hasRun: boolean) {
+    super(message);
+    this.code = code;
+    this.#hasRun = hasRun;
+  }
+
+  /** `instanceof` would throw for a revoked proxy, and a handler may throw anything. */
+  static is(thrown: unknown): thrown is HandlerRefusal {
+    return typeof thrown === "object" && thrown !== null && #hasRun in thrown;
+  }
+
+  get hasRun(): boolean {
+    return this.#hasRun;
+  }
+}
+
+export class Handlers {
+  /** Whether a request has come to this node as the owner of a key in a ring. */
+  hasServedKeys = false;
+  readonly #ports: HandlerPorts;
+  readonly #byName = new Map<string, RequestHandler>();
+  readonly #builtIn = new LazyMap<string, RequestHandler>();
+  readonly #running = new IdTable<RunningRequest>();
+  /** The running requests as an ending node waits for them, and what ends each wait. */
+  readonly #awaited = new LazyMap<number, { readonly work: Work; readonly end: () => void }>();
+  readonly #withoutKeys = new LazySet<string>();
+
+  constructor(ports: HandlerPorts) {
+    this.#ports = ports;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  add(name: string, handler: RequestHandler): Unsubscribe {
+    checkShortText("name", name, MAX_HANDLER_BYTES);
+    if (typeof handler !== "function") throw optionError("handler", "a function", handler);
+    if (this.#byName.has(name)) throw optionError("name", "a name that has no handler yet", name);
+    if (this.#byName.size >= MAX_HANDLERS) {
+      throw optionError("name", `at most ${MAX_HANDLERS} handlers`, name);
+    }
+    this.#byName.set(name, handler);
+    this.#ports.changed(name, true);
+    return () => {
+      if (this.#byName.get(name) !== handler) return;
+      this.#byName.delete(name);
+      this.#ports.changed(name, false);
+    };
+  }
+
+  /** Adds a handler that every node has, for `requestTo` only. It takes no name or capacity from the application. */
+  addBuiltIn(name: string, handler: RequestHandler): void {
+    this.#builtIn.set(name, handler);
+  }
+
+  get names(): string[] {
+    return [...this.#byName.keys()];
+  }
+
+  receive(event: RequestReceived): void {
+    const running = new RunningRequest(event);
+    this.#running.set(event.handling, running);
+    // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
+    this.#ports.whenRead(() => void this.#ports.calls.detached(() => this.#run(event, running)));
+  }
+
+  cancel(handling: number): void {
+    this.#running.get(handling)?.cancel();
+    this.#end(handling);
+  }
+
+  /** The requests that are running. */
+  running(): Work[] {
+    return this.#running.entries().map(([handling, running]) => {
+      return this.#awaited.get(handling)?.work ?? this.#asWork(handling, running);
+    });
+  }
+
+  /** The handlers of these requests take no further requests for keys. */
+  refuseKeys(slow: readonly Work[]): void {
+    for (const [handling, { work }] of this.#awaited) {
+      const name = slow.includes(work) ? this.#running.get(handling)?.handler : undefined;
+      if (name !== undefined) this.#withoutKeys.add(name);
+    }
+  }
+
+  /** The key is granted, or there is room for another part of an answer. */
+  resume(handling: number): void {
+    this.#running.get(handling)?.resume();
+  }
+
+  cancelAll(): void {
+    for (const handling of this.#running.keys()) this.cancel(handling);
+  }
+
+  #asWork(handling: number, running: RunningRequest): Work {
+    const name = `handler ${JSON.stringify(running.handler)}`;
+    let end = noop;
+    const ended = new Promise<void>((resolve) => void (end = resolve));
+    const giveUp = (): void => {
+      if (!this.#running.has(handling)) return;
+      this.#refuse(handling, "ERR_UNANSWERED", `the node closed before its ${name} ended`, true);
+      running.cancel();
+    };
+    const work = { name, ended, giveUp };
+    this.#awaited.set(handling, { work, end });
+    return work;
+  }
+
+  /** Returns false for one that has ended already, or was cancelled. */
+  #end(handling: number): boolean {
+    if (this.#awaited.size > 0) {
+      this.#awaited.get(handling)?.end();
+      this.#awaited.delete(handling);
+    }
+    return this.#running.delete(handling);
+  }
+
+  async #run(event: RequestReceived, running: RunningRequest): Promise<void> {
+    if (running.isCancelled) return;
+    const { handling, handler: name, key } = event;
+    const handler = this.#byName.get(name) ?? this.#builtIn.get(name);
+    if (handler === undefined) {
+      const message = `no handler for ${JSON.stringify(name)}: call node.handle there`;
+      return this.#refuse(handling, "ERR_NO_HANDLER", message, false);
+    }
+    this.hasServedKeys ||= key !== undefined && name !== UPDATE_REQUESTS;
+    if (key !== undefined && this.#withoutKeys.has(name)) {
+      return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
+    }
+    if (key !== undefined && !this.#ports.isMine(name, key)) {
+      const before = event.isPassedOn ? this.#ports.before(name, key) : undefined;
+      if (before === undefined) {
+        const message = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
+        return this.#refuse(handling, "ERR_NO_OWNER", message, false);
+      }
+      const verdict = running.suspend();
+      this.#ports.command({ type: "claim", handling, before });
+      await verdict;
+      if (running.isCancelled) return;
+    }
+    try {
+      const returned = this.#traced(event, () => handler(decodeValue(event), running));
+      // Behind an asynchronous schema, a generator comes in a promise.
+      const answer = isStream(returned) ? returned : await returned;
+      if (isStream(answer))
+        await this.#traced(event, () => this.#sendParts(event, answer, running));
+      else this.#answer(event, answer);
+    } catch (error) {
+      if (HandlerRefusal.is(error)) {
+        return this.#refuse(handling, error.code, error.message, error.hasRun);
+      }
+      const { message, ...thrown } = describeThrown(error);
+      this.#refuse(handling, "ERR_HANDLER", message, true, thrown);
+    }
+  }
+
+  #traced<T>({ trace }: RequestReceived, fn: () => T): T {
+    const { tracing } = this.#ports;
+    return tracing === undefined ? fn() : withinTrace(tracing, trace, fn);
+  }
+
+  #answer({ handling }: RequestReceived, answer: unknown): void {
+    const { payload, isJson } = encodeValue(answer);
+    const refusal = this.#tooLarge(payload);
+    if (refusal !== undefined)
+      return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
+    if (this.#end(handling)) this.#ports.command({ type: "answer", handling, payload, isJson });
+  }
+
+  async #sendParts(
+    { handling, isStream: isWanted }: RequestReceived,
+    answers: AsyncIterable<unknown>,
+    running: RunningRequest,
+  ): Promise<void> {
+    if (!isWanted) {
+      const message = "the handler answers with a stream: call node.stream or node.streamFrom";
+      return this.#refuse(handling, "ERR_OPTION", message, true);
+    }
+    for await (const answer of answers) {
+      if (running.isCancelled) return;
+      const value = encodeValue(answer);
+      const refusal = this.#tooLarge(value.payload);
+      if (refusal !== undefined) {
+        return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
+      }
+      const room = running.suspend();
+      this.#ports.command({ type: "part", handling, ...value });
+      await room;
+      if (running.isCancelled) return;
+    }
+    if (this.#end(handling)) this.#ports.command({ type: "end", handling });
+  }
+
+  #tooLarge(payload: Uint8Array | undefined): string | undefined {
+    const limit = this.#ports.maxValueBytes();
+    if (payload === undefined || payload.length <= limit) return undefined;
+    const what = `an answer of ${payload.length} bytes does not fit into ${limit}`;
+    return `${what}: stream the response with an async generator`;
+  }
+
+  #refuse(
+    handling: number,
+    code: ErrorCode,
+    message: string,
+    hasRun: boolean,
+    thrown?: Pick<Thrown, "name" | "code">,
+  ): void {
+    if (!this.#end(handling)) return;
+    this.#ports.command({
+      type: "refuse",
+      handling,
+      code,
+      words: message,
+      hasRun,
+      ...(thrown && { thrown }),
+    });
+  }
+}
+
+/** One request that a handler is handling, as the handler sees it. */
+class RunningRequest implements ReceivedRequest {
+  readonly from: string;
+  readonly key: string | undefined;
+  readonly isRetry: boolean;
+  isCancelled = false;
+  onCancel: (() => void) | undefined;
+  /** Made when it is asked for: most handlers never look at it, and it costs more than all else. */
+  #controller: AbortController | undefined;
+  #resume: (() => void) | undefined;
+  readonly #handler: string;
+
+  constructor({ from, key, isRetry, handler }: RequestReceived) {
+    this.#handler = handler;
+    this.from = from;
+    this.key = key;
+    this.isRetry = isRetry;
+  }
+
+  get signal(): AbortSignal {
+    if (this.#controller === undefined) {
+      this.#controller = new AbortController();
+      if (this.isCancelled) this.#controller.abort();
+    }
+    return this.#controller.signal;
+  }
+
+  get handler(): string {
+    return this.#handler;
+  }
+
+  cancel(): void {
+    this.isCancelled = true;
+    this.#controller?.abort();
+    this.onCancel?.();
+    this.resume();
+  }
+
+  /** Resolves when the machine lets the request go on, or has cancelled it. */
+  suspend(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#resume = resolve;
+    });
+  }
+
+  resume(): void {
+    this.#resume?.();
+  }
+}
+
+function isStream(answer: unknown): answer is AsyncIterable<unknown> {
+  return typeof answer === "object" && answer !== null && Symbol.asyncIterator in answer;
+}

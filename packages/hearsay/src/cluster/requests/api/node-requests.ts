@@ -1,0 +1,433 @@
+/**
+ * Requests of a node: turns calls into commands of the machine, and its events into promises and streams.
+ *
+ *     request, requestTo, stream, streamFrom ──▶ machine ──▶ another member
+ *                    ring.owner(key) ◀─ which owner now? ─┘
+ *     handle ──▶ Handlers ◀──────────────────── machine ◀── another member, or this node itself
+ *
+ * The machine has the time limit and all further attempts. `HearsayNode` documents each method.
+ * @module
+ */
+import { HearsayError, IdTable, Waiters } from "../../../core/kernel/index.ts";
+import type { AbortSignalLike, NodeEvent } from "../../../core/kernel/index.ts";
+import type { NoOwnerReason } from "../../ownership/index.ts";
+import { MAX_HANDLER_BYTES, MAX_REQUEST_KEY_BYTES } from "../protocol/index.ts";
+import type { KeyLine, RequestCommand, RequestFailed, RequestRoute } from "../protocol/index.ts";
+import type { RequestsCommand, RequestsEvent } from "../protocol/index.ts";
+import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import { AnswerStream } from "./answer-stream.ts";
+import { Handlers } from "./handlers.ts";
+import type { HandlerPorts } from "./handlers.ts";
+import { RequestError } from "./request-error.ts";
+import { checkShortText, REQUEST_OPTIONS } from "../../../runtime/options/request-options.ts";
+import type { RequestHandler, RequestOptions } from "../../../runtime/options/request-options.ts";
+import { decodeValue, encodeArgument } from "./request-value.ts";
+import { activeTrace } from "../../../runtime/options/tracing.ts";
+
+/** What requests need of a `Ring`. */
+export interface KeyOwners {
+  readonly options: { readonly policy: unknown };
+  owner(key: string): string;
+  owners(key: string, count: number): string[];
+  isMine(key: string): boolean;
+}
+
+/** Counters of requests since the node started, including the requests of maps and adapters. */
+export interface RequestStats {
+  /** The number of requests that this node has sent. */
+  readonly made: number;
+  /** The number of sent requests that failed, either on the other member or in transit. */
+  readonly failed: number;
+  /** The number of sent requests that are waiting for a response. */
+  readonly open: number;
+  /** The number of requests that this node has received from any node. */
+  readonly received: number;
+}
+
+type Attempts = Pick<RequestFailed, "member" | "mayHaveRun">;
+
+export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
+  /** The name of this node. */
+  readonly self: string;
+  now(): number;
+  isLargeCluster(): boolean;
+  /** Whether the machine takes commands. */
+  isRunning(): boolean;
+  /** Whether the handler of a name checks by itself that this node owns the key. */
+  checksOwner(name: string): boolean;
+  /** See `Requests.endsLine`. */
+  endsLine(name: string, member: string, rank: number): boolean;
+  /** See `Requests.attemptsOf`. */
+  attemptsOf(id: number): Attempts;
+  /** The ring whose owners get the requests of a name. */
+  ring(name: string): KeyOwners;
+  /** @throws HearsayError `ERR_STATE` while the node does not run */
+  command(command: RequestsCommand): void;
+}
+
+/** A request with checked arguments. */
+interface PreparedRequest {
+  readonly command: { -readonly [Field in keyof RequestCommand]: RequestCommand[Field] };
+  readonly signal: AbortSignalLike | undefined;
+  /** Names the owner, in place of a ring. */
+  readonly ownerOf?: () => string;
+}
+
+/** A request whose outcome the application waits for. */
+interface OpenRequest {
+  readonly command: RequestCommand;
+  readonly answer: AnswerStream<unknown> | ((value: unknown) => void);
+  readonly fail: (error: unknown) => void;
+  readonly ownerOf: PreparedRequest["ownerOf"];
+  /** Takes the listener off the caller's signal. */
+  readonly release: (() => void) | undefined;
+}
+
+/** Why this node names no owner now and will soon: it joins, has come back from a pause, or has just become the owner. */
+const TRANSIENT_REASONS: ReadonlySet<unknown> = new Set<NoOwnerReason>([
+  "notReady",
+  "notAgreed",
+  "noLease",
+  "paused",
+  "handover",
+]);
+
+// A quarter of the 20 ms that a turn may take.
+/** If `ownerOf` takes longer in a large cluster, as when it founds a ring, the request is sent in a later turn. */
+const SLOW_OWNER_MS = 5;
+
+// One of the first few nearly always has the handler, and eight reads reach the limit.
+const FIRST_COUNT = 4;
+const GROWTH = 4;
+/** Owners of a key that a request considers; the limit of `ring.owners`. */
+const MAX_COUNT = 65_536;
+
+export class NodeRequests implements Subsystem {
+  readonly handlers: Handlers;
+  readonly #ports: NodeRequestsPorts;
+  readonly #open = new IdTable<OpenRequest>();
+  readonly #drained = new Waiters();
+  readonly #stats = { made: 0, failed: 0, open: 0, received: 0 };
+  #count = 0;
+
+  constructor(ports: NodeRequestsPorts) {
+    this.#ports = ports;
+    this.handlers = new Handlers({
+      isMine: (name, key) => ports.checksOwner(name) || ports.ring(name).isMine(key),
+      ...ports,
+      before: (name, key) => this.#before(name, key),
+      changed: (handler, isPresent) => {
+        if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });
+      },
+    });
+  }
+
+  get stats(): RequestStats {
+    return { ...this.#stats };
+  }
+
+  handle(name: string, handler: RequestHandler): Unsubscribe {
+    return this.handlers.add(name, handler);
+  }
+
+  request(name: string, key: string, value: unknown, options: RequestOptions): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#begin(this.#toOwner(name, key, value, options), resolve, reject);
+    });
+  }
+
+  /** `ownerOf` names the member for each attempt, and throws as `ring.owner` does. */
+  requestVia(
+    ownerOf: () => string,
+    name: string,
+    key: string,
+    value: unknown,
+    options: RequestOptions,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      const { command, signal } = this.#toOwner(name, key, value, options);
+      this.#begin({ command, signal, ownerOf }, resolve, reject);
+    });
+  }
+
+  requestTo(to: string, name: string, value: unknown, options: RequestOptions): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#begin(this.#toMember(to, name, value, options), resolve, reject);
+    });
+  }
+
+  /** The request is sent when the first value is asked for. */
+  stream(
+    name: string,
+    key: string,
+    value: unknown,
+    options: RequestOptions,
+  ): AsyncGenerator<unknown, undefined> {
+    const prepared = this.#toOwner(name, key, value, options);
+    const begin = (): AnswerStream<unknown> => this.#stream(prepared);
+    return (async function* () {
+      yield* begin();
+      return undefined;
+    })();
+  }
+
+  streamFrom(
+    to: string,
+    name: string,
+    value: unknown,
+    options: RequestOptions,
+  ): AnswerStream<unknown> {
+    return this.#stream(this.#toMember(to, name, value, options));
+  }
+
+  /** Asks the other members to send no further requests. Resolves when they have all their answers, or this node has stopped. */
+  drain(): Promise<void> {
+    const drained = this.#drained.wait();
+    this.#ports.command({ type: "drain" });
+    return drained;
+  }
+
+  start(): void {
+    for (const handler of this.handlers.names) {
+      this.#ports.command({ type: "handler", handler, isPresent: true });
+    }
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const outcome = event as RequestsEvent;
+    switch (outcome.type) {
+      case "requestReceived":
+        this.#stats.received++;
+        this.handlers.receive(outcome);
+        break;
+      case "requestCancelled":
+        this.handlers.cancel(outcome.handling);
+        break;
+      case "requestGranted":
+      case "requestPartWanted":
+        this.handlers.resume(outcome.handling);
+        break;
+      case "requestAnswered":
+        this.#onAnswer(outcome);
+        break;
+      case "requestPart":
+        streamOf(this.#open.get(outcome.id))?.push(outcome);
+        break;
+      case "requestEnded":
+        streamOf(this.#end(outcome.id))?.end();
+        break;
+      case "requestFailed":
+        this.#stats.failed++;
+        this.#end(outcome.id)?.fail(errorOf(outcome));
+        break;
+      case "requestOwnerWanted":
+        this.#route(outcome.id);
+        break;
+      case "requestsDrained":
+        this.#drained.resolve();
+        break;
+      default:
+        return false;
+    }
+    return true;
+  }
+
+  close(error: Error): void {
+    for (const id of this.#open.keys()) this.#end(id)?.fail(error);
+    this.handlers.cancelAll();
+    this.#drained.resolve();
+  }
+
+  #toOwner(name: string, key: string, value: unknown, options: RequestOptions): PreparedRequest {
+    checkShortText("key", key, MAX_REQUEST_KEY_BYTES);
+    const prepared = this.#toMember("", name, value, options);
+    prepared.command.key = key;
+    prepared.command.isOwned = true;
+    return prepared;
+  }
+
+  #toMember(to: string, handler: string, value: unknown, options: RequestOptions): PreparedRequest {
+    const { timeoutMs, retry, signal } = REQUEST_OPTIONS.resolve(options);
+    checkShortText("name", handler, MAX_HANDLER_BYTES);
+    const { payload, isJson } = encodeArgument(value, this.#ports.maxValueBytes());
+    const command = {
+      type: "request" as const,
+      id: ++this.#count,
+      to,
+      handler,
+      key: undefined,
+      payload,
+      isJson,
+      isStream: false,
+      isRetry: false,
+      timeoutMs,
+      retry,
+      isOwned: false,
+      noOwner: undefined,
+      passesOn: false,
+      line: undefined,
+      trace: this.#ports.tracing && activeTrace(this.#ports.tracing),
+    };
+    return { command, signal };
+  }
+
+  #stream(prepared: PreparedRequest): AnswerStream<unknown> {
+    const { id } = prepared.command;
+    const stream = new AnswerStream<unknown>({
+      take: (bytes) => this.#ports.command({ type: "take", id, bytes }),
+      cancel: () => this.#cancel(id),
+    });
+    prepared.command.isStream = true;
+    this.#begin(prepared, stream, (error) => stream.fail(error));
+    return stream;
+  }
+
+  #begin(
+    { command, signal, ownerOf }: PreparedRequest,
+    answer: OpenRequest["answer"],
+    fail: OpenRequest["fail"],
+  ): void {
+    const { id } = command;
+    if (signal?.aborted === true) return fail(signal.reason);
+    this.#stats.made++;
+    this.#stats.open++;
+    this.#open.set(id, {
+      command,
+      answer,
+      fail,
+      ownerOf,
+      release: signal && this.#listen(id, signal),
+    });
+    try {
+      if (command.isOwned === true) Object.assign(command, this.#firstRoute(command, ownerOf));
+      this.#ports.command(command);
+    } catch (error) {
+      this.#end(id)?.fail(withAttempts(error, { member: undefined, mayHaveRun: false }));
+    }
+  }
+
+  /** Only the first attempt is put off, so a slow machine cannot starve a request. */
+  #firstRoute(command: RequestCommand, ownerOf: PreparedRequest["ownerOf"]): RequestRoute {
+    const { now, isLargeCluster } = this.#ports;
+    if (ownerOf === undefined || !isLargeCluster()) return this.#ownerOf(command, ownerOf);
+    const beganAt = now();
+    const route = this.#ownerOf(command, ownerOf);
+    return now() - beganAt > SLOW_OWNER_MS ? { to: "", noOwner: "this node was busy" } : route;
+  }
+
+  #route(id: number): void {
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    try {
+      this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command, open.ownerOf) });
+    } catch (error) {
+      const failure = withAttempts(error, this.#ports.attemptsOf(id));
+      this.#cancel(id)?.fail(failure);
+    }
+  }
+
+  /** @throws HearsayError `ERR_NO_OWNER` if that will not change soon */
+  #ownerOf(
+    { handler, key = "" }: RequestCommand,
+    ownerOf: PreparedRequest["ownerOf"],
+  ): RequestRoute {
+    const { endsLine } = this.#ports;
+    try {
+      if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
+      const ring = this.#ports.ring(handler);
+      const to = ring.owner(key);
+      const passesOn = passesKeysOn(ring);
+      if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
+      const line = preferenceListOf(ring, key, (member, rank) => endsLine(handler, member, rank));
+      return { to, passesOn, line };
+    } catch (error) {
+      if (!(error instanceof HearsayError && TRANSIENT_REASONS.has(error.received))) throw error;
+      return { to: "", noOwner: error.message };
+    }
+  }
+
+  #before(name: string, key: string): readonly string[] | undefined {
+    const { self } = this.#ports;
+    const ring = this.#ports.ring(name);
+    if (!passesKeysOn(ring)) return undefined;
+    try {
+      const { members } = preferenceListOf(ring, key, (member) => member === self);
+      return members.at(-1) === self ? members.slice(0, -1) : undefined;
+    } catch (error) {
+      // This node names no owners now.
+      if (error instanceof HearsayError) return undefined;
+      throw error;
+    }
+  }
+
+  #onAnswer(event: Extract<RequestsEvent, { type: "requestAnswered" }>): void {
+    const open = this.#end(event.id);
+    if (open === undefined) return;
+    if (typeof open.answer !== "function") return open.answer.finish(event);
+    try {
+      open.answer(decodeValue(event));
+    } catch (error) {
+      open.fail(error);
+    }
+  }
+
+  #listen(id: number, signal: AbortSignalLike): () => void {
+    const abort = (): void => this.#cancel(id)?.fail(signal.reason);
+    signal.addEventListener("abort", abort);
+    return () => signal.removeEventListener("abort", abort);
+  }
+
+  #cancel(id: number): OpenRequest | undefined {
+    const open = this.#end(id);
+    if (open !== undefined) this.#ports.command({ type: "cancel", id });
+    return open;
+  }
+
+  #end(id: number): OpenRequest | undefined {
+    const open = this.#open.get(id);
+    if (open !== undefined) this.#stats.open--;
+    this.#open.delete(id);
+    open?.release?.();
+    return open;
+  }
+}
+
+/** A policy promises that only the owner acts for a key. */
+function passesKeysOn(ring: KeyOwners): boolean {
+  return ring.options.policy === "all";
+}
+
+function streamOf(open: OpenRequest | undefined): AnswerStream<unknown> | undefined {
+  return typeof open?.answer === "function" ? undefined : open?.answer;
+}
+
+/** Turns the `ERR_NO_OWNER` of a ring into a `RequestError`. */
+function withAttempts(error: unknown, { member, mayHaveRun }: Attempts): unknown {
+  if (!(error instanceof HearsayError) || error.code !== "ERR_NO_OWNER") return error;
+  return new RequestError(error.code, error.message, member, mayHaveRun, undefined, error.received);
+}
+
+function errorOf({ code, message, member, mayHaveRun, thrown }: RequestFailed): RequestError {
+  const cause = thrown && Object.assign(new Error(message), { name: thrown.name ?? "Error" });
+  if (cause && thrown?.code !== undefined) Object.assign(cause, { code: thrown.code });
+  return new RequestError(code, message, member, mayHaveRun, cause);
+}
+
+/**
+ * The owner of a key and those next in line, up to the first for which `isLast` holds. Only the start
+ * of this preference list is read, because a long list costs more to sort.
+ * @throws HearsayError as `ring.owners` does
+ */
+function preferenceListOf(
+  ring: KeyOwners,
+  key: string,
+  isLast: (member: string, rank: number) => boolean,
+): KeyLine {
+  for (let count = FIRST_COUNT, seen = 0; ; seen = count, count *= GROWTH) {
+    const members = ring.owners(key, count);
+    const last = members.findIndex((member, rank) => rank >= seen && isLast(member, rank));
+    if (last !== -1) return { members: members.slice(0, last + 1), isWhole: false };
+    if (members.length < count || count >= MAX_COUNT) return { members, isWhole: true };
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Why a request has no answer.
+ * @module
+ */
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type { ErrorCode } from "../../../core/kernel/index.ts";
+
+/**
+ * The error with which `request`, `requestTo` and their streams reject. `code` gives the reason,
+ * and `mayHaveRun` says whether a retry could run the handler twice.
+ */
+export class RequestError extends HearsayError {
+  override readonly name = "RequestError";
+  /**
+   * The name of the last member to which the request was sent, or `undefined` if it was never sent.
+   */
+  readonly member: string | undefined;
+  /**
+   * Whether the handler may have run or may still run. If `false`, the handler has not run and
+   * never will.
+   */
+  readonly mayHaveRun: boolean;
+
+  constructor(
+    code: ErrorCode,
+    message: string,
+    member: string | undefined,
+    mayHaveRun: boolean,
+    cause?: unknown,
+    received?: unknown,
+  ) {
+    super(code, message, { cause, received });
+    this.member = member;
+    this.mayHaveRun = mayHaveRun;
+  }
+}

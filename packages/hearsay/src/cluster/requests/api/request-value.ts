@@ -1,0 +1,50 @@
+/**
+ * Values of requests and answers: bytes stay bytes, all else is JSON.
+ * @module
+ */
+import { decodeUtf8, encodeUtf8, writeAscii } from "../../../core/codec/index.ts";
+import { describeThrown, HearsayError, Slab } from "../../../core/kernel/index.ts";
+import { jsonText } from "../../../runtime/encoding/topic-encoding.ts";
+import type { EncodedValue } from "../protocol/index.ts";
+
+const JSON_BYTES = /* @__PURE__ */ new Slab();
+
+/** @throws TypeError for what JSON would lose */
+export function encodeValue(value: unknown): EncodedValue {
+  if (value === undefined) return { payload: undefined, isJson: false };
+  // A copy: what has been sent does not change when the caller goes on to use its buffer.
+  if (value instanceof Uint8Array) return { payload: new Uint8Array(value), isJson: false };
+  return { payload: bytesOf(jsonText(value)), isJson: true };
+}
+
+/** Most JSON is ASCII, and needs one pass. */
+function bytesOf(text: string): Uint8Array {
+  const ascii = JSON_BYTES.room(text.length);
+  return writeAscii(text, ascii) ? ascii : encodeUtf8(text);
+}
+
+/**
+ * The same for an argument of a call.
+ * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`
+ */
+export function encodeArgument(value: unknown, limit: number): EncodedValue {
+  let encoded: EncodedValue;
+  try {
+    encoded = encodeValue(value);
+  } catch (cause) {
+    throw new HearsayError("ERR_OPTION", describeThrown(cause).message, { option: "value", cause });
+  }
+  const size = encoded.payload?.length ?? 0;
+  if (size <= limit) return encoded;
+  const message = `a value of ${size} bytes does not fit into ${limit}: send it in several parts`;
+  const details = { option: "value", expected: `at most ${limit} bytes`, received: size };
+  throw new HearsayError("ERR_MESSAGE_TOO_LARGE", message, details);
+}
+
+/** @throws SyntaxError for bytes that are no JSON, where they should be */
+export function decodeValue({ payload, isJson }: EncodedValue): unknown {
+  if (payload === undefined) return undefined;
+  if (isJson) return JSON.parse(decodeUtf8(payload));
+  // Short values share a buffer, which is not the application's.
+  return payload.length === payload.buffer.byteLength ? payload : payload.slice();
+}

@@ -1,0 +1,426 @@
+/**
+ * The publications of a node, from `topic.publish` to a protocol.
+ *
+ *     publish ──▶ queue ──▶ `tree`: packed into runs ──▶ PubSub
+ *                       └─▶ `flood`, `rumor`, `mail` ──▶ their protocol; a run without payloads
+ *                                                        names them, so that a loss is noticed
+ *
+ * The queue applies back-pressure and keeps the order of each topic. A publication waits in it for
+ * the node's first attempt to join, for room at the receivers, and if it is a flood, for the
+ * overlay. A topic that waits delays no other topic.
+ * @module
+ */
+import { utf8Size } from "../../../core/codec/index.ts";
+import { MAX_PAYLOAD_BYTES } from "../../../gossip/broadcast/index.ts";
+import type { Delivered, PublishCommand } from "../../../gossip/broadcast/index.ts";
+import {
+  BURST_SLAB_BYTES,
+  later,
+  LazyMap,
+  LazySet,
+  RESPONSE_MS,
+  Slab,
+} from "../../../core/kernel/index.ts";
+import { Waiters, waitFor } from "../../../core/kernel/index.ts";
+import type { Waiter } from "../../../core/kernel/index.ts";
+import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../protocol/index.ts";
+import type { PubSub, PubSubCommand } from "../protocol/index.ts";
+import type { NodeChannels } from "../../channels/api/node-channels.ts";
+import type { Clock, Ports } from "../../../runtime/host/clock.ts";
+import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
+import { checkPayload } from "../../../runtime/encoding/payload.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { BroadcastTenants } from "./broadcast-tenants.ts";
+import type { Delivery } from "./delivery-options.ts";
+import { publicationOverflow } from "../../../gossip/topic/api/topic-limits.ts";
+import type { ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
+
+/** How long floods wait for the overlay. After that, they go to the neighbours that there are. */
+const LINK_WAIT_MS = 2 * RESPONSE_MS;
+/** How often congested links are checked. Most links report when they drain, but not all. */
+const POLL_MS = 200;
+/**
+ * A longer burst is sent in parts, so that subscribers can begin while this node publishes the
+ * rest. Half of what a socket reads at once.
+ */
+const RUN_BYTES: number = 32 << 10;
+
+const PAYLOADS = /* @__PURE__ */ new Slab();
+const RUNS = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
+
+/** A running node that has topics. */
+export interface TopicNode extends RunningNode {
+  readonly broadcast: BroadcastTenants;
+  readonly pubSub: PubSub;
+}
+
+interface Queued extends Waiter<void> {
+  readonly command: PublishCommand;
+  readonly delivery: Delivery;
+}
+
+/** The messages of one burst, which the machine handles as one. */
+interface OpenRun {
+  readonly topic: string;
+  readonly epoch: number;
+  readonly number: number;
+  readonly askAfterMs: number | undefined;
+  readonly trace: string | undefined;
+  count: number;
+  /** Packed bytes in the buffer; 0 for a run that only names its messages. */
+  bytes: number;
+}
+
+export class Publications {
+  readonly #self: string;
+  readonly #ports: Ports;
+  readonly #host: SubsystemHost;
+  readonly #channels: NodeChannels;
+  readonly #deliver: (message: Delivered) => void;
+  #hasPublished = false;
+
+  #queue: Queued[] = [];
+  /** The number of queued publications, by topic. */
+  readonly #queued = new LazyMap<string, number>();
+  #queuedBytes = 0;
+  #awaitsJoin = false;
+  /** A subscriber that gets a publication may publish, or cause a link to open. */
+  #isReleasing = false;
+  #hasLinkWaitEnded = false;
+  #cancelLinkWait: (() => void) | undefined;
+  #cancelPoll: (() => void) | undefined;
+
+  #run: OpenRun | undefined;
+  #buffer: Uint8Array | undefined;
+  #isBurstOpen = false;
+  /** Publications in streams. */
+  #number = 0;
+
+  /** Publications by flood, rumor and mail, and how many of them the neighbours have confirmed. */
+  #broadcast = 0;
+  #confirmed = 0;
+  /** Members that have not confirmed yet. */
+  readonly #awaited: string[] = [];
+  /** Resolved when a topic's queue empties, the directory settles, or a hand-over ends. */
+  readonly #progress = new Waiters();
+  readonly #handOvers = new LazySet<number>();
+  #ticket = 0;
+  #isClosed = false;
+
+  /** @param deliver gives a message to the subscribers at this node */
+  constructor(
+    self: string,
+    ports: Ports,
+    host: SubsystemHost,
+    channels: NodeChannels,
+    deliver: (message: Delivered) => void,
+  ) {
+    this.#self = self;
+    this.#ports = ports;
+    this.#host = host;
+    this.#channels = channels;
+    this.#deliver = deliver;
+  }
+
+  get hasPublished(): boolean {
+    return this.#hasPublished;
+  }
+
+  /** The number of messages that this node has sent or queued. */
+  get count(): number {
+    return this.#number + this.#broadcast + this.#queue.length;
+  }
+
+  /** The members that `handOn` waits for. */
+  get awaited(): readonly string[] {
+    return [...new Set(this.#awaited)];
+  }
+
+  /**
+   * Publishes at once, or resolves when there is room. The payload is copied.
+   * @throws HearsayError `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  publish(
+    topic: string,
+    payload: Uint8Array,
+    { delivery, askAfterMs }: ResolvedTopicOptions<unknown>,
+    activeTrace?: string,
+  ): Promise<void> | undefined {
+    const node = this.#host.need() as TopicNode;
+    const limit = Math.min(MAX_PAYLOAD_BYTES, node.broadcast.maxPayloadBytes(delivery));
+    checkPayload(payload, limit, "publish it in parts, or publish a reference to it");
+    if (!this.#hasPublished) {
+      this.#hasPublished = true;
+      this.command({ type: "wake" });
+    }
+    // Tracing must not make a message too large.
+    const fits = activeTrace !== undefined && payload.length + utf8Size(activeTrace) <= limit;
+    const trace = fits ? activeTrace : undefined;
+    const command = { type: "publish", topic, payload, askAfterMs, trace } as const;
+    if (!this.#isQueued(topic) && this.#hasRoom(node, topic, delivery)) {
+      return void this.#send(node, command, delivery);
+    }
+    const bytes = this.#queuedBytes + payload.length;
+    const overflow = publicationOverflow(this.#queue.length, bytes);
+    if (overflow !== undefined) return Promise.reject(overflow);
+    this.#queuedBytes = bytes;
+    this.#queued.set(topic, (this.#queued.get(topic) ?? 0) + 1);
+    return new Promise((resolve, reject) => {
+      this.#queue.push({ command: ownedCopyOf(command), delivery, resolve, reject });
+    });
+  }
+
+  /** Sends a command to `PubSub`, if the node runs. */
+  command(command: PubSubCommand): void {
+    const node = this.#host.running as TopicNode | undefined;
+    node?.driver.command(node.pubSub.name, command);
+  }
+
+  /** Names an own message in its stream, after it has left by flood, rumor or mail. */
+  name({ topic, epoch, number }: Delivered): void {
+    this.#pack(topic, epoch, number, undefined, undefined);
+  }
+
+  /** Publishes queued messages as far as there is room. */
+  release(): void {
+    const node = this.#host.running as TopicNode | undefined;
+    if (this.#queue.length === 0 || this.#isReleasing || node === undefined) return;
+    this.#isReleasing = true;
+    const blocked = new Set<string>();
+    const left: Queued[] = [];
+    let seen = 0;
+    for (const queued of this.#queue) {
+      if (blocked.size === this.#queued.size) break;
+      const { command, delivery } = queued;
+      const { topic } = command;
+      seen++;
+      if (blocked.has(topic) || !this.#hasRoom(node, topic, delivery)) {
+        blocked.add(topic);
+        left.push(queued);
+        continue;
+      }
+      this.#send(node, command, delivery);
+      const count = (this.#queued.get(topic) ?? 0) - 1;
+      if (count > 0) this.#queued.set(topic, count);
+      else if (this.#queued.delete(topic)) this.#progress.resolve();
+      this.#queuedBytes -= command.payload.length;
+      queued.resolve();
+    }
+    this.#queue = left.concat(this.#queue.slice(seen));
+    this.#isReleasing = false;
+  }
+
+  onSettled(): void {
+    this.#progress.resolve();
+  }
+
+  onHandedOver(ticket: number): void {
+    this.#handOvers.delete(ticket);
+    this.#progress.resolve();
+  }
+
+  /** Resolves when the receivers have the publications of a topic, or of all, or are gone. It has no timeout. */
+  async handOn(topic: string | undefined): Promise<void> {
+    if (!this.#hasPublished) return;
+    await this.#until(() => !this.#isQueued(topic));
+    const node = this.#host.running as TopicNode | undefined;
+    if (node === undefined) return;
+    await Promise.all([this.#handOnStreams(node, topic), this.#handOnBroadcasts(node)]);
+  }
+
+  close(error: Error): void {
+    this.#isClosed = true;
+    this.#cancelLinkWait?.();
+    this.#cancelPoll?.();
+    for (const { reject } of this.#queue.splice(0)) reject(error);
+    this.#queuedBytes = 0;
+    this.#queued.clear();
+    this.#progress.resolve();
+  }
+
+  #isQueued(topic: string | undefined): boolean {
+    return this.#queued.size > 0 && (topic === undefined || this.#queued.has(topic));
+  }
+
+  /** If there is no room, `release` runs when that may have changed. */
+  #hasRoom({ machine, pubSub, broadcast }: TopicNode, topic: string, delivery: Delivery): boolean {
+    const { clock, rng } = this.#ports;
+    const joined = this.#host.firstJoin();
+    if (joined !== undefined) {
+      if (!this.#awaitsJoin) void joined.then(() => this.release());
+      this.#awaitsJoin = true;
+      return false;
+    }
+    const isCongested =
+      delivery === "tree"
+        ? pubSub.mustWait(topic)
+        : machine.isCongested && machine.isWaitedFor(clock.now());
+    if (isCongested) {
+      this.#cancelPoll ??= clock.wake(later(clock.now(), POLL_MS), () => {
+        this.#cancelPoll = undefined;
+        this.release();
+      });
+      return false;
+    }
+    if (delivery !== "flood") return true;
+    if (broadcast.canFlood || !broadcast.hasOverlayMember(rng)) {
+      this.#hasLinkWaitEnded = false;
+      this.#cancelLinkWait?.();
+      this.#cancelLinkWait = undefined;
+      return true;
+    }
+    this.#cancelLinkWait ??= clock.wake(later(clock.now(), LINK_WAIT_MS), () => {
+      this.#hasLinkWaitEnded = true;
+      this.release();
+    });
+    return this.#hasLinkWaitEnded;
+  }
+
+  #send({ driver, epoch }: TopicNode, command: PublishCommand, delivery: Delivery): void {
+    if (delivery !== "tree") {
+      this.#broadcast++;
+      // Each of these deliveries has the name of its tenant.
+      return driver.command(delivery, ownedCopyOf(command));
+    }
+    const { topic, payload, askAfterMs, trace } = command;
+    const number = ++this.#number;
+    this.#pack(topic, epoch, number, payload, askAfterMs, trace);
+    this.#deliver({
+      type: "delivered",
+      topic,
+      origin: this.#self,
+      epoch,
+      number,
+      payload,
+      hops: 0,
+      trace,
+    });
+  }
+
+  /**
+   * Adds a message to the open run, which is sent at the end of the current tick. That adds no
+   * delay, because sockets write only then.
+   */
+  #pack(
+    topic: string,
+    epoch: number,
+    number: number,
+    payload: Uint8Array | undefined,
+    askAfterMs: number | undefined,
+    trace?: string,
+  ): void {
+    const size = payload === undefined ? 0 : packedSize(payload.length);
+    // A loop, because sending a run can call a handler that publishes.
+    for (let open = this.#run; open !== undefined; open = this.#run) {
+      const isAlike =
+        open.topic === topic && open.askAfterMs === askAfterMs && open.trace === trace;
+      const isNext = open.epoch === epoch && open.number + open.count === number;
+      const fits = open.count < MAX_RUN_MESSAGES && open.bytes + size <= RUN_BYTES;
+      if (isAlike && isNext && fits && (size === 0) === (open.bytes === 0)) break;
+      this.#sendRun(open.bytes < RUN_BYTES / 2);
+    }
+    if (payload !== undefined && size > RUN_BYTES) {
+      const payloads = new Uint8Array(size);
+      packPayload(payload, payloads, 0);
+      return this.command({
+        type: "publish",
+        topic,
+        epoch,
+        number,
+        count: 1,
+        payloads,
+        askAfterMs,
+        trace,
+      });
+    }
+    const run = (this.#run ??= { topic, epoch, number, askAfterMs, trace, count: 0, bytes: 0 });
+    run.count++;
+    if (payload !== undefined) {
+      run.bytes = packPayload(payload, (this.#buffer ??= new Uint8Array(RUN_BYTES)), run.bytes);
+    }
+    if (this.#isBurstOpen) return;
+    this.#isBurstOpen = true;
+    soon(this.#ports.clock, this.#endBurst);
+  }
+
+  readonly #endBurst = (): void => {
+    this.#isBurstOpen = false;
+    this.#sendRun(false);
+  };
+
+  /** @param sharesFrame another run follows at once, and may use the same frame */
+  #sendRun(sharesFrame: boolean): void {
+    if (this.#run === undefined) return;
+    const { topic, epoch, number, count, askAfterMs, trace, bytes } = this.#run;
+    this.#run = undefined;
+    const packed = bytes === 0 ? undefined : this.#buffer?.subarray(0, bytes);
+    const payloads = packed && RUNS.copyOf(packed);
+    const command = {
+      type: "publish",
+      topic,
+      epoch,
+      number,
+      count,
+      payloads,
+      askAfterMs,
+      trace,
+    } as const;
+    const node = this.#host.running as TopicNode | undefined;
+    if (sharesFrame) node?.driver.post(node.pubSub.name, command);
+    else this.command(command);
+  }
+
+  async #handOnStreams(node: TopicNode, topic: string | undefined): Promise<void> {
+    this.#sendRun(false);
+    if (!node.directory.isComplete) await this.#until(() => node.directory.isComplete);
+    if (this.#host.running === undefined) return;
+    this.command({ type: "drain", topic });
+    // A wave skips a paused member, so the direct receivers are awaited first.
+    const receivers = node.pubSub.receivers(topic);
+    const unflushed = receivers.size === 0 ? [] : node.machine.unflushed();
+    await this.#flush(unflushed.filter((name) => receivers.has(name)));
+    if (this.#host.running === undefined) return;
+    const ticket = ++this.#ticket;
+    this.#handOvers.add(ticket);
+    this.command({ type: "handOver", topic, ticket });
+    await this.#until(() => !this.#handOvers.has(ticket));
+  }
+
+  async #handOnBroadcasts({ driver, broadcast }: TopicNode): Promise<void> {
+    const published = this.#broadcast;
+    if (published === this.#confirmed) return;
+    const { clock } = this.#ports;
+    // The last publications of a burst leave when the machine wakes next.
+    await waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), 1), resolve));
+    if (this.#host.running === undefined) return;
+    await waitFor<void>(({ resolve }) => driver.whenCaughtUp(resolve));
+    await this.#flush(broadcast.view(() => 0).neighbours.map(({ name }) => name));
+    this.#confirmed = Math.max(this.#confirmed, published);
+  }
+
+  /** Links are reset at shutdown, and the operating system then drops what it has not sent. */
+  async #flush(members: readonly string[]): Promise<void> {
+    const flushes = members.map(async (member) => {
+      this.#awaited.push(member);
+      await this.#channels.flush(member);
+      this.#awaited.splice(this.#awaited.indexOf(member), 1);
+    });
+    await Promise.all(flushes);
+  }
+
+  /** Also resolves when the node stops. */
+  async #until(isMet: () => boolean): Promise<void> {
+    while (!this.#isClosed && !isMet()) await this.#progress.wait();
+  }
+}
+
+/** Calls back when the code that runs now has ended. */
+export function soon(clock: Clock, callback: () => void): void {
+  if (clock.soon === undefined) clock.wake(clock.now(), callback);
+  else clock.soon(callback);
+}
+
+/** A copy of the command whose payload the application cannot change. */
+function ownedCopyOf(command: PublishCommand): PublishCommand {
+  return { ...command, payload: PAYLOADS.copyOf(command.payload) };
+}

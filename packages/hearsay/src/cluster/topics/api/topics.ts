@@ -1,0 +1,321 @@
+/**
+ * The topics of a node: those that its application has opened, and known ones of others.
+ * @module
+ */
+import type { Delivered, PublishRefused } from "../../../gossip/broadcast/index.ts";
+import {
+  HearsayError,
+  later,
+  LazyMap,
+  LazySet,
+  optionError,
+  Waiters,
+} from "../../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../../core/kernel/index.ts";
+import type { MessagesLost, RunReceived, StreamsHandedOver } from "../protocol/index.ts";
+import type { NodeChannels } from "../../channels/api/node-channels.ts";
+import type { After } from "../../../runtime/schemas/validation-queue.ts";
+import type { EventBuffer } from "../../../runtime/events/emitter.ts";
+import type { Clock, Ports } from "../../../runtime/host/clock.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
+import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import { Publications, soon } from "./publications.ts";
+import type { TopicNode } from "./publications.ts";
+import { Topic } from "../../../gossip/topic/api/topic.ts";
+import type { TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
+import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
+import {
+  checkSameOptions,
+  checkTopicName,
+  resolveTopicOptions,
+} from "../../../gossip/topic/api/topic-options.ts";
+import type { TopicOptions } from "../../../gossip/topic/api/topic-options.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+import type { Capacity } from "../../diagnosis/api/index.ts";
+
+/**
+ * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
+ * nodes cannot fill this node's memory.
+ */
+const MAX_LISTED_TOPICS = 1024;
+
+/** How long `ready()` waits on a lone node before the node says why. */
+const LONE_WARNING_MS = 10_000;
+
+/** A topic, whatever its type. */
+type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
+
+type Options = Pick<
+  CheckedNodeOptions,
+  "name" | "eventBuffer" | "topics" | "discovery" | "tracing"
+>;
+
+export class Topics implements Subsystem, TopicOwner {
+  readonly publications: Publications;
+  readonly calls: Calls;
+  readonly clock: Clock;
+  readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
+  readonly host: SubsystemHost;
+  readonly buffer: EventBuffer;
+  readonly tracing: Options["tracing"];
+  readonly undecodable: TopicOwner["undecodable"];
+  readonly #defaultOrder: "none" | "sender";
+  /** With discovery, the first members that a node meets may be other newcomers only. */
+  readonly #readiness: Readiness | undefined;
+  readonly #open = new Map<string, OpenTopic>();
+  /** Counts of received messages on topics that are not open here. */
+  readonly #unopenedCounts = new LazyMap<string, number>();
+  /** The callers of `ready`, by topic. */
+  readonly #unready = new LazyMap<string, Waiters>();
+  /** Topics that may have begun or ceased to want messages in the code that runs now. */
+  readonly #undeclared = new LazySet<string>();
+  /** Closed topics whose last publications wait for an asynchronous schema. */
+  readonly #closing = new LazySet<OpenTopic>();
+  /** Why nothing more can be opened: the node was stopped. */
+  #ended: Error | undefined;
+  #cancelLoneWarning: (() => void) | undefined;
+
+  constructor(
+    { name, eventBuffer, topics, discovery, tracing }: Options,
+    ports: Ports,
+    host: SubsystemHost,
+    undecodable: TopicOwner["undecodable"],
+    channels: NodeChannels,
+    readiness: Readiness,
+  ) {
+    this.publications = new Publications(name, ports, host, channels, (own) => {
+      this.#open.get(own.topic)?.deliver(own);
+    });
+    this.clock = ports.clock;
+    this.host = host;
+    this.tracing = tracing;
+    this.calls = host.calls;
+    this.buffer = eventBuffer;
+    this.undecodable = undecodable;
+    this.#defaultOrder = topics?.order ?? "none";
+    this.#readiness = discovery === undefined ? undefined : readiness;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "topics", used: this.#open.size, limit: MAX_TOPICS }];
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  open<T>(name: string, options: TopicOptions<T>): Topic<T> {
+    checkTopicName(name);
+    if (typeof options !== "object" || options === null)
+      throw optionError("topic", "options in an object", options);
+    // Its type is what the application said when it opened it first.
+    const known = this.#open.get(name) as Topic<T> | undefined;
+    if (known !== undefined) {
+      checkSameOptions(name, known.options, options);
+      return known;
+    }
+    const resolved = resolveTopicOptions(options, this.#defaultOrder);
+    checkTopicCount(this.#open.size, this.calls);
+    const topic = new Topic<T>(name, resolved, this);
+    this.#open.set(name, topic);
+    this.#unopenedCounts.delete(name);
+    if (this.#ended === undefined) this.#begin(topic);
+    else topic.end(this.#ended.message);
+    return topic;
+  }
+
+  /** Open topics, and known ones of others. */
+  views(): TopicView[] {
+    const others = new Map(this.#unopenedCounts);
+    for (const name of this.host.running?.directory.names("topic") ?? []) {
+      if (others.size >= MAX_LISTED_TOPICS) break;
+      if (!this.#open.has(name) && !others.has(name)) others.set(name, 0);
+    }
+    const known = Array.from(others, ([name, delivered]) => {
+      return { name, open: false, published: 0, waiting: 0, delivered, subscribers: 0, missed: 0 };
+    });
+    return [...Array.from(this.#open.values(), (topic) => topic.view()), ...known];
+  }
+
+  start(): void {
+    for (const topic of this.#open.values()) this.#begin(topic);
+    this.#readiness?.ready({}).then(() => this.#resolveReady(), noop);
+    if (this.#unready.size > 0) this.#warnIfAlone();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    switch (event.type) {
+      case "runReceived":
+        this.#open.get((event as RunReceived).topic)?.deliverRun(event as RunReceived);
+        return true;
+      case "delivered":
+        this.#onBroadcast(event as Delivered);
+        return true;
+      case "publishRefused": {
+        // `publish()` has checked the sizes. Other refusals come from the user's own protocols.
+        const { reason, topic } = event as PublishRefused;
+        if (reason !== "tooMuchMail") return false;
+        const message = `a message on topic ${topic} was dropped, because too many wait for direct mail: publish more slowly, or use the delivery "tree"`;
+        this.host.warn(new HearsayError("ERR_QUEUE_FULL", message));
+        return true;
+      }
+      case "messagesLost":
+        this.#onLost(event as MessagesLost);
+        return true;
+      case "streamsHandedOver":
+        this.publications.onHandedOver((event as StreamsHandedOver).ticket);
+        return true;
+      case "linksDrained":
+      case "subscribersFree":
+        this.publications.release();
+        return true;
+      case "subscriptionsSettled":
+        this.publications.onSettled();
+        this.#resolveReady();
+        return true;
+      case "overlayStarted":
+      case "neighbourUp":
+        this.publications.release();
+        this.#resolveReady();
+        return event.type === "overlayStarted";
+      default:
+        return false;
+    }
+  }
+
+  /** Resolves when the receivers have what this node has published, or are gone. It has no timeout. */
+  handOn(): Promise<void> {
+    const topics = [...this.#open.values(), ...this.#closing];
+    const validating = topics.flatMap((topic) => topic.validating ?? []);
+    if (validating.length === 0) return this.#handOn(undefined);
+    return Promise.all(validating).then(() => this.#handOn(undefined));
+  }
+
+  /** Describes what `handOn` still waits for. */
+  unconfirmed(): string[] {
+    const waiting = this.views().filter((view) => view.waiting > 0);
+    const descriptions = [
+      ...waiting.map(({ name }) => `publications on ${JSON.stringify(name)}`),
+      ...this.publications.awaited.map((member) => `messages to ${member}`),
+    ];
+    return descriptions.length > 0 ? descriptions : ["the latest publications"];
+  }
+
+  close(error: Error): void {
+    this.#ended = error;
+    this.#cancelLoneWarning?.();
+    this.publications.close(error);
+    for (const waiters of this.#unready.values()) waiters.reject(error);
+    for (const topic of this.#open.values()) topic.end(error.message);
+  }
+
+  ready(name: string, options: AbortOptions): Promise<void> {
+    if (this.#ended !== undefined) return Promise.reject(this.#ended);
+    const waiters = this.#unready.get(name) ?? new Waiters();
+    const ready = waiters.wait(options);
+    if (this.#isReady(name)) waiters.resolve();
+    else {
+      this.#unready.set(name, waiters);
+      this.#warnIfAlone();
+    }
+    return ready;
+  }
+
+  /** Programs may use `ready()` to wait for a second instance, so a lone node only explains the wait. */
+  #warnIfAlone(): void {
+    if (this.host.running === undefined) return;
+    this.#cancelLoneWarning ??= this.after(LONE_WARNING_MS, () => {
+      this.#cancelLoneWarning = undefined;
+      const [name] = [...this.#unready].find(([, { size }]) => size > 0) ?? [];
+      if (name === undefined || this.host.running?.directory.hasOthers !== false) return;
+      const message = `ready() of topic ${JSON.stringify(name)} is waiting for a second instance, because this node is the only member. If your program can run alone, do not await ready(), or pass it a signal`;
+      this.host.warn(new HearsayError("ERR_TIMEOUT", message));
+    });
+  }
+
+  reconsider(name: string): void {
+    if (this.host.running === undefined) return;
+    if (this.#undeclared.size === 0) soon(this.clock, () => this.#declare());
+    this.#undeclared.add(name);
+  }
+
+  closeTopic(name: string): Promise<void> {
+    const topic = this.#open.get(name) as OpenTopic;
+    const { published, waiting } = topic.view();
+    this.#open.delete(name);
+    // At once: if the topic is opened again, that is a new subscription.
+    this.publications.command({ type: "subscribe", topic: name, isSubscribed: false });
+    const { validating } = topic;
+    if (validating === undefined) {
+      return published + waiting === 0 ? Promise.resolve() : this.#handOn(name);
+    }
+    this.#closing.add(topic);
+    return validating.then(() => (this.#closing.delete(topic), this.#handOn(name)));
+  }
+
+  /** Until the node is ready, its members may be other starting nodes, and it knows none of the subscribers. */
+  #handOn(name: string | undefined): Promise<void> {
+    const handOn = (): Promise<void> => this.publications.handOn(name);
+    const readiness = this.#readiness;
+    const isSearching = readiness !== undefined && readiness.by === undefined;
+    if (!isSearching || !this.publications.hasPublished) return handOn();
+    return Promise.all([handOn(), readiness.ready({}).then(handOn, noop)]).then(noop);
+  }
+
+  /** A message that goes to all nodes. */
+  #onBroadcast(event: Delivered): void {
+    const { topic: name, origin, epoch, number, hops } = event;
+    const topic = this.#open.get(name);
+    if (topic === undefined) {
+      const count = this.#unopenedCounts.get(name);
+      if (count === undefined && this.#unopenedCounts.size >= MAX_LISTED_TOPICS) return;
+      return void this.#unopenedCounts.set(name, (count ?? 0) + 1);
+    }
+    if (hops === 0 && topic.options.delivery !== "tree") this.publications.name(event);
+    topic.deliver(event);
+    if (hops === 0) return;
+    this.publications.command({ type: "arrived", topic: name, origin, epoch, number });
+  }
+
+  #onLost(event: MessagesLost): void {
+    const { topic, origin, epoch, from, to, count } = event;
+    this.#open.get(topic)?.miss(origin, count);
+    this.host.emit({ type: "skipped", origin, epoch, from, to, topic, count });
+  }
+
+  #begin(topic: OpenTopic): void {
+    topic.begin();
+    this.reconsider(topic.name);
+    const node = this.host.running as TopicNode | undefined;
+    if (topic.options.delivery !== "flood") return;
+    node?.driver.command(node.broadcast.overlay.name, { type: "flood" });
+  }
+
+  /** Deferred, so that a node which opens a topic and publishes at once never subscribes. */
+  #declare(): void {
+    const names = [...this.#undeclared];
+    this.#undeclared.clear();
+    this.publications.command({ type: "wake" });
+    for (const topic of names) {
+      const isSubscribed = this.#open.get(topic)?.decide() ?? false;
+      this.publications.command({ type: "subscribe", topic, isSubscribed });
+    }
+    this.#resolveReady();
+  }
+
+  #isReady(name: string): boolean {
+    const node = this.host.running as TopicNode | undefined;
+    if (node?.directory.hasOthers !== true || this.#undeclared.has(name)) return false;
+    if (this.#readiness !== undefined && this.#readiness.by === undefined) return false;
+    const needsOverlay = this.#open.get(name)?.options.delivery === "flood";
+    return node.directory.isSettled("topic", name) && (!needsOverlay || node.broadcast.canFlood);
+  }
+
+  #resolveReady(): void {
+    for (const [name, waiters] of this.#unready) {
+      if (this.#isReady(name)) waiters.resolve();
+      if (waiters.size === 0) this.#unready.delete(name);
+    }
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * Knows which members are draining: they will exit soon, so they own keys only if no other member can.
+ * @see docs/internals/lifecycle.md
+ * @module
+ */
+import { LazySet, NO_CHANNELS } from "../../../core/kernel/index.ts";
+import { isLivingMember } from "../../../cluster/ownership/index.ts";
+import { drainStateIn } from "../../../gossip/swim/index.ts";
+import type { MemberView } from "../../../gossip/swim/index.ts";
+
+const NONE: ReadonlySet<string> = /* @__PURE__ */ new Set();
+
+export class DrainingMembers {
+  readonly #names = new LazySet<string>();
+
+  has(name: string): boolean {
+    return this.#names.has(name);
+  }
+
+  update(member: MemberView): void {
+    const isDraining = isLivingMember(member) && drainStateIn(member.meta) === "draining";
+    if (isDraining) this.#names.add(member.name);
+    else this.#names.delete(member.name);
+  }
+
+  /**
+   * The members that give up their keys in rings without a policy. Each node computes those owners by itself, so no key moves while
+   * a node of an earlier version would disagree.
+   */
+  withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {
+    const isOld = (member: MemberView): boolean =>
+      isLivingMember(member) &&
+      member.channels !== NO_CHANNELS &&
+      drainStateIn(member.meta) === undefined;
+    return this.#names.size === 0 || members.some(isOld) ? NONE : this.#names;
+  }
+}

@@ -1,0 +1,472 @@
+/**
+ * This node's part in the agreement of one ring: turns calls into commands of the machine, and its events into callbacks.
+ *
+ *     new ──the node is ready, and the disk is read──▶ open ──close──▶ leaving ──removed from the view──▶ gone
+ *
+ * @module
+ */
+import type { AgreementEvent, ClaimEnd, Halt } from "../protocol/index.ts";
+import type { RingCommand, RingState } from "../protocol/index.ts";
+import {
+  isPlaceholder,
+  MAX_CLAIMS,
+  MAX_TICKS,
+  TICK_MEMORY_FACTOR,
+  minMembers,
+  needsOtherVoters,
+  oldMembersHalt,
+} from "../protocol/index.ts";
+import { HearsayError, LazyMap, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { hasTags, preferredMember, weightOf } from "../../../cluster/ownership/index.ts";
+import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { ResolvedRingOptions } from "./ring-options.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { DrainingMembers } from "./draining-members.ts";
+import { SkippedTicks } from "./skipped-ticks.ts";
+import type { VoterFile } from "./voter-file.ts";
+import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+
+export interface ClaimOptions {
+  /** Begins with its kind: `job:`, `lock:` or `tick:`. */
+  readonly key: string;
+  readonly ttlMs?: number;
+  /** When the call of a tick began. The ring may open much later, and must cover the whole wait. */
+  readonly askedAt?: Instant;
+  /** For a tick: the time before `askedAt` that the ring's memory must also cover. */
+  readonly lookbackMs?: number | undefined;
+  readonly rebalances?: boolean;
+  readonly isTry?: boolean;
+  /** Whether the claim and its release share a write with others. See `Groups.post`. */
+  readonly isBatched?: boolean;
+  /** Whether no caller waits for the grant. */
+  readonly isOptional?: boolean;
+  /** A granted claim that passes its grant to this one, and is released. */
+  readonly replaces?: ClaimHandle | undefined;
+  granted(token: number): void;
+  /** If the claim was granted, the caller must end its work and then release the claim. */
+  ended(why: ClaimEnd): void;
+}
+
+/** A claim of this node. */
+export interface ClaimHandle {
+  readonly id: number;
+  release(): void;
+}
+
+interface Claim {
+  readonly options: ClaimOptions;
+  id: number;
+  phase: "unsent" | "sent" | "granted";
+  release(): void;
+}
+
+type RingCommandBody<C> = C extends unknown ? Omit<C, "ring"> : never;
+
+/** See `headStartMs`. More than a claim takes in a LAN, and too short to delay a job noticeably. */
+const HEAD_START_MS = 200;
+
+const NOT_READY: Halt = {
+  why: "notReady",
+  words: "this node has not joined its cluster yet: wait for ring.ready()",
+  cure: "Check its seeds. If no other instance exists, start it without seeds",
+  missing: [],
+};
+
+const NOT_READ: Halt = {
+  why: "notReady",
+  words: "this node has not read its votes from its snapshot store yet",
+  cure: "Repair the disk or store, or start this node without snapshots",
+  missing: [],
+};
+
+export class Group {
+  readonly name: string;
+  readonly options: ResolvedRingOptions;
+  readonly skipped: SkippedTicks;
+  /** Set by a user of the ring that needs nothing but `ring.once`. */
+  isOnlyForTicks = false;
+  readonly #groups: GroupContext;
+  /** `undefined` if its votes are kept in memory only. */
+  readonly #file: VoterFile | undefined;
+  readonly #claims = new LazyMap<number, Claim>();
+  readonly #watchers = new Set<() => void>();
+  #beforeRetiring: () => void = noop;
+  #phase: "new" | "loading" | "open" | "closed" = "new";
+  /** Without a policy, agreement starts only with the first claim. */
+  #isDormant: boolean;
+  /** Whether this node drains, and has asked to leave the view. It still follows the leader. */
+  #hasSteppedDown = false;
+  /** When this node last made a claim while it was draining. */
+  #claimedAt = -Infinity;
+
+  constructor(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean,
+    groups: GroupContext,
+    file: VoterFile | undefined,
+  ) {
+    this.name = name;
+    this.options = options;
+    this.skipped = new SkippedTicks(name, groups.clock, (error) => groups.host.trouble(error));
+    this.#isDormant = isDormant;
+    this.#groups = groups;
+    this.#file = file;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    const { name, state } = this;
+    if (state === undefined) return [];
+    const wallMs = state.wallOrigin + this.#groups.clock.now();
+    let used = 0;
+    // An idle ring keeps its expired ticks, but removes them as soon as it needs their room.
+    for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.ledger?.grants.values() ?? []) {
+      if (!isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
+    }
+    return [
+      { kind: "ticks", name, used, limit: MAX_TICKS },
+      { kind: "claims", name, used: this.#claims.size, limit: MAX_CLAIMS },
+    ];
+  }
+
+  /** What the machine knows of the ring, while that is open there. */
+  get state(): Readonly<RingState> | undefined {
+    return this.#phase === "open"
+      ? this.#groups.host.running?.agreement.ring(this.name)
+      : undefined;
+  }
+
+  get isClosed(): boolean {
+    return this.#phase === "closed";
+  }
+
+  /** Whether `claim` would throw. */
+  get isFull(): boolean {
+    return this.#claims.size >= MAX_CLAIMS;
+  }
+
+  /** Whether a member of hearsay 0.1 or 0.2 is alive. This node then acts in no group. */
+  get isBlocked(): boolean {
+    return this.#groups.oldMembers.length > 0;
+  }
+
+  /** Whether this node has a view, and with a policy a lease that lasts. */
+  get mayAct(): boolean {
+    const { host, clock } = this.#groups;
+    if (this.#phase !== "open" || this.isBlocked) return false;
+    return host.running?.agreement.mayAct(this.name, clock.now()) === true;
+  }
+
+  /** For how many ms it may act at least, by its own clock. */
+  get leaseMs(): number {
+    return this.mayAct ? (this.state?.leaseUntil ?? Infinity) - this.#groups.clock.now() : 0;
+  }
+
+  /** Whether it has the tags of the ring. */
+  get isEligible(): boolean {
+    const local = this.#groups.host.running?.membership.local;
+    return local !== undefined && !this.isClosed && hasTags(local, this.options);
+  }
+
+  /** Whether it takes its share of the keys. */
+  get isMember(): boolean {
+    const { state } = this;
+    return (
+      state !== undefined && state.wanted.isEligible && !state.isRetired && !this.#groups.isLeaving
+    );
+  }
+
+  get isHalted(): boolean {
+    const { state } = this;
+    if (this.isClosed || (state?.isDormant ?? this.#isDormant)) return false;
+    if (this.options.rule !== "all" || this.isBlocked) return !this.mayAct;
+    return state?.role.leader === undefined && this.isEligible;
+  }
+
+  /** False while the ring serves only ticks that are rows. A missing leader or lease is then no reason for a `trouble` event. */
+  get needsLeader(): boolean {
+    if (!this.isOnlyForTicks || this.options.claimsRows !== true || this.isBlocked) return true;
+    return [...this.#claims.values()].some(({ options }) => options.isOptional !== true);
+  }
+
+  /** Why it may not act, or has no coordinator. */
+  get halt(): Halt {
+    if (this.isBlocked) return oldMembersHalt(this.#groups.oldMembers);
+    if (this.#phase === "loading") return NOT_READ;
+    const { state } = this;
+    const { host, clock } = this.#groups;
+    return (state && host.running?.agreement.haltOf(state, clock.now())) ?? NOT_READY;
+  }
+
+  /** The leader that this node follows; after `close` or while its disk fails, the last leader that was announced. */
+  get coordinator(): string | undefined {
+    if (!this.isClosed && this.state?.disk.isFailing !== true) return this.state?.role.leader;
+    return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.leaderName;
+  }
+
+  /** Whether its votes and its ledger outlive the process. */
+  get hasDisk(): boolean {
+    return this.#file !== undefined;
+  }
+
+  /** The member that has the grant of a key, as far as this node knows. */
+  holderOf(key: string): string | undefined {
+    const ledger = this.mayAct ? this.state?.ledger : undefined;
+    const run = ledger?.grants.get(key)?.run;
+    return run === undefined
+      ? undefined
+      : ledger?.members.find((member) => member.run === run)?.name;
+  }
+
+  /**
+   * How long this node delays its claim, so that the voter which rendezvous hashing prefers comes
+   * first. This spreads jobs and ticks over the healthy members.
+   */
+  headStartMs(name: string): number {
+    const { ledger, run } = this.state ?? {};
+    const voters = ledger?.members.filter((one) => one.isVoter && !isPlaceholder(one)) ?? [];
+    const { degraded } = this.#groups;
+    const names = voters.map((voter) => voter.name);
+    const first = preferredMember(name, names, (voter) => degraded.has(voter));
+    return voters.some((voter) => voter.name === first && voter.run !== run) ? HEAD_START_MS : 0;
+  }
+
+  /** Calls back when view, lease, grants or the tags of this node may have changed. */
+  watch(watcher: () => void): Unsubscribe {
+    this.#watchers.add(watcher);
+    return () => void this.#watchers.delete(watcher);
+  }
+
+  /** Calls back before this node asks to be removed. Records of that call still reach the next coordinator. */
+  beforeRetiring(callback: () => void): void {
+    this.#beforeRetiring = callback;
+  }
+
+  /**
+   * Asks for a job, a lock or a tick. No callback comes before this has returned.
+   * @throws HearsayError `ERR_QUEUE_FULL`
+   */
+  claim(options: ClaimOptions): ClaimHandle {
+    if (this.isFull) {
+      const message = `${MAX_CLAIMS} calls are already waiting in ring ${this.name}: await some of them`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const release = (): void => this.#release(claim);
+    const claim: Claim = { options, id: this.#groups.nextId(), phase: "unsent", release };
+    this.#claims.set(claim.id, claim);
+    void Promise.resolve().then(() => {
+      if (this.#groups.isDraining) {
+        this.#claimedAt = this.#groups.clock.now();
+        this.reviewDrain();
+      }
+      if (this.isClosed) this.#endClaim(claim.id, "ineligible");
+      else this.#send(claim);
+      this.wake();
+    });
+    return claim;
+  }
+
+  /** Starts agreement, also without a policy. */
+  wake(): void {
+    if (!this.#isDormant) return;
+    this.#isDormant = false;
+    if (this.state?.isDormant === true) this.#open(undefined);
+  }
+
+  /** The node has become ready, or its tags have changed. */
+  refresh(): void {
+    const { host, readiness } = this.#groups;
+    const file = this.#file;
+    if (host.running === undefined || this.isClosed) return;
+    if (!this.isEligible || this.#hasSteppedDown) this.#beforeRetiring();
+    if (this.#phase === "open") return this.#command({ type: "wish", ...this.#candidacy });
+    if (this.#phase !== "new" || readiness.by === undefined) return;
+    if (file === undefined) return this.#openIfSafe(undefined);
+    this.#phase = "loading";
+    void file.read().then((saved) => this.#phase === "loading" && this.#openIfSafe(saved));
+  }
+
+  /** Only members of the view get locks and ticks, so a draining node is a member while it uses them. */
+  reviewDrain(): void {
+    const { isDraining, clock } = this.#groups;
+    const { state } = this;
+    if (!isDraining || state === undefined) return;
+    const isInUse = this.#claims.size > 0 || clock.now() - this.#claimedAt < RESPONSE_MS;
+    this.#hasSteppedDown = !isInUse && this.#hasSuccessors(state);
+    const { isEligible, weight } = this.#candidacy;
+    if (isEligible !== state.wanted.isEligible || weight !== state.wanted.weight) this.refresh();
+  }
+
+  /** The machine leaves the view when all grants are released. */
+  close(): void {
+    const wasOpen = this.#phase === "open";
+    if (wasOpen) this.#beforeRetiring();
+    this.#phase = "closed";
+    if (wasOpen) this.#command({ type: "close" });
+    for (const id of this.#claims.keys()) this.#endClaim(id, "ineligible");
+    for (const watcher of this.#watchers) watcher();
+    this.#watchers.clear();
+  }
+
+  deliver(event: AgreementEvent): void {
+    switch (event.type) {
+      case "ringChanged":
+        for (const watcher of this.#watchers) watcher();
+        return;
+      case "oldMembersChanged":
+        return this.#onOldMembers();
+      case "claimGranted":
+        return this.#grant(event.id, event.token);
+      case "claimEnded":
+        return this.#endClaim(event.id, event.why);
+      default:
+    }
+  }
+
+  get #candidacy(): { readonly isEligible: boolean; readonly weight: number } {
+    const { host, isDraining } = this.#groups;
+    const weight = weightOf(host.need().membership.local, this.options, isDraining);
+    const isEligible = this.isEligible && !this.#hasSteppedDown;
+    return { isEligible, weight: this.options.locks === "standby" ? 0 : weight };
+  }
+
+  /** Whether enough voters stay for the ring to work without the draining members. Standby voters would leave with the last user. */
+  #hasSuccessors({ ledger, rule }: Readonly<RingState>): boolean {
+    const { host, draining } = this.#groups;
+    const { membership } = host.need();
+    const staying = (ledger?.members ?? []).filter(({ name, isVoter, weight }) => {
+      return (
+        isVoter && weight > 0 && !draining.has(name) && membership.member(name)?.state === "alive"
+      );
+    });
+    return staying.length >= Math.max(1, minMembers(rule));
+  }
+
+  /**
+   * A node that reaches no seed may be partitioned, and acting alone would cause a split brain. An
+   * arbiter prevents that, and so do a list of all instances and a ledger that needs other voters.
+   */
+  #openIfSafe(saved: Uint8Array | undefined): void {
+    const { host, readiness } = this.#groups;
+    const { rule } = this.options;
+    if (host.running === undefined) return;
+    const { agreement, membership } = host.running;
+    const isSafe =
+      readiness.by !== "alone" ||
+      rule === "all" ||
+      rule === "arbiter" ||
+      agreement.cluster.instances.isExpected ||
+      (saved !== undefined && needsOtherVoters(membership.local.name, this.name, rule, saved));
+    if (isSafe) this.#open(saved);
+    else this.#phase = "new";
+  }
+
+  #open(saved: Uint8Array | undefined): void {
+    const { host, clock } = this.#groups;
+    if (host.running === undefined) return;
+    const waiting = this.#phase === "open" ? [] : [...this.#claims.values()];
+    const wallMs = clock.wallMs?.() ?? 1000 * clock.epochSeconds();
+    const memory = { wallMs, hasDisk: this.#file !== undefined, saved };
+    this.#phase = "open";
+    this.#command({
+      type: "open",
+      rule: this.options.rule,
+      dropsUnlisted: this.options.policy === "listed-majority",
+      takesStandbys: this.options.locks !== undefined && this.#file === undefined,
+      ...(this.options.claimsRows === true && { claimsRows: true }),
+      ...this.#candidacy,
+      isDormant: this.#isDormant,
+      ...memory,
+    });
+    for (const claim of waiting) this.#send(claim);
+    this.deliver({ type: "ringChanged", ring: this.name });
+  }
+
+  /**
+   * While an old member is alive, the machine has no claims of this node. So work resumes with a
+   * new fencing token, which is greater than those that the old member has drawn meanwhile.
+   */
+  #onOldMembers(): void {
+    for (const claim of Array.from(this.#claims.values())) {
+      if (!this.isBlocked) this.#send(claim);
+      else if (claim.phase === "granted") claim.options.ended("olderMember");
+      else if (claim.phase === "sent") this.#withdraw(claim);
+    }
+    this.deliver({ type: "ringChanged", ring: this.name });
+  }
+
+  /** The claim gets a new id, because a grant for the released one may be in flight. */
+  #withdraw(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
+    claim.phase = "unsent";
+    claim.id = this.#groups.nextId();
+    this.#claims.set(claim.id, claim);
+    this.#command({ type: "release", id });
+  }
+
+  #send(claim: Claim): void {
+    const { id, options } = claim;
+    const { key, ttlMs = 0, rebalances = false, askedAt, lookbackMs } = options;
+    if (this.#phase !== "open" || this.isBlocked) return;
+    if (claim.phase !== "unsent" || !this.#claims.has(id)) return;
+    claim.phase = "sent";
+    const replaces = options.replaces?.id ?? 0;
+    this.#claims.delete(replaces);
+    const waitedMs = askedAt === undefined ? 0 : this.#groups.clock.now() - askedAt;
+    const asked = { id, key, ttlMs, replaces, rebalances, isTry: options.isTry || undefined };
+    this.#submit(claim, { type: "claim", ring: this.name, claim: asked, waitedMs, lookbackMs });
+  }
+
+  /** The machine keeps a tick until all know that it is taken. */
+  #grant(id: number, token: number): void {
+    const claim = this.#claims.get(id);
+    if (claim === undefined) return;
+    claim.phase = "granted";
+    if (claim.options.ttlMs !== undefined) this.#claims.delete(id);
+    claim.options.granted(token);
+  }
+
+  #endClaim(id: number, why: ClaimEnd): void {
+    const claim = this.#claims.get(id);
+    if (claim?.phase !== "granted") this.#claims.delete(id);
+    claim?.options.ended(why);
+  }
+
+  #release(claim: Claim): void {
+    const { id } = claim;
+    if (!this.#claims.delete(id)) return;
+    this.#submit(claim, { type: "release", ring: this.name, id });
+    // The machine may not have got the claim that was to replace it.
+    claim.options.replaces?.release();
+  }
+
+  #submit({ options }: Claim, command: RingCommand): void {
+    if (options.isBatched === true) this.#groups.post(command);
+    else this.#groups.command(command);
+  }
+
+  #command(body: RingCommandBody<RingCommand>): void {
+    this.#groups.command({ ...body, ring: this.name } as RingCommand);
+  }
+}
+
+/** What all groups of a node share. `Groups` implements it. */
+export interface GroupContext {
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  readonly isLeaving: boolean;
+  readonly isDraining: boolean;
+  readonly degraded: ReadonlySet<string>;
+  readonly draining: DrainingMembers;
+  readonly oldMembers: readonly string[];
+  nextId(): number;
+  command(command: RingCommand): void;
+  post(command: RingCommand): void;
+}

@@ -1,0 +1,418 @@
+/**
+ * This node's part in agreement: its groups, and the disk and the arbiters that the machine asks for.
+ * @module
+ */
+import type { AgreementCommand, AgreementEvent, RingState } from "../protocol/index.ts";
+import { listed, MAP_RING_PREFIX, needsNoStandby, withSuccessors } from "../protocol/index.ts";
+import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
+import type { Instant, NodeEvent } from "../../../core/kernel/index.ts";
+import type { MemberEvent } from "../../../gossip/swim/index.ts";
+import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import { arbiterOf, resolveRingOptions } from "./ring-options.ts";
+import type { ResolvedRingOptions } from "./ring-options.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { ArbiterClient } from "./arbiter-client.ts";
+import { DrainingMembers } from "./draining-members.ts";
+import { Group } from "./group.ts";
+import { ObsoleteVotes } from "./obsolete-votes.ts";
+import { VoterFiles } from "./voter-file.ts";
+import type { VoterFile } from "./voter-file.ts";
+import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+
+/** Kept until the machine has left the ring. */
+interface Entry {
+  readonly group: Group;
+  readonly file: VoterFile | undefined;
+  readonly arbiter: ArbiterClient | undefined;
+  /** Policies of other members that were reported. */
+  readonly otherRules: Set<string>;
+}
+
+const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
+  "ringChanged",
+  "ringLeft",
+  "ringAsked",
+  "listWanted",
+  "standbyWanted",
+  "claimGranted",
+  "claimEnded",
+  "ringMemoryLost",
+  "ringRuleDiffers",
+  "ringSave",
+  "ringContinued",
+  "votesNeeded",
+  "arbiterCall",
+  "memberDismissed",
+  "oldMembersChanged",
+]);
+
+export class Groups implements Subsystem {
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly readiness: Readiness;
+  /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
+  isLeaving = false;
+  /** Whether the other members know that this node is draining. It then votes only in rings that need it. */
+  isDraining = false;
+  readonly draining: DrainingMembers = new DrainingMembers();
+  /** Resolves when the messages of `post` are sent; `undefined` if none waits. */
+  sent: Promise<void> | undefined;
+  /** The latest repeated failure of a ring whose arbiter is the database. */
+  databaseFailure: { readonly at: Instant; readonly message: string } | undefined;
+  readonly #files: VoterFiles;
+  readonly #obsolete: ObsoleteVotes | undefined;
+  readonly #leaseMs: number;
+  readonly #entries = new LazyMap<string, Entry>();
+  readonly #dismissals = new LazyMap<number, (isKnown: boolean) => void>();
+  readonly #left = new Waiters();
+  #onAsked: (ring: string, rule: string) => void = noop;
+  #count = 0;
+  /** Whether it has left a ring, whose last messages may still be in flight. */
+  #hasLeftAny = false;
+  #hasReportedOldMembers = false;
+  #isOver = false;
+
+  constructor(
+    host: SubsystemHost,
+    clock: Clock,
+    readiness: Readiness,
+    storage: ReplicaStorage | undefined,
+    leaseMs: number,
+  ) {
+    this.host = host;
+    this.clock = clock;
+    this.readiness = readiness;
+    this.#files = new VoterFiles(storage, (error) => host.trouble(error));
+    const isInUse = (ring: string): boolean =>
+      this.#entries.has(ring) || this.announcedRule(ring) !== undefined;
+    this.#obsolete = storage && new ObsoleteVotes(this.#files, clock, isInUse);
+    this.#leaseMs = leaseMs;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [...this.#entries.values()].flatMap(({ group }) => group.capacities());
+  }
+
+  /** The living members that run hearsay 0.1 or 0.2. */
+  get oldMembers(): readonly string[] {
+    return this.host.running?.agreement.cluster.oldMembers ?? [];
+  }
+
+  /** An id for a claim or a record, unique in this node. */
+  nextId(): number {
+    return ++this.#count;
+  }
+
+  command(command: AgreementCommand): void {
+    const { driver, agreement } = this.host.running ?? {};
+    if (agreement !== undefined) driver?.command(agreement.name, command);
+  }
+
+  /** Like `command`, but the messages of all commands are sent together when the running code has ended. */
+  post(command: AgreementCommand): void {
+    const { driver, agreement } = this.host.running ?? {};
+    if (agreement === undefined) return;
+    driver?.post(agreement.name, command);
+    if (this.sent !== undefined || this.clock.soon === undefined) return;
+    this.sent = new Promise((resolve) => {
+      this.clock.soon?.(() => {
+        this.sent = undefined;
+        resolve();
+      });
+    });
+  }
+
+  /**
+   * Begins this node's part in the ring of this name. If the node is still leaving that ring, it
+   * stays in it.
+   * @param isDormant whether it waits for `wake`, or for another member
+   */
+  open(
+    name: string,
+    options: ResolvedRingOptions,
+    isDormant: boolean = options.rule === "all",
+  ): Group {
+    const { host, clock } = this;
+    const { rule, policy } = options;
+    this.#sweep();
+    const before = this.#entries.get(name);
+    const trouble = (error: Error): void => host.trouble(error);
+    const hasVotes = rule !== "all" && rule !== "arbiter" && options.locks !== "standby";
+    const file = hasVotes ? (before?.file ?? this.#files.open(name)) : undefined;
+    const given = arbiterOf(policy);
+    const needsLeader = (): boolean => this.#entries.get(name)?.group.needsLeader !== false;
+    const onFailing = options.claimsRows
+      ? (message: string): void => void (this.databaseFailure = { at: clock.now(), message })
+      : undefined;
+    const arbiter =
+      given &&
+      (before?.arbiter ??
+        new ArbiterClient(name, given, clock, this.#leaseMs, trouble, needsLeader, onFailing));
+    const group = new Group(name, options, isDormant, this, file);
+    this.#entries.set(name, { group, file, arbiter, otherRules: new Set() });
+    if (this.#isOver) group.close();
+    else group.refresh();
+    return group;
+  }
+
+  /** The vote file of a ring that is not open here; `undefined` if this node keeps its votes in memory. */
+  storedVotes(name: string): VoterFile | undefined {
+    return this.#files.areUsed ? this.#files.open(name) : undefined;
+  }
+
+  /** Calls back when another member founds or coordinates a ring that is not open here. */
+  watchAsked(watcher: (ring: string, rule: string) => void): void {
+    this.#onAsked = watcher;
+  }
+
+  /** The policy of a ring that other members have founded. */
+  announcedRule(name: string): string | undefined {
+    return this.host.running?.agreement.cluster.hintOf(name)?.rule;
+  }
+
+  hasCrashedLedger(name: string): boolean {
+    return this.host.running?.agreement.hasCrashedLedger(name) === true;
+  }
+
+  /** Resolves with whether a view of any member has this name. */
+  dismiss(name: string): Promise<boolean> {
+    if (this.host.running === undefined) return Promise.resolve(false);
+    const id = this.nextId();
+    return new Promise((resolve) => {
+      this.#dismissals.set(id, resolve);
+      this.command({ type: "dismiss", id, name });
+    });
+  }
+
+  /** Closes all groups, the first time that it is called. Resolves when this node is in no view; `undefined` if it is in none. */
+  leave(): Promise<void> | undefined {
+    if (this.#isOver) return undefined;
+    this.#isOver = true;
+    this.isLeaving = true;
+    for (const { group } of this.#entries.values()) group.close();
+    if (this.#inView.length === 0) return this.#hasLeftAny ? Promise.resolve() : undefined;
+    return this.#left.wait();
+  }
+
+  /** A draining node leaves the views that no longer need it, and returns to those that need it again. */
+  reviewDrain(): void {
+    for (const { group } of this.#entries.values()) group.reviewDrain();
+  }
+
+  /** Whether an exit would cost a ring a vote or its leader. Without other members, only ticks and an arbiter's record matter. */
+  isNeeded(isAlone: boolean): boolean {
+    return this.#inView.some(({ name }) => {
+      const {
+        ledger,
+        committed = [],
+        run,
+        role,
+        rule,
+      } = this.host.need().agreement.ring(name) as RingState;
+      if (isAlone && rule !== "arbiter" && !ledger?.grants.size) return false;
+      return (
+        role.type === "leader" ||
+        [...committed, ...(ledger?.members ?? [])].some((member) => member.run === run)
+      );
+    });
+  }
+
+  /** Whether a ring is open whose ticks no arbiter keeps. */
+  get hasDataInMemory(): boolean {
+    return [...this.#entries.values()].some(({ group }) => group.options.rule !== "arbiter");
+  }
+
+  /** The rings whose ticks end with their last member. */
+  get withTicksInMemory(): string[] {
+    const inMemory = this.#inView.filter(({ name, options }) => {
+      return options.rule !== "arbiter" && !name.startsWith(MAP_RING_PREFIX);
+    });
+    return inMemory
+      .filter(({ state }) => [...(state?.ledger?.grants.values() ?? [])].some((one) => one.isTaken))
+      .map(({ name }) => name);
+  }
+
+  /** Whether a ring with a policy counts on this node's vote, and can still agree on its removal. */
+  get hasLease(): boolean {
+    const agreement = this.host.running?.agreement;
+    return this.#inView.some(({ name }) => agreement?.ring(name)?.leaseUntil !== undefined);
+  }
+
+  /** The rings with a policy that may still count on the vote of this node. */
+  unconfirmed(): string[] {
+    return this.#inView.filter(({ options }) => options.rule !== "all").map(({ name }) => name);
+  }
+
+  /** The node has become ready, or its tags have changed. */
+  refresh(): void {
+    for (const { group } of this.#entries.values()) group.refresh();
+  }
+
+  start(): void {
+    if (this.#files.areUsed) this.#readVotes();
+    this.refresh();
+  }
+
+  /** The members that get work only if no other member can take it. */
+  get degraded(): ReadonlySet<string> {
+    return this.host.running?.membership.degraded.names ?? new Set();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "update" && (event as MemberEvent).isSelf === true) this.refresh();
+    if (!EVENTS.has(event.type)) return false;
+    this.#handle(event as AgreementEvent);
+    return true;
+  }
+
+  close(): void {
+    this.#isOver = true;
+    this.#files.end();
+    this.#obsolete?.end();
+    for (const { group, file, arbiter } of this.#entries.values()) {
+      group.close();
+      file?.end();
+      arbiter?.end();
+    }
+    for (const resolve of this.#dismissals.values()) resolve(false);
+    this.#left.resolve();
+  }
+
+  get #inView(): Group[] {
+    const agreement = this.host.running?.agreement;
+    const groups = Array.from(this.#entries.values(), ({ group }) => group);
+    return groups.filter(({ name }) => agreement?.ring(name)?.isDormant === false);
+  }
+
+  /** Tells the machine of the vote files of maps, which count also while a map is not open. */
+  #readVotes(): void {
+    this.command({ type: "readingVotes", isReading: true });
+    this.#files.readAll(
+      (ring, bytes) => {
+        if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+        this.#obsolete?.consider(ring);
+      },
+      () => this.command({ type: "readingVotes", isReading: false }),
+    );
+  }
+
+  #handle(event: AgreementEvent): void {
+    if (event.type === "oldMembersChanged") return this.#onOldMembers(event);
+    if (event.type === "memberDismissed") {
+      this.#dismissals.get(event.id)?.(event.isKnown);
+      this.#dismissals.delete(event.id);
+      return;
+    }
+    if (event.type === "listWanted") return this.host.running?.seeds.listWanted?.();
+    const { ring } = event;
+    if (event.type === "ringAsked") this.#onAsked(ring, event.rule);
+    if (event.type === "standbyWanted") return this.#standBy(ring, event.rule);
+    const entry = this.#entries.get(ring);
+    if (event.type === "votesNeeded") {
+      const read = this.storedVotes(ring)?.read();
+      return void read?.then((bytes) => this.command({ ...event, type: "votesRead", bytes }));
+    }
+    if (event.type === "ringContinued") {
+      const file = entry?.file ?? this.storedVotes(ring);
+      return file?.amend((state) => withSuccessors(ring, state, event.successors));
+    }
+    if (entry === undefined) return;
+    switch (event.type) {
+      case "ringSave": {
+        return entry.file?.write(event.bytes, {
+          saved: () => this.command({ type: "saved", ring, count: event.count }),
+          failed: () => this.command({ type: "saveFailed", ring }),
+          found: (bytes) => this.command({ type: "restore", ring, bytes }),
+        });
+      }
+      case "arbiterCall":
+        return entry.arbiter?.call(event, (answer) => {
+          this.command({ type: "arbitrated", ring, id: event.id, ...answer });
+        });
+      case "ringLeft":
+        this.#hasLeftAny ||= event.wasAwake;
+        this.#sweep();
+        if (this.#inView.length === 0) this.#left.resolve();
+        return;
+      case "ringMemoryLost":
+        return this.host.trouble(memoryLost(event));
+      case "ringRuleDiffers":
+        return this.#reportRule(entry, event.member, event.rule);
+      default:
+        entry.group.deliver(event);
+    }
+  }
+
+  /** Votes in a ring of locks until it needs no standby, or until the program opens it. */
+  #standBy(name: string, policy: string): void {
+    this.#sweep();
+    if (this.#entries.has(name) || (policy !== "majority" && policy !== "oldest")) return;
+    const group = this.open(name, { ...resolveRingOptions({ policy }), locks: "standby" });
+    const review = (): void => {
+      const view = group.state?.committed;
+      const isCurrent = this.#entries.get(name)?.group === group;
+      if (isCurrent && view !== undefined && needsNoStandby(view)) group.close();
+    };
+    group.watch(review);
+  }
+
+  /** Forgets the groups that are closed, and that the machine has left. */
+  #sweep(): void {
+    const agreement = this.host.running?.agreement;
+    for (const [name, { group, file, arbiter }] of this.#entries) {
+      if (!group.isClosed || agreement?.ring(name) !== undefined) continue;
+      this.#entries.delete(name);
+      if (file !== undefined) this.#obsolete?.consider(name);
+      file?.end();
+      arbiter?.end();
+    }
+  }
+
+  #reportRule({ group, otherRules }: Entry, member: string, rule: string): void {
+    if (otherRules.has(rule)) return;
+    otherRules.add(rule);
+    const own = String(group.options.rule);
+    const ours = group.options.claimsRows ? "the database" : own;
+    const theirs = rule === "arbiter" ? "a database or an arbiter" : `the policy ${rule}`;
+    const message =
+      `${member} has ring ${group.name} open with ${theirs}, and this node with ${ours}. ` +
+      "The members that opened the ring later wait until the others have closed it. Set the same policy on all nodes";
+    const details = { option: "policy", expected: own, received: rule };
+    this.host.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+
+  #onOldMembers(event: AgreementEvent): void {
+    for (const { group } of this.#entries.values()) group.deliver(event);
+    const names = this.oldMembers;
+    if (names.length === 0 || this.#hasReportedOldMembers) return;
+    this.#hasReportedOldMembers = true;
+    const message =
+      `members with hearsay 0.1 or 0.2 are in the cluster: ${listed(names)}. Upgrade them to 0.3 first. ` +
+      "Until then, this node exchanges no data with them, and its jobs, locks, ticks, map updates " +
+      "and rings with a policy are stopped. See docs/upgrading.md";
+    this.host.trouble(new HearsayError("ERR_OLD_VERSION", message, { received: [...names] }));
+  }
+}
+
+function memoryLost({
+  ring,
+  cause,
+  names,
+}: Extract<AgreementEvent, { type: "ringMemoryLost" }>): HearsayError {
+  // An arbiter's record that was deleted names no leader.
+  const some = listed(names) || "its previous leader";
+  const detail = {
+    restarted: `continues without the state of ${some}, which exited or closed it`,
+    dismissed: `continues without ${some}, which forceLeave has removed`,
+    unlisted: `continues without ${some}, which discovery no longer lists. If they are only partitioned, both sides act, and a logout on one side is missed on the other`,
+    foundedApart: `was bootstrapped twice, and both rings have acted until now. The ring of ${some} continues`,
+    recoveredApart: `was recovered without this node, and both sides have acted since then. The ring of ${some} continues, and a key that both sides have updated keeps only one of the values`,
+  }[cause];
+  const message = `ring ${ring} ${detail}. The latest updates may be lost, and a tick may run again. See docs/advanced/quorums.md`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: cause });
+}

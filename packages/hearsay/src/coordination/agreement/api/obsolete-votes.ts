@@ -1,0 +1,69 @@
+/**
+ * Deletes the vote files of job and lock rings that have ended, so that jobs with ever new names do not fill the disk.
+ * @see docs/protocols/recovery.md
+ * @module
+ */
+import { later, MINUTE_MS } from "../../../core/kernel/index.ts";
+import { MAP_RING_PREFIX, votesObsoleteAtMs } from "../protocol/index.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import type { VoterFiles } from "./voter-file.ts";
+
+/** Long enough for a node that has just started to learn which rings continue on other members. */
+const SWEEP_INTERVAL_MS = 10 * MINUTE_MS;
+
+export class ObsoleteVotes {
+  readonly #files: VoterFiles;
+  readonly #clock: Clock;
+  readonly #isInUse: (ring: string) => boolean;
+  readonly #candidates = new Set<string>();
+  /** Set while a sweep is scheduled or running. */
+  #cancel: (() => void) | undefined;
+  #isOver = false;
+
+  /** @param isInUse whether a ring is open on this node or on another member */
+  constructor(files: VoterFiles, clock: Clock, isInUse: (ring: string) => boolean) {
+    this.#files = files;
+    this.#clock = clock;
+    this.#isInUse = isInUse;
+  }
+
+  /** Call it for each file that the node finds at its start, and for each ring that it leaves. */
+  consider(ring: string): void {
+    if (this.#isOver || ring.startsWith(MAP_RING_PREFIX)) return;
+    this.#candidates.add(ring);
+    this.#schedule();
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#candidates.clear();
+    this.#cancel?.();
+  }
+
+  #schedule(): void {
+    if (this.#candidates.size === 0) return;
+    const at = later(this.#clock.now(), SWEEP_INTERVAL_MS);
+    this.#cancel ??= this.#clock.wake(at, () => void this.#sweep());
+  }
+
+  /** Takes one file at a time, and stops at a failure, so that a broken disk causes one report per sweep. */
+  async #sweep(): Promise<void> {
+    for (const ring of Array.from(this.#candidates)) {
+      if (this.#isInUse(ring) || !this.#candidates.delete(ring)) continue;
+      if (await this.#files.open(ring)?.deleteIf((state) => this.#review(ring, state))) continue;
+      this.consider(ring);
+      break;
+    }
+    this.#cancel = undefined;
+    this.#schedule();
+  }
+
+  /** Returns whether the file is obsolete. A file that will become obsolete stays a candidate. */
+  #review(ring: string, state: Uint8Array): boolean {
+    const atMs = votesObsoleteAtMs(ring, state);
+    if (atMs === undefined || this.#isOver) return false;
+    if (1000 * this.#clock.epochSeconds() >= atMs && !this.#isInUse(ring)) return true;
+    this.consider(ring);
+    return false;
+  }
+}

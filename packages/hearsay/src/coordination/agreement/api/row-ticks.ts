@@ -1,0 +1,222 @@
+/**
+ * `ring.once` with a database: a tick belongs to the call that inserts its row.
+ *
+ *     head start ──▶ read the ring's record ──▶ claim the row ──▶ true or false
+ *                              └──▶ the ring's grant ──┘   while nodes without the database take part
+ *
+ * @see docs/internals/rings.md#ticks-as-rows
+ * @module
+ */
+import { MAX_CLAIMS, TICK_MEMORY_FACTOR } from "../protocol/index.ts";
+import { isRowRecorded, tickRouteOf } from "../protocol/index.ts";
+import type { TickRoute } from "../protocol/index.ts";
+import { describeThrown, HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
+import { RESPONSE_MS, ROUND_TRIP_MS, within } from "../../../core/kernel/index.ts";
+import type { AbortOptions, DatabaseServices, Instant, Rng } from "../../../core/kernel/index.ts";
+import type { Group } from "./group.ts";
+import type { Groups } from "./groups.ts";
+import type { Work } from "../../../runtime/calls/work.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { claimInRing, isTaken, tickKey } from "./ticks.ts";
+import type { Tick } from "./ticks.ts";
+import { detached } from "../../../runtime/host/clock.ts";
+
+/** The timeout of the first attempt. It doubles after each timeout, so that a slow database still answers. */
+const FIRST_TIMEOUT_MS = 2 * RESPONSE_MS;
+/** The longest pause between two attempts to claim a tick. */
+const MAX_PAUSE_MS = 2 * RESPONSE_MS;
+
+const TWO_32 = 0x1_0000_0000;
+
+/** One call of `ring.once`. */
+interface Call extends Tick {
+  readonly group: Group;
+  readonly controller: AbortController;
+  /** Whether other members may count on this call to run the tick. It then outlasts the close of its ring. */
+  mayOwn: boolean;
+  /** The last failure of the database. */
+  failure: unknown;
+}
+
+/** Ends a call that leaves the tick to other members. */
+const YIELDED: unique symbol = Symbol("yielded");
+
+export class RowTicks {
+  readonly #groups: Groups;
+  readonly #database: DatabaseServices;
+  readonly #calls = new Map<Call, Promise<unknown>>();
+  readonly #rng: Rng;
+  #isOver = false;
+
+  constructor(groups: Groups, database: DatabaseServices, rng: Rng) {
+    this.#rng = rng;
+    this.#groups = groups;
+    this.#database = database;
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL`; the signal's reason */
+  async once(group: Group, tick: Tick, { signal }: AbortOptions): Promise<boolean> {
+    if (this.#calls.size >= MAX_CLAIMS) {
+      const message = `${MAX_CLAIMS} calls of once() are already waiting for the database: await some of them`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const { clock } = this.#groups;
+    const controller = new AbortController();
+    const call: Call = { ...tick, group, controller, mayOwn: false, failure: undefined };
+    const onTimeout = (): boolean => {
+      if (!call.mayOwn) this.#report(call, call.failure === undefined ? "late" : "unreachable");
+      return false;
+    };
+    const deadline = { clock, at: later(tick.askedAt, tick.ttlMs), onTimeout };
+    const result = waitFor<boolean>(
+      ({ resolve, reject }) => {
+        const settle = (isMine: boolean): void => {
+          call.mayOwn = isMine;
+          resolve(isMine);
+        };
+        controller.signal.addEventListener("abort", () => resolve(false));
+        const unwatch = group.watch(() => this.#review(call));
+        this.#decide(call).then(settle, reject);
+        return unwatch;
+      },
+      { signal, deadline },
+    );
+    this.#calls.set(call, result.catch(noop));
+    try {
+      const isMine = await result;
+      if (isMine) call.mayOwn = false;
+      return isMine;
+    } finally {
+      this.#calls.delete(call);
+      if (call.mayOwn) this.#report(call, "inDoubt");
+      controller.abort(YIELDED);
+    }
+  }
+
+  /** The node closes: waiting calls are false, and the shutdown waits for claims that are in flight. */
+  endAll(): Work[] {
+    this.#isOver = true;
+    return [...this.#calls].flatMap(([call, result]) => {
+      this.#review(call);
+      if (!call.mayOwn) return [];
+      const giveUp = (): void => call.controller.abort(YIELDED);
+      return { name: `tick ${JSON.stringify(call.name)}`, ended: result.then(noop), giveUp };
+    });
+  }
+
+  /** Ends a call that must not claim its tick, or need not. */
+  #review(call: Call): void {
+    const { group } = call;
+    if (call.mayOwn) return;
+    const isExcluded = group.state !== undefined && !group.isEligible;
+    const isOver = this.#isOver || group.isClosed || group.isBlocked;
+    if (isOver || isExcluded || isTaken(group, call)) call.controller.abort(YIELDED);
+  }
+
+  async #decide(call: Call): Promise<boolean> {
+    const { group, name, ttlMs, controller } = call;
+    const { host } = this.#groups;
+    const { signal } = controller;
+    this.#review(call);
+    await within(this.#groups.readiness.contacted(), { signal });
+    const run = group.state?.run ?? `${this.#rng.below(TWO_32)}.${this.#rng.below(TWO_32)}`;
+    const claimant = `${host.need().membership.local.name}:${run}:${this.#groups.nextId()}`;
+    await this.#sleep(call, group.headStartMs(name));
+    const route = await this.#route(call);
+    if (route === "ringThenRow") {
+      const granted = (): void => void (call.mayOwn = true);
+      // A node without the database may have run the tick up to `ttlMs` ago, and has left no row.
+      const options = { signal, granted, lookbackMs: ttlMs };
+      if (!(await claimInRing(group, call, this.#groups, options))) return false;
+    }
+    const claim = { ring: group.name, key: name, claimant, keepMs: TICK_MEMORY_FACTOR * ttlMs };
+    const isMine = await this.#retry(call, async (options) => {
+      const { mayOwn } = call;
+      call.mayOwn = true;
+      try {
+        return await this.#database.claimTick(claim, options);
+      } catch (error) {
+        const hasNotRun = (error as { mayHaveRun?: boolean } | undefined)?.mayHaveRun === false;
+        if (hasNotRun && options.signal?.aborted !== true) call.mayOwn = mayOwn;
+        throw error;
+      }
+    });
+    if (isMine && route === "row") this.#tellRing(call);
+    return isMine;
+  }
+
+  async #route(call: Call): Promise<Exclude<TickRoute, "unknown">> {
+    const { group } = call;
+    const { clock, host } = this.#groups;
+    for (let pauseMs = ROUND_TRIP_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      const record = await this.#retry(call, (options) =>
+        this.#database.arbiter.read(group.name, options),
+      );
+      const { state } = group;
+      const { cluster } = host.need().agreement;
+      const route = state && tickRouteOf(state, cluster, record?.value, call);
+      if (route === "row" || route === "ringThenRow") return route;
+      // The ring opens only when the node is ready, which waits for the registrations of killed instances to expire.
+      if (state === undefined && group.isEligible) {
+        const wallMs =
+          (clock.wallMs?.() ?? 1000 * clock.epochSeconds()) - (clock.now() - call.askedAt);
+        if (isRowRecorded(cluster, record?.value, wallMs, call.ttlMs)) return "row";
+      }
+      await this.#ringChange(call, later(clock.now(), pauseMs));
+    }
+  }
+
+  /**
+   * Lists a tick as taken in the ring, without waiting. The other members then need not ask the
+   * database, and a node without the database that joins later does not run the tick again.
+   */
+  #tellRing({ group, name, ttlMs }: Call): void {
+    if (!group.mayAct || group.isFull) return;
+    group.claim({ key: tickKey(name), ttlMs, isOptional: true, granted: noop, ended: noop });
+  }
+
+  /** Repeats a call of the database until it succeeds, or the call of `once` ends. */
+  async #retry<T>(call: Call, attempt: (options: AbortOptions) => Promise<T>): Promise<T> {
+    const { clock } = this.#groups;
+    const { signal } = call.controller;
+    let timeoutMs = FIRST_TIMEOUT_MS;
+    for (let pauseMs = ROUND_TRIP_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      this.#review(call);
+      if (signal.aborted) throw signal.reason;
+      const own = new AbortController();
+      const onTimeout = (): never => {
+        const error = new HearsayError("ERR_TIMEOUT", `no answer within ${timeoutMs} ms`);
+        timeoutMs *= 2;
+        throw error;
+      };
+      const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
+      try {
+        const answer = detached(clock, () => attempt({ signal: own.signal }));
+        const result = await within(answer, { signal, deadline });
+        call.failure = undefined;
+        return result;
+      } catch (error) {
+        own.abort(error);
+        call.failure = error;
+      }
+      await this.#sleep(call, pauseMs);
+    }
+  }
+
+  #sleep({ controller: { signal } }: Call, ms: number): Promise<void> | undefined {
+    if (ms === 0) return undefined;
+    const { clock } = this.#groups;
+    const deadline = { clock, at: later(clock.now(), ms), onTimeout: noop };
+    return waitFor(noop, { signal, deadline });
+  }
+
+  #ringChange({ group, controller: { signal } }: Call, at: Instant): Promise<void> {
+    const deadline = { clock: this.#groups.clock, at, onTimeout: noop };
+    return waitFor<void>(({ resolve }) => group.watch(resolve), { signal, deadline });
+  }
+
+  #report({ group, name, failure }: Call, why: "late" | "unreachable" | "inDoubt"): void {
+    const hasCause = failure !== undefined && failure !== YIELDED;
+    group.skipped.add(name, why, hasCause ? describeThrown(failure).message : undefined);
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * `ring.once`: work that has a name of its own each time, such as a tick of a cron task, goes to one member.
+ * @module
+ */
+import { MAX_TICKS } from "../protocol/index.ts";
+import {
+  DAY_MS,
+  HearsayError,
+  later,
+  MINUTE_MS,
+  option,
+  callOptionTable,
+  SECOND_MS,
+  waitFor,
+} from "../../../core/kernel/index.ts";
+import type { AbortOptions, Instant, OptionTable, Waiter } from "../../../core/kernel/index.ts";
+import type { Group, ClaimHandle } from "./group.ts";
+import type { Groups } from "./groups.ts";
+import { SIGNAL_OPTION } from "./ring-options.ts";
+import type { Resolved } from "./ring-options.ts";
+
+/** Options of `ring.once`. */
+export interface OnceOptions extends AbortOptions {
+  /**
+   * The maximum wait for a decision, in milliseconds. It is also the maximum time between the calls
+   * of two members for one tick, including the difference between their clocks. Members remember
+   * the key for three times as long.
+   * @default 300000
+   */
+  readonly ttlMs?: number;
+}
+
+export const ONCE_OPTIONS: OptionTable<Resolved<OnceOptions, "ttlMs">> = callOptionTable<
+  Resolved<OnceOptions, "ttlMs">
+>(
+  {
+    // The default is far longer than the clocks of members differ.
+    ttlMs: option.integer(SECOND_MS, DAY_MS, 5 * MINUTE_MS),
+    signal: SIGNAL_OPTION,
+  },
+  { group: "options" },
+);
+
+/** A call of `ring.once`. */
+export interface Tick {
+  readonly name: string;
+  readonly ttlMs: number;
+  readonly askedAt: Instant;
+}
+
+interface RingClaimOptions extends AbortOptions {
+  readonly headStartMs?: number;
+  /** See `ClaimOptions.lookbackMs`. */
+  readonly lookbackMs?: number;
+  /** Called at the moment of the grant, before the promise resolves. */
+  readonly granted?: () => void;
+}
+
+/** The key of a tick in the ring's ledger. */
+export function tickKey(name: string): string {
+  return `tick:${name}`;
+}
+
+/** Whether the ring lists a tick as taken by another member. */
+export function isTaken(group: Group, { name }: Tick): boolean {
+  const { isCommitted, ledger, run } = group.state ?? {};
+  const grant = ledger?.grants.get(tickKey(name));
+  return isCommitted === true && grant?.isTaken === true && grant.run !== run;
+}
+
+/** Resolves with whether the ring grants the tick to this call. @throws HearsayError `ERR_QUEUE_FULL` */
+export function claimInRing(
+  group: Group,
+  tick: Tick,
+  { clock }: Groups,
+  { signal, headStartMs = 0, lookbackMs, granted }: RingClaimOptions,
+): Promise<boolean> {
+  const { name, ttlMs, askedAt } = tick;
+  const start = ({ resolve, reject }: Waiter<boolean>): (() => void) | void => {
+    // An old member may run the tick now, so this node must not run it when that member has gone.
+    if (group.isBlocked) {
+      group.wake();
+      return resolve(false);
+    }
+    let handle: ClaimHandle | undefined;
+    const claim = (): void => {
+      try {
+        handle = group.claim({
+          key: tickKey(name),
+          ttlMs,
+          askedAt,
+          lookbackMs,
+          granted: () => (granted?.(), resolve(true)),
+          ended: (why) => {
+            if (why === "full") return reject(fullError(group, tick));
+            if (why === "late" || why === "uncovered") group.skipped.add(name, why);
+            resolve(false);
+          },
+        });
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const unwatch = group.watch(() => {
+      const isLost = handle === undefined && isTaken(group, tick);
+      if (group.isClosed || group.isBlocked || isLost) resolve(false);
+    });
+    // Most members see meanwhile that the tick is taken, and need not ask.
+    const cancel =
+      headStartMs === 0 ? void claim() : clock.wake(later(clock.now(), headStartMs), claim);
+    return () => {
+      cancel?.();
+      unwatch();
+      handle?.release();
+    };
+  };
+  const onTimeout = (): boolean => {
+    group.skipped.add(name, "late");
+    return false;
+  };
+  const deadline = { clock, at: later(askedAt, ttlMs), onTimeout };
+  return waitFor(start, { signal, deadline });
+}
+
+function fullError(group: Group, { name }: Tick): HearsayError {
+  const message =
+    `ring ${group.name} has no room for the tick ${JSON.stringify(name)}, because it already remembers ${MAX_TICKS} keys. ` +
+    "Try again later, lower ttlMs, use a database, or spread the keys over several rings";
+  return new HearsayError("ERR_QUEUE_FULL", message);
+}

@@ -1,0 +1,310 @@
+/**
+ * The file in which a voter keeps its votes and its ledger, beside the snapshots of maps: `state`, then its CRC-32.
+ *
+ * A failed write is retried, and the node does not vote until it succeeds. So the file always has all that the node has promised.
+ * A write never replaces a state that this process has not read: it belongs to an earlier process, or to one that shares the store.
+ * @see docs/internals/maps.md#votes-on-disk
+ * @module
+ */
+import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";
+import { describeThrown, HearsayError } from "../../../core/kernel/index.ts";
+import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
+import { storedRingName } from "../protocol/index.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+
+/** `failed` follows each attempt that fails. Then one of the other two ends the write. */
+export interface WriteOutcomes {
+  saved(): void;
+  failed(): void;
+  /** Nothing was written: the file was unreadable at first, and has this state of an earlier process. */
+  found(state: Uint8Array): void;
+}
+
+const FILE_PREFIX = "~ring~";
+const CHECKSUM_BYTES = 4;
+
+const BLOCKS = "Until it is read, no node can start a new map with a policy";
+
+/** Decides whether the votes of a node go into its snapshot store. */
+export class VoterFiles {
+  readonly #storage: ReplicaStorage | undefined;
+  readonly #trouble: (error: Error) => void;
+  #hasFailed = false;
+  #hasReported = false;
+
+  constructor(storage: ReplicaStorage | undefined, trouble: (error: Error) => void) {
+    this.#storage = storage;
+    this.#trouble = trouble;
+  }
+
+  /** Whether the node has, or may have had, its votes in its store. */
+  get areUsed(): boolean {
+    return this.#storage?.store.isExclusive === true;
+  }
+
+  /**
+   * Reads all vote files, and retries until that succeeds or until `end`.
+   * @param onKnown called when no unread votes are this node's: all files are read, or another process has the directory
+   */
+  readAll(found: (ring: string, state: Uint8Array) => void, onKnown: () => void): void {
+    const storage = this.#storage;
+    if (storage === undefined) return;
+    const read = async (name: string): Promise<void> => {
+      const bytes = await storage.retry(
+        () => storage.read(name, () => readLatest(storage.store, name)),
+        (error) => this.#reportFailure(error),
+      );
+      if (bytes === undefined) return;
+      const state = intactStateOf(bytes);
+      const ring = state && storedRingName(state);
+      if (state === undefined)
+        this.#report(
+          `the vote file ${name} is damaged. Check the disk. Its votes are lost, and so may be the latest updates`,
+        );
+      else if (ring !== undefined) found(ring, state);
+    };
+    storage.scan(
+      (names) => {
+        const files = names.filter((name) => name.startsWith(FILE_PREFIX));
+        void Promise.all(files.map(read)).then(onKnown);
+      },
+      // `Snapshots` reports the failure.
+      (error) => {
+        if (isTaken(error)) onKnown();
+      },
+    );
+  }
+
+  end(): void {
+    this.#storage?.stop();
+  }
+
+  /** `undefined` if the votes stay in memory. */
+  open(ring: string): VoterFile | undefined {
+    const storage = this.#storage;
+    if (storage?.store.isExclusive === true) return new VoterFile(ring, storage, this.#trouble);
+    if (storage === undefined || storage.store.isExclusive === false || this.#hasReported)
+      return undefined;
+    this.#hasReported = true;
+    const message = `this node keeps its votes in ring ${ring} and all other rings in memory, because other nodes may share its snapshot store. A crash of most nodes can then lose the latest updates. Give the store the property isExclusive: true if only this node uses it, or false if it is shared`;
+    const error = new HearsayError("ERR_SNAPSHOT", message, { option: "maps.snapshots" });
+    void Promise.resolve().then(() => this.#trouble(error));
+    return undefined;
+  }
+
+  #reportFailure(cause: unknown): void {
+    const message = `a vote file cannot be read (${describeThrown(cause).message}). Check the disk. The node retries every second. ${BLOCKS}`;
+    if (!this.#hasFailed) this.#report(message, cause);
+    this.#hasFailed = true;
+  }
+
+  #report(message: string, cause?: unknown): void {
+    this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+  }
+}
+
+export class VoterFile {
+  readonly #ring: string;
+  readonly #name: string;
+  readonly #store: SnapshotStore;
+  readonly #storage: ReplicaStorage;
+  readonly #trouble: (error: Error) => void;
+  /** The state that this process has last read or written; `undefined` until the file could be read. */
+  #known: { readonly state: Uint8Array | undefined } | undefined;
+  /** The state of the latest write, which may have reached the file although it has failed. */
+  #attempted: Uint8Array | undefined;
+  #writes = 0;
+  #isFailing = false;
+  #isTaken = false;
+  #isOver = false;
+  #cancel: () => void = noop;
+
+  constructor(ring: string, storage: ReplicaStorage, trouble: (error: Error) => void) {
+    this.#ring = ring;
+    // A ring's name can be too long for a file's. The state has it whole, and is not used for another ring.
+    const name = encodeUtf8(ring);
+    const hashes = [name, name.toReversed()].map((bytes) => checksumOf(bytes).toString(16));
+    this.#name = `${FILE_PREFIX}${hashes.join("-")}`;
+    this.#store = storage.store;
+    this.#storage = storage;
+    this.#trouble = trouble;
+  }
+
+  /** `undefined` if there is no intact file, or it is unreadable at present. */
+  read(): Promise<Uint8Array | undefined> {
+    return this.#enqueue(async () => {
+      try {
+        this.#known ??= { state: await this.#load() };
+      } catch (error) {
+        this.#isTaken = isTaken(error);
+        this.#failed("read", error);
+      }
+      return this.#known?.state;
+    });
+  }
+
+  /** Like `read`, but retries while the file is unreadable and not another process's, until `end`. */
+  async readPatiently(): Promise<Uint8Array | undefined> {
+    const state = await this.read();
+    if (this.#known !== undefined || this.#isTaken || this.#isOver) return state;
+    await new Promise<void>((resolve) => {
+      this.#cancel = this.#storage.retryLater(resolve);
+    });
+    return this.readPatiently();
+  }
+
+  /** Deletes a file whose ring has ended. */
+  delete(): void {
+    void this.#enqueue(async () => {
+      try {
+        await this.#store.delete?.(this.#name);
+      } catch (cause) {
+        const message = `the file with this node's votes in ring ${this.#ring} is obsolete, but cannot be deleted (${describeThrown(cause).message})`;
+        this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+      }
+    });
+  }
+
+  /** Deletes the file if its state passes the test, with no access in between. Resolves with `false` after a failure, which it reports. */
+  deleteIf(isObsolete: (state: Uint8Array) => boolean): Promise<boolean> {
+    return this.#enqueue(async () => {
+      try {
+        const state = await this.#load();
+        if (state !== undefined && isObsolete(state)) await this.#store.delete?.(this.#name);
+        return true;
+      } catch (cause) {
+        this.#report(
+          `cannot be cleaned up (${describeThrown(cause).message}). Check the disk`,
+          cause,
+        );
+        return false;
+      }
+    });
+  }
+
+  /** Edits the state of a ring that is not open. A failure is reported, and not retried. */
+  amend(edit: (state: Uint8Array) => Uint8Array | undefined): void {
+    void this.#enqueue(async () => {
+      try {
+        const stored = await this.#load();
+        const state = stored && edit(stored);
+        if (state === undefined) return;
+        this.#attempted = state;
+        await this.#store.write(this.#name, [state, trailerOf(state)]);
+        this.#known &&= { state };
+      } catch (cause) {
+        const then = "After a restart, this node may not know that its copy is outdated";
+        this.#report(
+          `cannot be updated (${describeThrown(cause).message}). ${then}. Check the disk`,
+          cause,
+        );
+      }
+    });
+  }
+
+  /** Replaces an earlier write that is still being retried. */
+  write(state: Uint8Array, outcomes: WriteOutcomes): void {
+    const number = ++this.#writes;
+    this.#cancel();
+    void this.#enqueue(() => this.#write(state)).then((outcome) => {
+      if (this.#isOver || number !== this.#writes) return;
+      if (outcome === "saved") return outcomes.saved();
+      if (outcome !== "failed") return outcomes.found(outcome);
+      this.#cancel = this.#storage.retryLater(() => this.write(state, outcomes));
+      outcomes.failed();
+    });
+  }
+
+  end(): void {
+    this.#isOver = true;
+    this.#cancel();
+  }
+
+  /** `access` never rejects. */
+  #enqueue<T>(access: () => Promise<T>): Promise<T> {
+    return this.#storage.inOrder(this.#name, access);
+  }
+
+  /** Returns the state of an earlier process, if it finds one. */
+  async #write(state: Uint8Array): Promise<"saved" | "failed" | Uint8Array> {
+    try {
+      const stored = await this.#load();
+      if (this.#known === undefined) {
+        this.#known = { state: stored };
+        if (stored !== undefined) return stored;
+      }
+      const own = [this.#known.state, this.#attempted];
+      if (stored !== undefined && !own.some((one) => isSame(one, stored))) {
+        throw new Error(
+          "another process has replaced it; give each process a directory or store of its own",
+        );
+      }
+      if (this.#isOver) return "failed";
+      this.#known = { state: stored };
+      this.#attempted = state;
+      await this.#store.write(this.#name, [state, trailerOf(state)]);
+    } catch (error) {
+      this.#failed("written", error);
+      return "failed";
+    }
+    this.#known = { state };
+    this.#isFailing = false;
+    return "saved";
+  }
+
+  /** `undefined` if there is no intact file. */
+  async #load(): Promise<Uint8Array | undefined> {
+    const bytes = await readLatest(this.#store, this.#name);
+    if (bytes === undefined) return undefined;
+    const state = intactStateOf(bytes);
+    if (state === undefined && this.#known === undefined)
+      this.#report("is damaged, so this node takes part as a new voter. Check the disk");
+    return state;
+  }
+
+  #failed(act: "read" | "written", cause: unknown): void {
+    if (this.#isFailing) return;
+    this.#isFailing = true;
+    const why = describeThrown(cause).message;
+    const then = "This node does not vote until the disk works again, and retries every second";
+    this.#report(`cannot be ${act} (${why}). ${then}`, cause);
+  }
+
+  #report(what: string, cause?: unknown): void {
+    const message = `the file with this node's votes in ring ${this.#ring} ${what}`;
+    if (!this.#isOver) this.#trouble(new HearsayError("ERR_SNAPSHOT", message, { cause }));
+  }
+}
+
+/** Whether another process has locked the directory, and so answers for its votes. */
+function isTaken(error: unknown): boolean {
+  return error instanceof HearsayError && error.received === "taken";
+}
+
+/** A crash during a write can leave only the previous file, which then has all that was promised. */
+async function readLatest(store: SnapshotStore, name: string): Promise<Uint8Array | undefined> {
+  return (await store.read(name)) ?? (await store.readPrevious?.(name));
+}
+
+/** `undefined` if the file is damaged. */
+function intactStateOf(bytes: Uint8Array): Uint8Array | undefined {
+  const state = bytes.subarray(0, Math.max(0, bytes.length - CHECKSUM_BYTES));
+  return isSame(trailerOf(state), bytes.subarray(state.length)) ? state : undefined;
+}
+
+function isSame(one: Uint8Array | undefined, other: Uint8Array): boolean {
+  if (one?.length !== other.length) return false;
+  for (let i = 0; i < one.length; i++) if (one[i] !== other[i]) return false;
+  return true;
+}
+
+function checksumOf(bytes: Uint8Array): number {
+  return crc32(bytes) >>> 0;
+}
+
+function trailerOf(state: Uint8Array): Uint8Array {
+  const trailer = new Uint8Array(CHECKSUM_BYTES);
+  new DataView(trailer.buffer).setUint32(0, checksumOf(state));
+  return trailer;
+}

@@ -1,0 +1,201 @@
+/**
+ * The transitions between the roles of a node, and how long a node waits before it campaigns.
+ *
+ *     becomeCandidate    leaderless, candidate ──▶ candidate    a pre-vote or a vote starts
+ *     endCandidacy       candidate ──▶ leaderless               the attempt fails, or yields to another candidate
+ *     becomeLeader       candidate, leaderless ──▶ leader       the node wins the vote, or the arbiter's record
+ *     becomeFollower     any ──▶ follower                       another node announces its leadership
+ *     becomeLeaderless   any ──▶ leaderless                     silence, a vote for another node, or a resignation
+ *
+ * A leader also follows itself (`followSelf`), with the same messages as its other followers.
+ * @module
+ */
+import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
+import { Rendezvous } from "../../../../cluster/ownership/index.ts";
+import { dropLeases } from "../grants/follower-leases.ts";
+import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
+import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
+import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
+import { keepsLedger } from "../recovery/kept-ledgers.ts";
+import { abandonRecords } from "../recovery/later-ledger.ts";
+import { drawId, DRAWS_PER_MS, persist } from "../ring-state.ts";
+import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
+import { discardLedger, replaceVoterId } from "./acceptor.ts";
+import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.ts";
+import { isPlaceholder, viewsOf } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
+import { sendStatus } from "./status-messages.ts";
+import { watchDegradedLeader } from "./unresponsive-members.ts";
+
+/**
+ * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
+ * would wait only a little longer.
+ */
+const MAX_RANKS = 64;
+
+export function becomeCandidate(state: RoleState, election: Election): void {
+  invariant(seeksLeader(state), "a leader or follower steps down before it campaigns");
+  state.role = { type: "candidate", election };
+}
+
+export function endCandidacy(state: RoleState): void {
+  if (state.role.type === "candidate") state.role = { type: "leaderless" };
+}
+
+export function becomeLeader(ring: RingState, lead: LeaderState): void {
+  const state: RoleState = ring;
+  invariant(seeksLeader(state), "a leader or follower cannot win an election");
+  state.role = { type: "leader", lead };
+  setElectionTimer(ring, NEVER);
+}
+
+/** The leader has received its own announcement, which has waited for the disk. */
+export function followSelf({ ring, self }: RingStep): void {
+  const state: RoleState = ring;
+  invariant(state.role.type === "leader", "only a leader follows itself");
+  state.role = { ...state.role, leader: self };
+  setElectionTimer(ring, NEVER);
+}
+
+export function becomeFollower(step: RingStep, leader: string): void {
+  const { ring, now, timing } = step;
+  const state: RoleState = ring;
+  becomeLeaderless(step);
+  state.role = { type: "follower", leader };
+  setElectionTimer(ring, isLeased(ring.rule) ? later(now, timing.silenceMs) : NEVER);
+  watchDegradedLeader(step);
+}
+
+function seeksLeader({ role }: RoleState): boolean {
+  return role.type === "leaderless" || role.type === "candidate";
+}
+
+/** The node stops being leader, candidate or follower. Its lease stays valid. */
+export function becomeLeaderless(step: RingStep, waitMs = 0): void {
+  const { ring, now } = step;
+  const state: RoleState = ring;
+  const { lead, leader } = state.role;
+  state.role = { type: "leaderless" };
+  setElectionTimer(ring, later(now, waitMs + staggerOf(step)));
+  if (lead !== undefined) {
+    const ids = [...lead.writing, ...lead.writes.map(({ id }) => id)];
+    for (const id of ids) step.notify({ type: "recorded", id, isCommitted: false });
+    for (const name of lead.followers.keys()) step.relink(name);
+    // The status ends the promises for its read lease.
+    if (now < lead.promisesEndAt)
+      for (const name of lead.followers.keys()) if (name !== step.self) sendStatus(step, name);
+  }
+  if (leader === undefined) return;
+  state.leaderlessSince = now;
+  resetBackoff(ring, now);
+  step.relink(leader);
+  step.notify({ type: "ringChanged" });
+}
+
+/**
+ * Gives up the ledger, and with it the voter id: a voter that has forgotten must not count as the same
+ * one. The node keeps the ticks and the last token for the next ring.
+ */
+function endLedger(step: RingStep, mayBeAwaited: boolean): void {
+  const { ring } = step;
+  const state: RoleState = ring;
+  becomeLeaderless(step);
+  if (ring.ledger === undefined) return;
+  raiseTokenFloor(ring, ring.ledger.lastToken);
+  keepOwnTicks(step);
+  replaceVoterId(ring, drawId(step.rng), mayBeAwaited);
+  discardLedger(ring);
+  endRetirement(ring);
+  dropLeases(ring);
+  state.leaderlessSince = step.now;
+  persist(ring);
+  step.notify({ type: "ringChanged" });
+}
+
+/** The node has left the ring gracefully, or the ring has ended. */
+export function leaveRing(step: RingStep): void {
+  step.cluster.lentRings.delete(step.ring.name);
+  if (!keepsLedger(step.ring)) return endLedger(step, mayLackVoter(step));
+  setLeft(step.ring, true);
+  becomeLeaderless(step);
+}
+
+/** Whether a voter may be away with an old ledger. An evicted voter need not be in the view, so any failure since the bootstrap counts. */
+function mayLackVoter({ ring: { ledger, disk, wallOrigin }, cluster }: RingStep): boolean {
+  if (ledger === undefined || !disk.isUsed) return false;
+  const bootstrappedAt = ledger.position.historyId / DRAWS_PER_MS - wallOrigin;
+  return viewsOf(ledger).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
+}
+
+/** A ring that the node has left takes no more messages, and is removed after its last write. */
+export function setLeft(state: RoleState, hasLeft: boolean): void {
+  state.hasLeft = hasLeft;
+}
+
+/** A dormant ring starts to take part in elections. */
+export function wakeRing({ ring, now }: RingStep, waitMs: number): void {
+  const state: RoleState = ring;
+  if (!state.isDormant) return;
+  state.isDormant = false;
+  state.leaderlessSince = now;
+  noteCampaign(ring, now);
+  setElectionTimer(ring, later(now, waitMs));
+}
+
+/** Ends a split brain: gives up this ledger for that of a ring which was bootstrapped separately. */
+export function abandonHistory(step: RingStep, winner: string): void {
+  const { name: ring, committed, ledger, rule } = step.ring;
+  // After a restart, only the records show that the ring has acted. The other ring has them if it began with this node's snapshot.
+  const hasRecords = (ledger?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
+  const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
+  const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
+  if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
+  if (hasActed) abandonRecords(step);
+  endLedger(step, true);
+  for (const name of followers) denyLeadership(step, name);
+  if (hasActed) markFloorForeign(step.ring);
+  reviewClaims(step);
+  if (hasActed) step.notify({ type: "ringMemoryLost", cause: "foundedApart", names: [winner] });
+}
+
+/**
+ * Sends a follower a status that shows that this node is no leader. With a policy, the missing
+ * heartbeats do that.
+ */
+export function denyLeadership(step: RingStep, follower: string): void {
+  if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);
+}
+
+/** Whether it may give up its ledger for that of a younger ring: its own has had no leader for a whole lease. */
+export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
+  return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
+}
+
+/**
+ * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
+ * ring's name decides. A degraded node ranks behind all healthy candidates.
+ */
+export function rankOf({ ring, cluster, self }: RingStep): number {
+  const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
+  if (ring.ledger === undefined) {
+    const all = [self, ...cluster.participants]
+      .filter(isHealthy)
+      .map((name) => ({ name, weight: 1 }));
+    const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
+    return rank === -1 ? MAX_RANKS : rank;
+  }
+  const line = ring.ledger.members.filter(
+    ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
+  );
+  const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
+  return rank === -1 ? line.length : rank;
+}
+
+/**
+ * The wait before a campaign. Each further slot has twice as many ranks, so the wait grows with log
+ * n.
+ */
+export function staggerOf(step: RingStep): number {
+  const slots = 32 - Math.clz32(rankOf(step));
+  return slots === 0 ? 0 : (slots + step.rng.below(1024) / 1024) * step.timing.staggerMs;
+}

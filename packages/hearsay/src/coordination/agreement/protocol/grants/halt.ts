@@ -1,0 +1,179 @@
+/**
+ * Whether a node may act in a ring now, and if not, why, and what an operator can do.
+ * @module
+ */
+import type { Instant } from "../../../../core/kernel/index.ts";
+import type { Refused, SideRefusal } from "../../../../cluster/ownership/index.ts";
+import { laterLedgerHolder } from "../recovery/later-ledger.ts";
+import { viewsOf } from "../consensus/ledger.ts";
+import type { ViewMember } from "../consensus/ledger.ts";
+import { isLeased, isQuorum } from "../consensus/quorums.ts";
+import type { QuorumRule } from "../consensus/quorums.ts";
+import type { ListObstacle, RingState } from "../ring-state.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { votersOf } from "../consensus/vote-count.ts";
+
+/** Why a node does not act. */
+export interface Halt extends Refused<SideRefusal | "notReady"> {
+  readonly cure: string;
+  /** Members whose return, or removal by an operator, would end it. */
+  readonly missing: readonly string[];
+}
+
+/**
+ * Member names in a message about a halt, so that the message fits on one line. The other members
+ * are only counted.
+ */
+const MAX_LISTED = 5;
+const REMOVE =
+  "Bring those members back. If they have exited permanently, remove each with forceLeave";
+const OPEN =
+  "A member that has restarted votes only after it has opened the map or ring again, and while its disk works";
+const ON_DISK =
+  "A member whose votes are on a disk is waited for after its exit: restart it with the same snapshot directory";
+const CONNECT =
+  "If this persists, check that the members can reach each other over TCP, and that none is blocked";
+
+/** Every election writes to the disk, so a younger write does not explain a halt. */
+const SLOW_WRITE_MS = 250;
+
+const DISK_HALT: Halt = {
+  why: "noLease",
+  words: "this node waits for its disk to store its votes, and does not vote until then",
+  cure: "Free space on the disk or repair it, or start this node without snapshots",
+  missing: [],
+};
+
+export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
+  if (ring.committed === undefined) return false;
+  return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
+}
+
+/** Nodes of 0.1 and 0.2 take no part in agreement, and may act by rules of their own. */
+export function oldMembersHalt(names: readonly string[]): Halt {
+  const words = `${listed(names)} must be upgraded from hearsay 0.1 or 0.2`;
+  const cure = "Upgrade them to 0.3 first: see docs/upgrading.md";
+  return { why: "olderMember", words, cure, missing: [] };
+}
+
+/** For a node that may not act, or that has no leader. */
+export function haltOf(
+  ring: Readonly<RingState>,
+  cluster: ClusterState,
+  self: string,
+  now: Instant,
+): Halt {
+  const { rule, ledger, awaited } = ring;
+  const { isFailing, saved, asked, askedAt } = ring.disk;
+  if (saved < asked && (isFailing || now - askedAt >= SLOW_WRITE_MS)) return DISK_HALT;
+  if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
+  if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
+  const isHere = ({ name, voterId }: ViewMember): boolean => {
+    if (name === self) return voterId === ring.voterId;
+    return cluster.living.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
+  };
+  const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
+  // Members that restarted without their state cannot vote while others are missing. So elections
+  // can fail although enough members are present.
+  const isStuck = ring.role.leader === undefined && ring.failures > 0;
+  const short = views.filter((view) => !isQuorum(rule, votersOf(view, isHere)));
+  // In the middle of a change both views count, and an operator must learn of all that are missing at once.
+  const waiting = (short.length === 0 && isStuck ? views : short).flat();
+  const needed = waiting.filter(({ name, isVoter }) => isVoter && !cluster.isDismissed(name));
+  const voters = [...new Map(needed.map((one) => [one.voterId, one])).values()];
+  // An earlier process of this node cannot vote, but an operator can neither bring it back nor
+  // remove it.
+  const isSeen = (one: ViewMember): boolean => one.name === self || isHere(one);
+  const missing = [...new Set(voters.filter((one) => !isSeen(one)).map(({ name }) => name))];
+  if (missing.length > 0) {
+    const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
+    const words = `this node sees ${seen}, without ${listed(missing)}`;
+    const areRunning = missing.every((name) => cluster.living.has(name) && !cluster.isGone(name));
+    const awaitsDisk = voters.some(
+      (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
+    );
+    const hints = areRunning ? [OPEN] : awaitsDisk ? [ON_DISK] : [];
+    return { why: whyOf(rule), words, cure: [...hints, REMOVE].join(". "), missing };
+  }
+  if (awaited !== undefined && awaited.length > 0) {
+    const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;
+    return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
+  }
+  const seen = ledger?.members.filter(isHere).length ?? 0;
+  if (typeof rule === "number" && seen < rule) {
+    const words = `this node sees fewer members with the ring open than the quorum, which is ${rule}`;
+    return { why: "noQuorum", words, cure: "Start more members", missing };
+  }
+  if (awaited !== undefined && isLeased(rule)) {
+    const words = "the voters that this node sees have no quorum";
+    return {
+      why: whyOf(rule),
+      words,
+      cure: "The ERR_HALTED error on those members names the missing members",
+      missing,
+    };
+  }
+  const holder = laterLedgerHolder(ring);
+  if (holder !== undefined) {
+    const words = `${holder} has a later state of the ring than this node`;
+    const cure = "The ERR_HALTED error on that member names the missing members";
+    return { why: "notAgreed", words, cure, missing };
+  }
+  const unopened = ring.starting.filter((name) =>
+    views.some((view) => view.some((one) => one.isVoter && one.name === name)),
+  );
+  if (isStuck && unopened.length > 0) {
+    const why = ring.committed === undefined ? "notAgreed" : "noLease";
+    const words = `this node waits for the votes of ${listed(unopened)}`;
+    return { why, words, cure: OPEN, missing: unopened };
+  }
+  const unanswered = [...ring.unanswered];
+  const waits = unanswered.length > 0 ? `, and waits for an answer from ${listed(unanswered)}` : "";
+  if (ring.committed === undefined) {
+    const words = `this node has not agreed with others yet on who belongs to the ring${waits}`;
+    return { why: "notAgreed", words, cure: `${CONNECT}. ${OPEN}`, missing };
+  }
+  const lack = isLeased(rule) ? "the lease of this node has expired" : "this node has no leader";
+  return { why: "noLease", words: `${lack}${waits}`, cure: CONNECT, missing };
+}
+
+function listHalt(obstacle: ListObstacle): Halt {
+  const halt = { why: "notAgreed", missing: [] } as const;
+  if (obstacle.type === "unanswered") {
+    const words = `discovery lists ${listed(obstacle.addresses)}, where no member of this cluster answers`;
+    const cure = "Restore the connection to these instances, or remove them from the platform";
+    return { ...halt, words, cure };
+  }
+  const words =
+    obstacle.type === "noList"
+      ? "discovery has not answered, so other instances may be acting"
+      : "discovery has not given a current list that includes this instance";
+  return {
+    ...halt,
+    words,
+    cure: "Check that it lists all instances, also those that are not ready",
+  };
+}
+
+function arbitratedHalt({ arbitration, run, committed, claimsRows }: Readonly<RingState>): Halt {
+  const { leader } = arbitration;
+  const store = claimsRows ? "the database" : "the arbiter";
+  const isOthers = leader !== undefined && leader.run !== run && leader.seats.length > 0;
+  const words = isOthers
+    ? `this node has no lease: when it last read ${store}, ${leader.coordinator} was the leader`
+    : `this node has no lease: ${store} has not confirmed one`;
+  const cure = `Check that ${store} answers, and that all members are in one cluster`;
+  return { why: committed === undefined ? "notAgreed" : "noLease", words, cure, missing: [] };
+}
+
+function whyOf(rule: QuorumRule): SideRefusal {
+  if (typeof rule === "number") return "noQuorum";
+  if (rule === "oldest") return "withoutOldest";
+  return rule === "none" ? "memberMissing" : "minority";
+}
+
+/** Some names, for a message. */
+export function listed(names: readonly string[]): string {
+  const shown = names.slice(0, MAX_LISTED).join(", ");
+  return names.length > MAX_LISTED ? `${shown} and ${names.length - MAX_LISTED} more` : shown;
+}

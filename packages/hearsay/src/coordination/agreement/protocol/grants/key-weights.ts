@@ -1,0 +1,75 @@
+/**
+ * The weights that the leader proposes. The leader lowers the weight of a degraded member by
+ * itself, because a request from that member might never arrive.
+ * @see docs/protocols/agreement.md
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
+import type { ClusterState } from "../cluster-state.ts";
+import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
+import type { ViewMember } from "../consensus/ledger.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import { isSilent } from "./leases.ts";
+
+/** 60 probe intervals, within which a member with heavy packet loss declares itself degraded. */
+const HOLD_DOWN_HEARTBEATS = 120;
+
+/** @param current the member's weight in the view; 0 for a newcomer */
+export function nextWeight(
+  step: RingStep,
+  lead: LeaderState,
+  { name, run, settings: { weight } }: Follower,
+  current: number,
+): number {
+  const { ring, cluster } = step;
+  if (!mayBeDegraded(cluster, name) && !isHeldDown(step, lead, run)) return weight;
+  // These rings assign no keys by their view.
+  if (!isLeased(ring.rule) || ring.name.startsWith(MAP_RING_PREFIX)) return weight;
+  // A doubt only withholds keys, and takes none away.
+  return cluster.isDegraded(name) || current < weight ? weight * DEGRADED_SHARE : weight;
+}
+
+/** A member that was declared dead can reach the leader before gossip brings its new condition. */
+export function mayBeDegraded(cluster: ClusterState, name: string): boolean {
+  return cluster.isDegraded(name) || (cluster.hasDeparted(name) && cluster.isDegradationEnabled);
+}
+
+/** Call it before publishing a view without the runs in `removed`. */
+export function noteEvictions(
+  step: RingStep,
+  lead: LeaderState,
+  members: readonly ViewMember[],
+  removed: readonly number[],
+): void {
+  const { cluster, now, timing } = step;
+  const { evictions } = lead;
+  if (removed.length === 0) return;
+  for (const [run, { until }] of evictions) if (until <= now) evictions.delete(run);
+  if (!cluster.isDegradationEnabled) return;
+  const until = later(now, HOLD_DOWN_HEARTBEATS * timing.heartbeatMs);
+  for (const member of members) {
+    if (removed.includes(member.run) && isSilent(step, lead, member))
+      evictions.set(member.run, { until, isRepeated: evictions.has(member.run) });
+  }
+}
+
+/**
+ * A lease ends sooner than a member can declare itself degraded, so its keys could move back and
+ * forth many times until then. If more than a third of the members are affected, the cause is not theirs.
+ */
+function isHeldDown(
+  { now }: RingStep,
+  { evictions, followers }: LeaderState,
+  run: number,
+): boolean {
+  const isFlapping = (one: number): boolean => {
+    const eviction = evictions.get(one);
+    return eviction?.isRepeated === true && now < eviction.until;
+  };
+  return (
+    isFlapping(run) &&
+    3 * [...followers.values()].filter((one) => isFlapping(one.run)).length <= followers.size
+  );
+}

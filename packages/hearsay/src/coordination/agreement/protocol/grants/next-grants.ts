@@ -1,0 +1,250 @@
+/**
+ * The grants that the leader proposes next.
+ *
+ *     job    goes to the first healthy claimant in the rendezvous order of its name, so jobs spread over the members
+ *     lock   goes to the claim that has waited longest
+ *     tick   goes to the first claim, and to no other unless that one returns it: a member that falls silent may have run it
+ *
+ * @module
+ */
+import { earlier } from "../../../../core/kernel/index.ts";
+import { preferredMember } from "../../../../cluster/ownership/index.ts";
+import { meetsFixedQuorum, isAnswering } from "./leases.ts";
+import { isPlaceholder } from "../consensus/ledger.ts";
+import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
+import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
+import { followerOf } from "../consensus/next-view.ts";
+import { isLeased } from "../consensus/quorums.ts";
+import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
+import { awaitsStandbys } from "../consensus/standby-voters.ts";
+import { mayBeDegraded } from "./key-weights.ts";
+import { lowestToken } from "./token-clock.ts";
+import { sendRefusal } from "./try-claims.ts";
+
+interface Claimant {
+  readonly follower: Follower;
+  readonly claim: QueuedClaim;
+}
+
+export interface GrantChanges {
+  /** By key; `undefined` for a grant that ends. */
+  readonly changes: Map<string, Grant | undefined>;
+  lastToken: number;
+}
+
+export function nextGrants(
+  step: RingStep,
+  lead: LeaderState,
+  ledger: Ledger,
+  view: readonly ViewMember[],
+): GrantChanges {
+  const next: GrantChanges = {
+    changes: new Map(),
+    lastToken: Math.max(ledger.lastToken, lead.floor),
+  };
+  if (ledger.grants.size + lead.ticks.offered.length === 0 && !hasClaims(lead)) return next;
+  const runs = new Set<number>();
+  for (const { run } of view) runs.add(run);
+  const followers = new Map<number, Follower>();
+  for (const follower of lead.followers.values()) followers.set(follower.run, follower);
+  const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
+  const mayGrant =
+    meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);
+  for (const key of lead.openGrants) {
+    const grant = ledger.grants.get(key) as Grant;
+    const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
+    if (kept !== grant) next.changes.set(key, kept);
+  }
+  let size = ledger.grants.size + addOfferedTicks(lead, ledger, next);
+  let lacksRoom = false;
+  for (const [key, queue] of queues) {
+    const before = ledger.grants.get(key);
+    const grant = next.changes.has(key) ? next.changes.get(key) : before;
+    const resolved = resolveConflicts(step, grant, queue);
+    if (resolved !== grant) next.changes.set(key, resolved);
+    if (resolved !== undefined || !mayGrant) continue;
+    const isTick = key.startsWith("tick:");
+    if (step.now < lead.grantsAt && !isTick) {
+      lead.reviewAt = earlier(lead.reviewAt, lead.grantsAt);
+      continue;
+    }
+    if (before === undefined && size >= (isTick ? MAX_TICKS : MAX_GRANTS)) {
+      lacksRoom = true;
+      if (step.now < lead.ticksEndAt.next) refuseOrDefer(step, lead, queue);
+      continue;
+    }
+    const token = nextToken(step, next.lastToken);
+    if (token === undefined) continue;
+    next.lastToken = token;
+    if (before === undefined) size++;
+    next.changes.set(key, grantTo(step, winnerOf(step, key, queue, before), token));
+  }
+  for (const grant of next.changes.values())
+    next.lastToken = Math.max(next.lastToken, grant?.token ?? 0);
+  // Forgetting alone is no reason to publish: a ring at rest stays silent.
+  if (next.changes.size > 0 || lacksRoom) forgetExpiredTicks(step, lead, next);
+  return next;
+}
+
+/**
+ * Adds the ticks that followers have brought from other ledgers, and returns their number. Ticks
+ * that do not fit stay offered, so they get any later room before a claim does.
+ */
+function addOfferedTicks({ ticks }: LeaderState, { grants }: Ledger, next: GrantChanges): number {
+  let [added, visited] = [0, 0];
+  for (const tick of ticks.offered) {
+    if (grants.size + added >= MAX_TICKS) break;
+    visited++;
+    if (grants.has(tick.key) || next.changes.has(tick.key)) continue;
+    next.changes.set(tick.key, tick);
+    added++;
+  }
+  ticks.offered.splice(0, visited);
+  return added;
+}
+
+/** The ledger is full. Forgetting a tick early would let it run twice. */
+function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
+  for (const { follower, claim } of queue) {
+    if (claim.failsIfFull === true) sendRefusal(step, follower, claim);
+    else lead.reviewAt = earlier(lead.reviewAt, lead.ticksEndAt.next);
+  }
+}
+
+function hasClaims({ followers }: LeaderState): boolean {
+  for (const { claims } of followers.values()) if (claims.size > 0) return true;
+  return false;
+}
+
+/**
+ * The members that may get grants. Those with external work wait until every member knows that the
+ * ring has such work, so that any survivor of a crash knows whether it must wait for their leases.
+ */
+function mayClaim(
+  lead: LeaderState,
+  { members, position }: Ledger,
+  view: readonly ViewMember[],
+): readonly ViewMember[] {
+  const isExternal = ({ process }: ViewMember): boolean => process?.hasExternalWork === true;
+  if (!view.some(isExternal) || members.some((one) => isExternal(one) && one.settledWeight > 0))
+    return view;
+  const isCurrent = (one: ViewMember): boolean =>
+    isPlaceholder(one) || followerOf(lead, one)?.version === position.version;
+  const isKnown = members.some(isExternal) && members.every(isCurrent);
+  return isKnown ? view : view.filter((one) => !isExternal(one));
+}
+
+/** The claims of members that answer, by key. Of a member's waiters for a lock, only the first can win. */
+function queuesOf(
+  { ring, now }: RingStep,
+  lead: LeaderState,
+  view: readonly ViewMember[],
+): Map<string, Claimant[]> {
+  const queues = new Map<string, Claimant[]>();
+  for (const member of view) {
+    const follower = followerOf(lead, member);
+    if (follower === undefined || !isAnswering(follower)) continue;
+    for (const claim of follower.claims.active()) {
+      // Its tick may have run, and been forgotten.
+      const isTooOld = now - claim.since >= claim.ttlMs || claim.since < ring.memory.since;
+      if (claim.ttlMs > 0 && isTooOld) continue;
+      const queue = queues.get(claim.key);
+      if (queue === undefined) queues.set(claim.key, [{ follower, claim }]);
+      else queue.push({ follower, claim });
+    }
+  }
+  return queues;
+}
+
+/** The next state of a grant, given its holder's claims. */
+function keep(
+  grant: Grant,
+  holder: Follower | undefined,
+  isMember: boolean,
+  lead: LeaderState,
+): Grant | undefined {
+  const claim = holder?.claims.get(grant.claim);
+  if (holder !== undefined && claim === undefined) return undefined;
+  if (grant.ttlMs > 0) {
+    return !isMember || (claim?.token ?? 0) > 0 ? { ...grant, isTaken: true } : grant;
+  }
+  if (!isMember) return undefined;
+  // The other side of a split brain has granted greater fencing tokens, so a guarded resource may
+  // refuse this one.
+  const isOutdated = grant.token < lead.strangersFloor && !grant.isRecalled;
+  return isOutdated ? { ...grant, isRecalled: true } : grant;
+}
+
+/**
+ * Resolves two conflicts: work that the other side of a partition has granted, and a job that
+ * should move to a member earlier in its order.
+ */
+function resolveConflicts(
+  step: RingStep,
+  before: Grant | undefined,
+  queue: readonly Claimant[],
+): Grant | undefined {
+  let grant = before;
+  for (const claimant of queue) {
+    const { token, ttlMs } = claimant.claim;
+    if (ttlMs > 0 || token === 0) continue;
+    claimant.claim.token = 0;
+    if (token <= (grant?.token ?? 0)) continue;
+    if (!isLeased(step.ring.rule)) grant = grantTo(step, claimant, token);
+    else if (grant !== undefined) grant = { ...grant, isRecalled: true };
+  }
+  if (grant === undefined || grant.isRecalled || !queue.some(({ claim }) => claim.rebalances))
+    return grant;
+  const { follower, claim } = firstInLine(step, grant.key, queue, grant.run);
+  return claim.rebalances && follower.run !== grant.run ? { ...grant, isRecalled: true } : grant;
+}
+
+function winnerOf(
+  step: RingStep,
+  key: string,
+  queue: readonly Claimant[],
+  before: Grant | undefined,
+): Claimant {
+  const successor = queue.find(({ follower, claim }) => {
+    return follower.run === before?.run && claim.replaces === before.claim && !before.isRecalled;
+  });
+  if (successor !== undefined) return successor;
+  if (key.startsWith("job:")) return firstInLine(step, key, queue);
+  return queue.reduce((first, one) => (one.claim.since < first.claim.since ? one : first));
+}
+
+/** The holder keeps its place even if it is degraded, because degradation stops no running job. */
+function firstInLine(
+  { cluster }: RingStep,
+  key: string,
+  queue: readonly Claimant[],
+  holderRun?: number,
+): Claimant {
+  const names = queue.map(({ follower }) => follower.name);
+  const holder = queue.find(({ follower }) => follower.run === holderRun)?.follower.name;
+  const isAvoided = (name: string): boolean => name !== holder && mayBeDegraded(cluster, name);
+  const first = preferredMember(key.slice("job:".length), names, isAvoided);
+  return queue.find(({ follower }) => follower.name === first) as Claimant;
+}
+
+function grantTo(
+  { ring, now }: RingStep,
+  { follower: { run }, claim }: Claimant,
+  token: number,
+): Grant {
+  const { id, key, ttlMs } = claim;
+  const grantedAtMs = ttlMs > 0 ? Math.max(0, Math.ceil(ring.wallOrigin + now)) : undefined;
+  return { key, run, claim: id, token, ttlMs, isRecalled: false, isTaken: false, grantedAtMs };
+}
+
+/** The next fencing token; `undefined` while the arbiter has reserved no more. */
+function nextToken(step: RingStep, last: number): number | undefined {
+  const { rule, arbitration } = step.ring;
+  if (rule !== "arbiter") return Math.max(last + 1, lowestToken(step));
+  return last < (arbitration.leader?.ceiling ?? 0) ? last + 1 : undefined;
+}
+
+function forgetExpiredTicks({ now }: RingStep, lead: LeaderState, next: GrantChanges): void {
+  for (let key; (key = lead.ticksEndAt.takeDue(now)) !== undefined;)
+    next.changes.set(key, undefined);
+}

@@ -1,0 +1,81 @@
+/**
+ * What the API server's answers about Leases mean.
+ * @module
+ */
+import { cutText } from "../../../core/kernel/index.ts";
+import type { ArbiterRecord } from "../../../core/kernel/index.ts";
+import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
+import type { ApiAnswer } from "../../../runtime/platform/services/kubernetes-api.ts";
+
+export const VALUE_ANNOTATION = "hearsay/value";
+
+/** The fields that the arbiter reads of a Lease, or of the Status that comes with a failure. */
+interface ApiObject {
+  readonly reason?: unknown;
+  readonly message?: unknown;
+  readonly metadata?: {
+    readonly uid?: unknown;
+    readonly resourceVersion?: unknown;
+    readonly annotations?: Readonly<Record<string, unknown>>;
+  };
+}
+
+/** The reason of a failure, such as `NotFound`. The status alone could come from a proxy. */
+export function failureReasonOf(answer: ApiAnswer): unknown {
+  return parse(answer).reason;
+}
+
+/**
+ * The record in a Lease. Its version is `uid/resourceVersion`.
+ * @throws HearsayError `ERR_ARBITER` for any other answer
+ */
+export function recordOf(answer: ApiAnswer, namespace: string, lease: string): ArbiterRecord {
+  const { metadata, message } = parse(answer);
+  const { uid, resourceVersion, annotations } = metadata ?? {};
+  const value = annotations?.[VALUE_ANNOTATION];
+  const expected = `the Lease ${namespace}/${lease}`;
+  const isSuccess = answer.status === 200 || answer.status === 201;
+  if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
+    const detail = cutText(typeof message === "string" ? message : answer.text, 500);
+    const received = `status ${answer.status} (${detail})`;
+    throw new ServiceFailure({ expected, received, cure: cureOf(answer, namespace) });
+  }
+  if (typeof value !== "string") {
+    const received = `one without the annotation ${VALUE_ANNOTATION}`;
+    const cure = "delete this Lease; the arbiter creates its own";
+    throw new ServiceFailure({ expected, received, cure });
+  }
+  return { version: `${uid}/${resourceVersion}`, value };
+}
+
+/** The fields that make an update conditional; `undefined` for a text that is no version of a Lease. */
+export function preconditionsOf(version: string): object | undefined {
+  const [uid, resourceVersion] = version.split("/");
+  return uid && resourceVersion ? { uid, resourceVersion } : undefined;
+}
+
+function parse({ text }: ApiAnswer): ApiObject {
+  try {
+    return (JSON.parse(text) as ApiObject | null) ?? {};
+  } catch {
+    return {};
+  }
+}
+
+function cureOf({ status }: ApiAnswer, namespace: string): string {
+  switch (status) {
+    case 401:
+      return "check that the service account exists, and that its token has not expired";
+    case 403:
+      return (
+        `bind a Role in the namespace ${namespace} to the service account, with the verbs ` +
+        "get, create and update on leases in the API group coordination.k8s.io"
+      );
+    case 404:
+      return `check the option server, and that the namespace ${namespace} exists`;
+    case 429:
+      return "the API server is overloaded; give the service account a higher priority with a FlowSchema";
+    default:
+      return "check the health of the API server and its etcd";
+  }
+}

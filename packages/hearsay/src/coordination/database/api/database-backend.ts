@@ -1,0 +1,171 @@
+/**
+ * A map whose rows are in the database, and cached by the machine in coordination/database/protocol/.
+ * @module
+ */
+import {
+  CONVERGENCE_MS,
+  HearsayError,
+  invariant,
+  optionError,
+  within,
+} from "../../../core/kernel/index.ts";
+import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
+import type { DurableResult, DurableTable, ScannedPage, Version } from "../protocol/index.ts";
+import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
+import type { DurableCommands } from "./durable-commands.ts";
+import { DurableUpdates } from "./durable-updates.ts";
+import { checkMapKey } from "../../../gossip/maps/api/entry-checks.ts";
+import type {
+  BackendListener,
+  BackendOptions,
+  MapBackend,
+} from "../../../gossip/maps/api/map-backend.ts";
+import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
+import type { KeyUpdates } from "../../updates/api/own-updates.ts";
+import type { CheckedWriteOptions, WriteResult } from "../../../gossip/maps/api/write-options.ts";
+
+/** The default timeout of a write. */
+const CLOSE_TIMEOUT_MS = 2 * CONVERGENCE_MS;
+
+export class DatabaseBackend implements MapBackend {
+  readonly needsHandOver: boolean = false;
+  readonly #map: string;
+  readonly #host: NodeMapHost;
+  readonly #commands: DurableCommands;
+  readonly #updates: DurableUpdates;
+  readonly #onClosed: () => void;
+  /** Set until the listener has been told the outcome of the opening. */
+  #waiting: BackendListener | undefined;
+  /** Set while the map waits for its last writes. Opening the map again clears it. */
+  #closing: Error | undefined;
+  /** The writes of one statement resolve together, and share one confirmation. */
+  #confirmation: Promise<DurableResult> | undefined;
+
+  constructor(map: string, host: NodeMapHost, commands: DurableCommands, onClosed: () => void) {
+    this.#map = map;
+    this.#host = host;
+    this.#commands = commands;
+    this.#onClosed = onClosed;
+    this.#updates = new DurableUpdates(host, {
+      operate: (key, operation, timeoutMs) => commands.operate(map, key, operation, timeoutMs),
+      cached: (key) => this.#cached(key),
+      abandon: (key) => commands.send({ type: "abandonUpdate", map, key }),
+    });
+  }
+
+  get table(): DurableTable | undefined {
+    return this.#commands.machine?.table(this.#map);
+  }
+
+  get replicas(): readonly string[] {
+    return this.#commands.machine?.replicas(this.#map) ?? [];
+  }
+
+  get isLoading(): boolean {
+    return this.#waiting !== undefined;
+  }
+
+  open(listener: BackendListener): void {
+    this.#waiting = listener;
+    this.#closing = undefined;
+    if (this.#commands.machine?.isReady(this.#map) === true) this.settle();
+  }
+
+  /** The map is ready, or cannot be opened. */
+  settle(error?: Error): void {
+    const listener = this.#waiting;
+    this.#waiting = undefined;
+    if (error === undefined) listener?.ready();
+    else listener?.failed(error);
+  }
+
+  configure({ durable }: BackendOptions): void {
+    if (durable === false)
+      throw optionError("durable", "true, with which the map was opened", durable);
+  }
+
+  checkLookupKey(key: string, limits: CrdtLimits): void {
+    checkMapKey(key, limits);
+  }
+
+  write(asked: AskedWrite, { copies, strict, timeoutMs }: CheckedWriteOptions): PendingWrite {
+    invariant(asked.type !== "add", "a counter cannot be durable");
+    const { value, ttlMs } = asked.type === "set" ? asked : { value: undefined, ttlMs: undefined };
+    return this.#commands
+      .operate(this.#map, asked.key, { type: "put", value, ttlMs }, timeoutMs)
+      .then(copies === "all" ? () => this.#confirm(strict === true) : noop);
+  }
+
+  updates(): KeyUpdates {
+    return this.#updates;
+  }
+
+  async scan(after: string | undefined): Promise<ScannedPage> {
+    const map = this.#map;
+    this.#commands.machineWith(map);
+    const { page } = await this.#commands.ask(map, (id) => ({ type: "scan", id, map, after }));
+    return page as ScannedPage;
+  }
+
+  isLinearizable(): boolean {
+    return true;
+  }
+
+  /** Resolves with whether the writes in flight have ended within `timeoutMs`. */
+  async drain(timeoutMs: number): Promise<boolean> {
+    const [host, map] = [this.#host, this.#map];
+    const endsAt = host.now() + timeoutMs;
+    const updates = this.#updates.inFlight;
+    if (updates) await within(updates, { deadline: deadlineAfter(host, timeoutMs, noop) });
+    if (this.table === undefined) return true;
+    const leftMs = Math.max(0, endsAt - host.now());
+    const drained = this.#commands.ask(map, (id) => ({
+      type: "drain",
+      id,
+      map,
+      timeoutMs: leftMs,
+    }));
+    return (await drained.catch((): DurableResult => ({}))).isDrained !== false;
+  }
+
+  async close(remove: () => Error): Promise<void> {
+    const closed = remove();
+    this.#closing = closed;
+    await this.drain(CLOSE_TIMEOUT_MS);
+    if (this.#closing === closed) this.finishClosing();
+  }
+
+  /** Stops waiting for the last writes of a map that is being closed, and rejects them. */
+  finishClosing(): void {
+    const closed = this.#closing;
+    if (closed === undefined) return;
+    this.#closing = undefined;
+    this.#onClosed();
+    this.#commands.send({ type: "close", map: this.#map });
+    this.#commands.rejectAll(this.#map, closed);
+  }
+
+  #cached(key: string): Version | undefined {
+    const { machine } = this.#commands;
+    if (machine?.isReady(this.#map) !== true) return undefined;
+    const { stamp = 0, value, expiresAt = Infinity } = this.table?.row(key) ?? {};
+    // After a pause, a call can come before the timer that deletes the value, and a swap compares only the stamp.
+    const isExpired = expiresAt <= machine.databaseMs(this.#host.now());
+    return { stamp, value: isExpired ? undefined : value };
+  }
+
+  async #confirm(isStrict: boolean): Promise<WriteResult> {
+    const map = this.#map;
+    this.#confirmation ??= Promise.resolve().then(() => {
+      this.#confirmation = undefined;
+      if (this.table === undefined) return {};
+      return this.#commands.ask(map, (id) => ({ type: "confirm", id, map }));
+    });
+    const { copies = 0, unconfirmed = [] } = await this.#confirmation;
+    if (!isStrict || unconfirmed.length === 0) return { copies, unconfirmed };
+    const message = `copies: the write is committed, but was not confirmed by ${unconfirmed.join(", ")}, which may still read the old value`;
+    throw new HearsayError("ERR_TIMEOUT", message, { option: "copies", received: unconfirmed });
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * Chooses the backend of each map, and owns what the backends of a node share.
+ * @module
+ */
+import { HearsayError, LazyMap } from "../../../core/kernel/index.ts";
+import type { NodeEvent } from "../../../core/kernel/index.ts";
+import type { DurableEvent } from "../protocol/index.ts";
+import { storeNameOf } from "../../../gossip/maps/protocol/index.ts";
+import type { KindNames, MapEvent } from "../../../gossip/maps/protocol/index.ts";
+import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../agreement/api/ring-options.ts";
+import { DurableCommands } from "./durable-commands.ts";
+import type { DurablePorts } from "./durable-commands.ts";
+import { GossipBackend, noUpdatesError } from "../../../cluster/maps/api/gossip-backend.ts";
+import type { GossipBackendPorts } from "../../../cluster/maps/api/gossip-backend.ts";
+import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
+import { MapUpdates } from "../../updates/api/map-updates.ts";
+import { MigrationBackend } from "./migration-backend.ts";
+import type { MigrationPorts } from "./migration-backend.ts";
+import { OldRings } from "./old-rings.ts";
+import type { UpdatingNode } from "../../updates/api/own-updates.ts";
+import { QuorumBackend } from "../../updates/api/quorum-backend.ts";
+
+type BackendsPorts = GossipBackendPorts &
+  DurablePorts &
+  Pick<MigrationPorts, "contacted" | "joined" | "trouble"> & {
+    /** Another node has opened a map with options that need a different backend than a replicated store. */
+    heardOf(name: string, options: BackendOptions): void;
+  };
+
+/** The events of the machine of durable maps that concern one map. They can arrive after its close. */
+const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
+  "durableChanged",
+  "durableReady",
+  "plainWanted",
+  "plainSeeded",
+  "plainLost",
+  "ringSought",
+  "votesWanted",
+  "votesImported",
+]);
+
+export class MapBackends {
+  readonly #ports: BackendsPorts;
+  /** `undefined` without a database. */
+  readonly #commands: DurableCommands | undefined;
+  /** The durable maps that are open, or wait for their last writes. */
+  readonly #durable = new LazyMap<string, MigrationBackend>();
+  #updates: MapUpdates | undefined;
+  #oldRings: OldRings | undefined;
+  #isStarted = false;
+
+  constructor(ports: BackendsPorts) {
+    this.#ports = ports;
+    this.#commands = ports.durableNode && new DurableCommands(ports.durableNode, ports);
+  }
+
+  /** Enables updates through a leader, which need requests. */
+  connect(node: UpdatingNode): void {
+    this.#updates = new MapUpdates(node, this.#ports.host, this.#ports.hosted);
+    this.#oldRings = new OldRings(node, this.#updates);
+  }
+
+  start(): void {
+    this.#isStarted = true;
+    for (const backend of this.#durable.values()) backend.start();
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
+  resolve(
+    name: string,
+    {
+      policy,
+      durable,
+      forwardUpdates,
+    }: Omit<BackendOptions, "policy"> & { readonly policy?: RingPolicy | undefined },
+  ): BackendOptions {
+    const options = { policy: policy && resolveRingOptions({ policy }), durable, forwardUpdates };
+    if (durable === true && this.#commands === undefined) {
+      const message = `durable: map ${JSON.stringify(name)} needs a database. Create the node with the option database, such as postgres(pool) from "hearsay/postgres"`;
+      throw new HearsayError("ERR_OPTION", message, { option: "durable", received: true });
+    }
+    if (policy !== undefined && this.#updates === undefined) throw noUpdatesError();
+    return options;
+  }
+
+  /** The backend for a name that is not open. */
+  create(name: string, kind: KindNames, { durable }: BackendOptions): MapBackend {
+    const ports = this.#ports;
+    const closing = this.#durable.get(storeNameOf(kind, name));
+    if (durable === true)
+      return closing ?? this.#migrate(new GossipBackend(name, kind, ports), false);
+    closing?.database.finishClosing();
+    if (this.#updates === undefined || kind.label === "set" || kind.label === "counter")
+      return new GossipBackend(name, kind, ports);
+    return new QuorumBackend(name, kind, ports, this.#updates);
+  }
+
+  /** The backend that takes the data of an open backend over, if these options need a different backend. */
+  replace(backend: MapBackend, { durable }: BackendOptions): MapBackend | undefined {
+    if (durable !== true || !(backend instanceof GossipBackend)) return undefined;
+    backend.detach();
+    return this.#migrate(backend, true);
+  }
+
+  /** The options with which other members have opened a map, unless they keep it in a replicated store. */
+  announced(store: string): { readonly durable: true } | undefined {
+    return this.#commands?.machine?.isListed(store) === true ? { durable: true } : undefined;
+  }
+
+  /** This node has loaded the snapshot of a map that is not open, for another node. */
+  lent(store: string): void {
+    this.#updates?.lent(store);
+  }
+
+  /** Whether a lent store must stay open, so that durable replicas wait for the updates in this node's vote file. */
+  needsLentStore(store: string): boolean {
+    return this.announced(store) !== undefined && this.#oldRings?.hasUnclaimedVotes(store) === true;
+  }
+
+  /** Offers an event of a replicated store to the migration that uses the store. Returns whether it took the event. */
+  intercept(store: string, event: MapEvent): boolean {
+    return this.#durable.get(store)?.deliver(event) === true;
+  }
+
+  /** Takes the events of updates and of durable maps; false for any other event. */
+  deliver(given: NodeEvent): boolean {
+    const event = given as DurableEvent;
+    if (event.type === "durableSettled") this.#commands?.settle(event);
+    else if (event.type === "durableUnknown") this.#ports.heardOf(event.map, { durable: true });
+    else if (MIGRATION_EVENTS.has(event.type) && "map" in event)
+      this.#durable.get(event.map)?.deliver(event);
+    else return this.#updates?.deliver(event) === true;
+    return true;
+  }
+
+  /** Resolves with the maps whose writes have not committed within `timeoutMs`. */
+  async drain(timeoutMs: number): Promise<string[]> {
+    const each = Array.from(this.#durable, async ([map, { database }]) =>
+      (await database.drain(timeoutMs)) ? [] : [map],
+    );
+    return (await Promise.all(each)).flat();
+  }
+
+  /** The node has stopped. */
+  stop(error: Error): void {
+    for (const backend of this.#durable.values()) backend.stop(error);
+    this.#updates?.stop();
+  }
+
+  #migrate(plain: GossipBackend, isPlainOpen: boolean): MigrationBackend {
+    this.#updates?.drained(plain.storeName);
+    const backend: MigrationBackend = new MigrationBackend(plain, isPlainOpen, {
+      ...this.#ports,
+      commands: this.#commands as DurableCommands,
+      updates: this.#updates,
+      oldRings: this.#oldRings,
+      opened: () => {
+        this.#durable.set(plain.storeName, backend);
+        if (this.#isStarted) backend.start();
+      },
+      closed: () => this.#durable.delete(plain.storeName),
+    });
+    return backend;
+  }
+}

@@ -1,0 +1,248 @@
+/**
+ * A durable map. Its calls go to the database. While replicas without the option `durable`, or their
+ * files, may have other data, the machine also has this backend open the map's plain store and vote
+ * in its old ring. A rollback can cause that at any time, so every durable map has this wrapper.
+ * @see coordination/database/protocol/migration.ts
+ * @module
+ */
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
+import type { DurableCommand, DurableEvent, DurableTable, ScannedPage } from "../protocol/index.ts";
+import type { MapEvent } from "../../../gossip/maps/protocol/index.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { DatabaseBackend } from "./database-backend.ts";
+import type { DurableCommands } from "./durable-commands.ts";
+import type {
+  GossipBackend,
+  GossipBackendPorts,
+} from "../../../cluster/maps/api/gossip-backend.ts";
+import type {
+  BackendListener,
+  BackendOptions,
+  MapBackend,
+} from "../../../gossip/maps/api/map-backend.ts";
+import type { MapUpdates } from "../../updates/api/map-updates.ts";
+import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
+import type { OldRings } from "./old-rings.ts";
+import type { KeyUpdates } from "../../updates/api/own-updates.ts";
+import type { CheckedWriteOptions } from "../../../gossip/maps/api/write-options.ts";
+
+/** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
+const SESSIONS_PREFIX = "hearsay.sessions ";
+
+export interface MigrationPorts extends Pick<GossipBackendPorts, "host" | "closing"> {
+  readonly commands: DurableCommands;
+  /** Both are `undefined` on a node without requests, whose maps have no rings. */
+  readonly updates: MapUpdates | undefined;
+  readonly oldRings: OldRings | undefined;
+  /** Resolves when the node has tried each instance that discovery lists. */
+  contacted(): Promise<void>;
+  /** Resolves when the node has joined its cluster, or is alone. */
+  joined(): Promise<void>;
+  trouble(error: HearsayError): void;
+  opened(): void;
+  closed(): void;
+}
+
+export class MigrationBackend implements MapBackend {
+  readonly database: DatabaseBackend;
+  readonly #plain: GossipBackend;
+  readonly #map: string;
+  readonly #ports: MigrationPorts;
+  #state: "new" | "open" | "closed" = "new";
+  #isPlainOpen: boolean;
+  #listener: BackendListener | undefined;
+  /** Only for resuming the ring that the map had before it was durable. */
+  #policy: ResolvedRingOptions | undefined;
+  #forwarding: KeyUpdates | undefined;
+
+  constructor(plain: GossipBackend, isPlainOpen: boolean, ports: MigrationPorts) {
+    this.#plain = plain;
+    this.#map = plain.storeName;
+    this.#isPlainOpen = isPlainOpen;
+    this.#ports = ports;
+    this.database = new DatabaseBackend(this.#map, ports.host, ports.commands, () =>
+      this.#onClosed(),
+    );
+  }
+
+  get table(): DurableTable | undefined {
+    return this.database.table;
+  }
+
+  get replicas(): readonly string[] {
+    return this.database.replicas;
+  }
+
+  get isLoading(): boolean {
+    return this.database.isLoading;
+  }
+
+  get needsHandOver(): boolean {
+    return this.#plain.store !== undefined;
+  }
+
+  get isMigrating(): boolean {
+    return this.#ports.commands.machine?.isMigrating(this.#map) === true;
+  }
+
+  /** Also cancels a `close` that waits for its last writes. */
+  open(listener: BackendListener, options: BackendOptions): void {
+    this.#listener = listener;
+    this.#forwarding = undefined;
+    this.configure(options);
+    if (this.#plain.retainStore("migration")) this.#isPlainOpen = true;
+    this.database.open(listener);
+    if (this.#state !== "new") return;
+    this.#state = "open";
+    this.#policy = options.policy;
+    this.#ports.opened();
+  }
+
+  /** Opens the map in the machine of a running node, and tells the machine what the disk has. */
+  start(): void {
+    const [ports, map] = [this.#ports, this.#map];
+    const { snapshots } = ports.host;
+    this.#send({ type: "open", map, isPartial: this.isPartial });
+    const found = Promise.all([snapshots?.maps(), ports.oldRings?.find(map, this.#policy)]);
+    const stored = found.then(([saved, foundedMs]) => {
+      // A snapshot store that cannot be listed may have the map.
+      const hasSnapshot = this.#isPlainOpen || (saved?.includes(map) ?? snapshots !== undefined);
+      const hasDisk = snapshots?.isExclusive === true;
+      this.#send({ type: "stored", map, hasSnapshot, hasDisk, foundedMs });
+    });
+    Promise.all([stored, ports.joined()]).then(() => this.#send({ type: "joined", map }), noop);
+    Promise.all([stored, ports.contacted()]).then(
+      () => this.#send({ type: "contacted", map }),
+      noop,
+    );
+  }
+
+  configure(options: BackendOptions): void {
+    const { policy, forwardUpdates } = options;
+    this.database.configure(options);
+    if (forwardUpdates !== true || policy === undefined) return;
+    this.#forwarding ??= this.#ports.updates?.forwarding(
+      this.#map,
+      policy,
+      this.database.updates(),
+    );
+  }
+
+  checkLookupKey(key: string, limits: CrdtLimits): void {
+    this.database.checkLookupKey(key, limits);
+  }
+
+  write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite {
+    return this.database.write(asked, options);
+  }
+
+  updates(): KeyUpdates {
+    return this.#forwarding ?? this.database.updates();
+  }
+
+  get isPartial(): boolean {
+    return this.#map.startsWith(SESSIONS_PREFIX);
+  }
+
+  scan(after: string | undefined): Promise<ScannedPage> {
+    return this.database.scan(after);
+  }
+
+  isLinearizable(): boolean {
+    return this.database.isLinearizable();
+  }
+
+  storeOpened(error?: Error): void {
+    if (error !== undefined) return this.database.settle(error);
+    const { isNodeEnding } = this.#ports.closing;
+    this.#send({ type: "plainReady", map: this.#map, isNodeEnding });
+  }
+
+  close(remove: () => Error): Promise<void> {
+    return this.database.close(remove);
+  }
+
+  /** The node has stopped. */
+  stop(error: Error): void {
+    this.database.settle(error);
+    this.#ports.oldRings?.end(this.#map, false);
+    this.#ports.commands.rejectAll(this.#map, error);
+  }
+
+  /** Takes an event of this map, from the machine or the plain store. Returns false if the event needs its usual handling. */
+  deliver(event: DurableEvent | MapEvent): boolean {
+    const map = this.#map;
+    const { commands, oldRings } = this.#ports;
+    switch (event.type) {
+      case "durableChanged":
+        this.#listener?.changed(event);
+        break;
+      case "durableReady":
+        this.database.settle();
+        break;
+      case "mapChanged":
+        this.#send({ type: "plainChanged", map, keys: event.changes.map(({ key }) => key) });
+        break;
+      case "mapPartial":
+        // Another durable replica closes its plain store once the database has all rows.
+        return commands.machine?.isListed(map) === true;
+      case "storeSought":
+        // A store that was unreadable during the migration can still have a snapshot.
+        this.#send({ type: "snapshotSought", map });
+        break;
+      case "plainWanted":
+        this.#setPlainOpen(event.isOpen);
+        break;
+      case "plainSeeded":
+        this.#plain.resumeSearch();
+        break;
+      case "plainLost":
+        this.#ports.trouble(plainLostError(map, event.name));
+        break;
+      case "ringSought":
+        if (oldRings?.findRunning(map, this.#policy)) this.#send({ type: "ringFound", map });
+        break;
+      case "votesWanted": {
+        const confirmed = (): void => this.#send({ type: "votesConfirmed", map });
+        oldRings?.resume(map, event.mayConfirm ? confirmed : undefined);
+        break;
+      }
+      case "votesImported":
+        oldRings?.end(map, true);
+        break;
+      default:
+        return false;
+    }
+    return true;
+  }
+
+  /** The machine closes the plain store when the database has all its rows, so the store needs no snapshot. */
+  #setPlainOpen(isOpen: boolean): void {
+    const wasOpen = this.#isPlainOpen;
+    this.#isPlainOpen = isOpen;
+    if (!isOpen) this.#plain.closeStore(false);
+    else if (!wasOpen) {
+      const maySearch = (): boolean => this.#ports.commands.machine?.isSeeding(this.#map) !== true;
+      this.#plain.openStore("migration", (error) => this.storeOpened(error), maySearch);
+    } else if (!this.#plain.isLoading) this.storeOpened();
+  }
+
+  #onClosed(): void {
+    this.#ports.oldRings?.end(this.#map, false);
+    if (this.#isPlainOpen) this.#plain.closeStore(true);
+    this.#state = "closed";
+    this.#ports.closed();
+  }
+
+  /** After the close, a later backend may have the same name. */
+  #send(command: DurableCommand): void {
+    if (this.#state === "open") this.#ports.commands.send(command);
+  }
+}
+
+function plainLostError(map: string, member: string): HearsayError {
+  const message = `${member}, the last replica of map ${JSON.stringify(map)} without the option durable, has failed before it handed the map over. Its last second of writes and updates may be lost. Check the keys that must not repeat, and stop old instances gracefully`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: "restarted" });
+}

@@ -1,0 +1,182 @@
+/**
+ * Runs statements on a pool of `pg`, and discards the connection of a statement that is cancelled.
+ * Functions of the schema are called as prepared statements.
+ * @see docs/internals/postgres.md#prepared-statements
+ * @module
+ */
+import type { Waiter } from "../../../core/kernel/index.ts";
+import { realTime } from "../../../runtime/platform/real-time.ts";
+import { Submittable } from "./pg-call.ts";
+import type { Callback, PgConnection, FunctionCall } from "./pg-call.ts";
+import { driverError, NoConnection, SQLSTATE } from "./postgres-errors.ts";
+
+interface Client {
+  /** Missing with `pg-native`. */
+  readonly connection?: PgConnection;
+  /** A client in pipeline mode refuses submittables. */
+  readonly pipeline?: boolean;
+  query(submittable: Submittable): unknown;
+  query(text: string, values: string[], callback: Callback): unknown;
+  on(event: "error", listener: Callback): unknown;
+  removeListener(event: "error", listener: Callback): unknown;
+}
+
+interface Pool {
+  readonly idleCount: number;
+  connect(callback: (error: unknown, client: Client, release: Callback) => void): unknown;
+}
+
+interface Execution {
+  readonly statement: string | FunctionCall;
+  readonly values: string[];
+  readonly waiter: Waiter<unknown>;
+  /** Set while the statement is in flight. */
+  checkout: Checkout | undefined;
+  cancellation: Error | undefined;
+}
+
+/** The pool applies `maxUses` and `maxLifetimeSeconds` only when it gets a connection back. */
+const CALLS_PER_CHECKOUT = 64;
+
+export class PgPool {
+  readonly #pool: Pool;
+  #prepares = true;
+  /** The connection of a call that has just ended. The next call of this event-loop iteration takes it. */
+  #spare: Checkout | undefined;
+
+  private constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  /** `undefined` unless the source is a pool of `pg`. */
+  static of(source: object): PgPool | undefined {
+    const isPool = "connect" in source && "idleCount" in source && "Client" in source;
+    return isPool ? new PgPool(source as Pool) : undefined;
+  }
+
+  /**
+   * Resolves the waiter with the rows, or with `{ rows }`.
+   * @returns a function that discards the statement's connection. A statement that still waits for a
+   *   connection is not sent, and rejects when its turn comes, because the pool's queue has no way out.
+   */
+  call(statement: string | FunctionCall, values: string[], waiter: Waiter<unknown>): () => void {
+    const execution: Execution = {
+      statement,
+      values,
+      waiter,
+      checkout: undefined,
+      cancellation: undefined,
+    };
+    this.#execute(execution);
+    return () => {
+      execution.cancellation = new Error("the statement timed out");
+      execution.checkout?.end(execution.cancellation);
+    };
+  }
+
+  #execute(execution: Execution): void {
+    const { statement, values, waiter } = execution;
+    this.#checkOut(waiter.reject, (checkout) => {
+      if (execution.cancellation !== undefined) {
+        checkout.release();
+        return waiter.reject(new NoConnection("no connection", { cause: execution.cancellation }));
+      }
+      const isPlain = typeof statement === "string";
+      const name = isPlain ? undefined : this.#prepares ? statement.name : "";
+      execution.checkout = checkout;
+      checkout.run(name, isPlain ? statement : statement.text, values, (error, result) => {
+        execution.checkout = undefined;
+        if (!error) {
+          if (isPlain) checkout.release();
+          else this.#checkIn(checkout);
+          waiter.resolve(result);
+        } else if (name && this.#adaptTo(error)) this.#execute(execution);
+        else waiter.reject(error);
+      });
+    });
+  }
+
+  #checkOut(reject: (error: unknown) => void, use: (checkout: Checkout) => void): void {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    if (spare?.isReleased === false) return use(spare);
+    const refuse = (cause: unknown): void => reject(new NoConnection("no connection", { cause }));
+    try {
+      this.#pool.connect((refusal, client, release) => {
+        if (refusal) refuse(refusal);
+        else use(new Checkout(client, release));
+      });
+    } catch (error) {
+      // The pool creates its clients here, which fails for an invalid connection string.
+      refuse(error);
+    }
+  }
+
+  /** Keeps a connection only beside an idle one, so that the program's next query neither waits nor connects. */
+  #checkIn(checkout: Checkout): void {
+    const isDue = this.#pool.idleCount === 0 || checkout.calls === CALLS_PER_CHECKOUT;
+    if (isDue || this.#spare !== undefined) return checkout.release();
+    this.#spare = checkout;
+    realTime.setImmediate(this.#releaseSpare);
+  }
+
+  readonly #releaseSpare = (): void => {
+    this.#spare?.release();
+    this.#spare = undefined;
+  };
+
+  /**
+   * Stops preparing if the error shows a pooler that does not keep prepared statements. Returns
+   * whether the statement has certainly not run for that reason.
+   */
+  #adaptTo(error: unknown): boolean {
+    const { code, message } = driverError(error);
+    const isRefused = code === SQLSTATE.unknownStatement || code === SQLSTATE.duplicateStatement;
+    // A pooler that parses the protocol may have its own code.
+    if (isRefused || /prepared statement/iu.test(message)) this.#prepares = false;
+    return isRefused;
+  }
+}
+
+/** A client that is taken from the pool. Any error releases it, and the pool then discards it. */
+class Checkout {
+  calls = 0;
+  isReleased = false;
+  readonly #client: Client;
+  readonly #release: Callback;
+  #done: Callback | undefined;
+
+  constructor(client: Client, release: Callback) {
+    this.#client = client;
+    this.#release = release;
+    client.on("error", this.end);
+  }
+
+  /** @param name `undefined` for a statement that is not a `FunctionCall` */
+  run(name: string | undefined, text: string, values: string[], done: Callback): void {
+    const client = this.#client;
+    this.calls++;
+    this.#done = done;
+    try {
+      if (name === undefined || client.connection === undefined || client.pipeline === true) {
+        client.query(text, values, this.end);
+      } else client.query(new Submittable(name, text, values, this.end));
+    } catch (error) {
+      this.end(error);
+    }
+  }
+
+  release(error?: unknown): void {
+    if (this.isReleased) return;
+    this.isReleased = true;
+    this.#client.removeListener("error", this.end);
+    this.#release(error);
+  }
+
+  readonly end: Callback = (error, result) => {
+    const done = this.#done;
+    this.#done = undefined;
+    if (error) this.release(error);
+    done?.(error, result);
+  };
+}

@@ -1,0 +1,289 @@
+/**
+ * Runs statements through the program's own connection, creates missing tables, and discards
+ * connections to a standby.
+ * @module
+ */
+import { MINUTE_MS, optionError, RESPONSE_MS, waitFor } from "../../../core/kernel/index.ts";
+import type { AbortOptions, Waiter } from "../../../core/kernel/index.ts";
+import { realTime } from "../../../runtime/platform/real-time.ts";
+import { PgPool } from "./pg-pool.ts";
+import type { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
+import {
+  creationError,
+  driverError,
+  isRefused,
+  NoConnection,
+  rowsOf,
+  SQLSTATE,
+  standbyError,
+  statementError,
+} from "./postgres-errors.ts";
+import type { PostgresObjects, PostgresRow } from "./postgres-errors.ts";
+import { StatementLimit, textOf } from "./statement-limit.ts";
+import type { Lane, Send, Statement } from "./statement-limit.ts";
+
+/**
+ * Runs one SQL statement with the parameters `$1`, `$2`, … on the primary server, outside any
+ * transaction. It resolves with `{ rows }`, as `pg` does, or with an array of rows. Its errors must
+ * have PostgreSQL's SQLSTATE as their `code`, or wrap such an error as ORMs do.
+ */
+export type PostgresQuery = (text: string, values: string[]) => PromiseLike<unknown>;
+
+/** A statement, through all its attempts. */
+interface Run extends Waiter<PostgresRow[]> {
+  readonly lane: Lane;
+  readonly statement: Statement;
+  readonly values: string[];
+  readonly options: AbortOptions;
+  attempts: number;
+  /** The outcome of creating the objects that the statement has missed. */
+  creation: { readonly error?: unknown } | undefined;
+  isOver: boolean;
+  /** Gives up the latest attempt. */
+  cancel: (() => void) | undefined;
+  timer: NodeJS.Timeout | undefined;
+}
+
+/** Callers also abort statements that they no longer need, which should not cost a healthy connection. */
+const ABANDONED_MS = RESPONSE_MS;
+/** The timeout of statements that no signal limits, such as those that create the tables. */
+const UNATTENDED_MS = MINUTE_MS;
+
+/**
+ * How often hearsay runs a statement that fails with a serialization failure. Each failure means
+ * that another node has succeeded.
+ */
+const MAX_STATEMENT_ATTEMPTS = 20;
+
+/** Connections of a pool that hearsay examines to find the one that is connected to a standby. */
+const MAX_EXAMINED_CONNECTIONS = 32;
+
+/** Successful statements between two looks for objects that were not there yet. */
+const LOOK_EVERY = 32;
+
+/** True on a standby, and on a primary that was demoted with `default_transaction_read_only`. */
+export const IS_READ_ONLY = "current_setting('transaction_read_only') = 'on'";
+
+/** `off` loses commits in a crash, and `local` in a failover. This raises both for one transaction; other levels stay. */
+export const DURABLE_COMMIT: string =
+  "CASE WHEN current_setting('synchronous_commit') IN ('off', 'local') " +
+  "THEN set_config('synchronous_commit', 'on', true) END";
+
+const DISCARD = `SELECT pg_terminate_backend(pg_backend_pid()) WHERE ${IS_READ_ONLY}`;
+
+const MISSING: ReadonlySet<unknown> = new Set([
+  SQLSTATE.undefinedSchema,
+  SQLSTATE.undefinedTable,
+  SQLSTATE.undefinedFunction,
+  SQLSTATE.olderSchema,
+]);
+
+/** A database, arbiters and providers that share a pool also share its limit. */
+const LIMITS = new WeakMap<object, StatementLimit>();
+
+export class PostgresDatabase {
+  readonly #limit: StatementLimit;
+  readonly #objects: PostgresObjects;
+  /** A single client of `pg` does not reconnect, so its connection must not be terminated. */
+  readonly #isPool: boolean;
+  #hasExisted = false;
+  #successes = 0;
+  #protection: Promise<void> | undefined;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(source: PostgresQuery | { readonly query: PostgresQuery }, objects: PostgresObjects) {
+    this.#limit = LIMITS.get(source) ?? new StatementLimit(senderOf(source));
+    LIMITS.set(source, this.#limit);
+    this.#objects = objects;
+    this.#isPool = !("connectionParameters" in source);
+  }
+
+  /**
+   * A statement that only reads must return `IS_READ_ONLY` as the string `standby`, or raise an error on a standby.
+   * @throws ServiceFailure; the reason of the signal
+   */
+  rows(
+    lane: Lane,
+    statement: Statement,
+    values: string[],
+    options: AbortOptions,
+  ): Promise<PostgresRow[]> {
+    return this.decoded(lane, statement, values, options, (rows) => rows);
+  }
+
+  /** As `rows`, and applies `decode` to them. A successful statement creates one promise, because a durable write pays for each. */
+  decoded<T>(
+    lane: Lane,
+    statement: Statement,
+    values: string[],
+    options: AbortOptions,
+    decode: (rows: PostgresRow[]) => T,
+  ): Promise<T> {
+    return waitFor(({ resolve, reject }) => {
+      const run: Run = {
+        lane,
+        statement,
+        values,
+        options,
+        attempts: 0,
+        creation: undefined,
+        isOver: false,
+        cancel: undefined,
+        timer: undefined,
+        resolve: (rows) => (this.#end(run), resolve(decode(rows))),
+        reject: (error) => (this.#end(run), reject(error)),
+      };
+      this.#attempt(run);
+      if (options.signal === undefined) cancelAfter(run, UNATTENDED_MS);
+      return () => cancelAfter(run, ABANDONED_MS);
+    }, options);
+  }
+
+  /** Resolves once the objects' statement `protect` has been tried. */
+  protect(): Promise<void> {
+    return (this.#protection ??= this.#protect());
+  }
+
+  async #protect(): Promise<void> {
+    const { protect } = this.#objects;
+    try {
+      if (protect !== undefined) await this.#query(protect);
+    } catch {
+      // The node works without it, and the next start of any node tries again.
+    }
+  }
+
+  /** Runs a statement that no caller can abort. */
+  #query(text: string): Promise<unknown> {
+    return waitFor((waiter) => {
+      const timer = realTime.setTimeout(this.#limit.call("setUp", text, [], waiter), UNATTENDED_MS);
+      timer.unref();
+      return () => realTime.clearTimeout(timer);
+    });
+  }
+
+  #attempt(run: Run): void {
+    const resolve = (result: unknown): void => this.#onResult(run, result);
+    const reject = (error: unknown): void => void this.#recover(run, error).catch(run.reject);
+    run.attempts++;
+    run.cancel = this.#limit.call(run.lane, run.statement, run.values, { resolve, reject });
+  }
+
+  #onResult(run: Run, result: unknown): void {
+    try {
+      const rows = rowsOf(result);
+      const isFirst = this.#successes === 0;
+      if (rows[0]?.["standby"] === "true") void this.#leaveStandby().then(run.reject);
+      else if (this.#hasExisted || this.#successes++ % LOOK_EVERY !== 0) run.resolve(rows);
+      else
+        this.#look()
+          .then(() => (isFirst ? this.protect() : undefined))
+          .then(() => run.resolve(rows))
+          .catch(run.reject);
+    } catch (error) {
+      run.reject(error);
+    }
+  }
+
+  /** Repeats a statement that has certainly not run, or else throws. */
+  async #recover(run: Run, error: unknown): Promise<void> {
+    const { code } = driverError(error);
+    if (MISSING.has(code) && run.creation === undefined) run.creation = await this.#create();
+    else if (code !== SQLSTATE.serializationFailure || run.attempts >= MAX_STATEMENT_ATTEMPTS) {
+      throw await this.#failure(error, run.creation?.error);
+    }
+    const { signal } = run.options;
+    if (signal?.aborted === true) throw signal.reason;
+    this.#attempt(run);
+  }
+
+  #end(run: Run): void {
+    run.isOver = true;
+    if (run.timer !== undefined) realTime.clearTimeout(run.timer);
+  }
+
+  async #failure(error: unknown, ofCreation: unknown): Promise<ServiceFailure> {
+    const isMissing = MISSING.has(driverError(error).code);
+    const cause = isMissing ? (ofCreation ?? error) : error;
+    const { code } = driverError(cause);
+    if (code === SQLSTATE.readOnlyTransaction) return this.#leaveStandby(cause);
+    const isUncreated =
+      isMissing && code !== SQLSTATE.lostTables && !(cause instanceof NoConnection);
+    return (isUncreated ? creationError : statementError)(cause, this.#objects);
+  }
+
+  /**
+   * A pool keeps a connection to a demoted primary for as long as the connection is in use. Drivers
+   * and poolers have no common way to discard it, so the backend terminates itself.
+   */
+  async #leaveStandby(cause?: unknown): Promise<ServiceFailure> {
+    try {
+      for (let i = 0; i < (this.#isPool ? MAX_EXAMINED_CONNECTIONS : 0); i++)
+        await this.#query(DISCARD);
+    } catch {
+      // The statement fails when it has terminated its connection.
+    }
+    return standbyError(cause);
+  }
+
+  /** `IF NOT EXISTS` fails in several ways when another process wins the race. So an error counts only if the table is still missing. */
+  async #create(): Promise<{ readonly error?: unknown }> {
+    const { create, repair } = this.#objects;
+    try {
+      await this.#prepare();
+      await this.#query(repair && this.#hasExisted ? repair.statement : create);
+      this.#hasExisted = true;
+      return {};
+    } catch (error) {
+      return { error };
+    }
+  }
+
+  async #prepare(): Promise<void> {
+    const { prepare } = this.#objects;
+    try {
+      if (prepare !== undefined) await this.#query(prepare);
+    } catch (error) {
+      // After any other failure, `create` could hide a table that has lost only its view.
+      if (!isRefused(error)) throw error;
+    }
+  }
+
+  /** A success alone proves nothing: the statement may have used only the tables of 0.3. */
+  async #look(): Promise<void> {
+    const exists = this.#objects.repair?.exists;
+    try {
+      if (exists !== undefined) this.#hasExisted ||= rowsOf(await this.#query(exists)).length > 0;
+    } catch {
+      // The caller's statement has succeeded, and a later one looks again.
+    }
+  }
+}
+
+function cancelAfter(run: Run, ms: number): void {
+  if (run.isOver) return;
+  run.timer = realTime.setTimeout(() => run.cancel?.(), ms);
+  run.timer.unref();
+}
+
+function senderOf(source: PostgresQuery | { readonly query: PostgresQuery }): Send {
+  const query = queryOf(source);
+  const pg = PgPool.of(source);
+  if (pg !== undefined) return (statement, values, waiter) => pg.call(statement, values, waiter);
+  return (statement, values, { resolve, reject }) =>
+    void Promise.resolve(query(textOf(statement), values)).then(resolve, reject);
+}
+
+function queryOf(source: PostgresQuery | { readonly query: PostgresQuery }): PostgresQuery {
+  const pool = source as { readonly query: PostgresQuery } | undefined;
+  if (typeof pool?.query === "function") return (text, values) => pool.query(text, values);
+  if (typeof source === "function") {
+    // The `sql` of postgres.js and of Bun is a template tag, which cannot be called with a string.
+    const { unsafe } = source as { readonly unsafe?: PostgresQuery };
+    return typeof unsafe === "function"
+      ? (text, values) => unsafe.call(source, text, values)
+      : source;
+  }
+  // Only the type: a connection string, which is the likely mistake, has a password.
+  throw optionError("database", "a pool of pg, or a function (text, values)", typeof source);
+}

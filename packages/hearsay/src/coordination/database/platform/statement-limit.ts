@@ -1,0 +1,238 @@
+/**
+ * Limits the statements that hearsay has on the server through one pool, including those that it has
+ * given up on. The pool's `max` cannot do that, because it does not count a discarded connection.
+ * @see docs/internals/postgres.md#stalls-and-dead-connections
+ * @module
+ */
+import { RESPONSE_MS, ROUND_TRIP_MS, waitFor } from "../../../core/kernel/index.ts";
+import type { Waiter } from "../../../core/kernel/index.ts";
+import { realTime } from "../../../runtime/platform/real-time.ts";
+import { BUSY_BACKENDS, LostStatements } from "./lost-statements.ts";
+import type { FunctionCall } from "./pg-call.ts";
+import { isRefused, mayHaveRun, NoConnection, rowsOf } from "./postgres-errors.ts";
+import type { PostgresRow } from "./postgres-errors.ts";
+import { ServiceFailure } from "../../../runtime/platform/services/service-failure.ts";
+
+export type Statement = string | FunctionCall;
+
+/** Kinds of statements that can stall separately. A locked table of maps must not stop the renewal of leases. */
+export type Lane = "reads" | "writes" | "leases" | "discovery" | "setUp";
+
+/** Passes a statement to the driver. Returns a function that discards its connection, if the driver allows that. */
+export type Send = (
+  statement: Statement,
+  values: string[],
+  waiter: Waiter<unknown>,
+) => (() => void) | undefined;
+
+interface Call {
+  readonly lane: Lane;
+  readonly statement: Statement;
+  readonly values: string[];
+  readonly waiter: Waiter<unknown>;
+  phase: "waiting" | "running" | "abandoned" | "ended";
+  discard: (() => void) | undefined;
+}
+
+/**
+ * Statements that hearsay has in PostgreSQL through one pool, including those that have timed out.
+ * Further statements wait. Each of five kinds of statements may always have one, so the total is at
+ * most 12.
+ */
+const MAX_STATEMENTS = 8;
+
+/**
+ * Of the statements in PostgreSQL, those that write to durable maps. Every stall holds them, and
+ * further writes are batched.
+ */
+const MAX_WRITE_STATEMENTS = 4;
+
+/**
+ * Statements of one kind that have timed out, but still run in PostgreSQL. Further statements of
+ * that kind fail until one has ended.
+ */
+const MAX_STALLED_STATEMENTS = 2;
+
+/**
+ * Statements that have timed out, and that the PostgreSQL driver has not yet ended or taken from its
+ * queue. Further calls fail at once. The limit is several times the 10 connections of a default pool
+ * of `pg`.
+ */
+const MAX_ABANDONED_STATEMENTS = 64;
+
+/** The list of backends may need a new connection, or get a dead one. */
+const LIST_TIMEOUT_MS = 3 * RESPONSE_MS;
+
+export class StatementLimit {
+  readonly #send: Send;
+  readonly #lost = new LostStatements();
+  readonly #waiting = new Set<Call>();
+  readonly #running: Call[] = [];
+  #abandoned = 0;
+  #isReviewing = false;
+  #isAdvancing = false;
+  #listedAt = -Infinity;
+
+  constructor(send: Send) {
+    this.#send = send;
+  }
+
+  /**
+   * Sends the statement as soon as the limit allows.
+   * @returns a function that gives the statement up
+   */
+  call(lane: Lane, statement: Statement, values: string[], waiter: Waiter<unknown>): () => void {
+    const call: Call = { lane, statement, values, waiter, phase: "waiting", discard: undefined };
+    if (this.#abandoned >= MAX_ABANDONED_STATEMENTS) this.#refuse(call, backlogError());
+    else if (this.#waiting.size === 0 && this.#hasRoom(lane)) this.#start(call);
+    else {
+      this.#waiting.add(call);
+      this.#advance();
+    }
+    return () => this.#giveUp(call);
+  }
+
+  #hasRoom(lane: Lane): boolean {
+    const lost = this.#lost.count(lane);
+    if (lost >= MAX_STALLED_STATEMENTS) return false;
+    const own = this.#running.reduce((sum, call) => sum + Number(call.lane === lane), lost);
+    if (lane === "writes" && own >= MAX_WRITE_STATEMENTS) return false;
+    return own === 0 || this.#running.length + this.#lost.count() < MAX_STATEMENTS;
+  }
+
+  #advance(): void {
+    // A driver may end a statement while it is being started.
+    if (this.#isAdvancing || this.#waiting.size === 0) return;
+    this.#isAdvancing = true;
+    for (const call of this.#waiting) {
+      if (!this.#hasRoom(call.lane)) continue;
+      this.#waiting.delete(call);
+      this.#start(call);
+    }
+    this.#isAdvancing = false;
+    if (this.#waiting.size > 0 && this.#lost.count() > 0 && !this.#isReviewing) void this.#review();
+  }
+
+  #start(call: Call): void {
+    call.phase = "running";
+    this.#running.push(call);
+    this.#hand(call, (isLost) => this.#release(call, isLost));
+  }
+
+  /** Hands a call to the driver. `release` runs if the call ends before it is abandoned. */
+  #hand(call: Call, release?: (isLost: boolean) => void): void {
+    const end = (isLost: boolean): void => {
+      const { phase } = call;
+      call.phase = "ended";
+      if (phase === "abandoned") this.#abandoned--;
+      else if (phase === "running") release?.(isLost);
+    };
+    const resolve = (result: unknown): void => (end(false), call.waiter.resolve(result));
+    const reject = (error: unknown): void => (end(mayHaveRun(error)), call.waiter.reject(error));
+    try {
+      call.discard = this.#send(call.statement, call.values, { resolve, reject });
+    } catch (error) {
+      reject(error);
+    }
+  }
+
+  #release(call: Call, isLost: boolean): void {
+    this.#running.splice(this.#running.indexOf(call), 1);
+    if (isLost) this.#lost.add(call.lane, textOf(call.statement));
+    this.#advance();
+  }
+
+  #giveUp(call: Call): void {
+    if (call.phase === "waiting") this.#refuse(call, new Error("the statement timed out"));
+    // If a discarded statement has not ended, it was in the pool's queue, and will not be sent.
+    else if (this.#abandon(call)) this.#release(call, call.discard === undefined);
+  }
+
+  /** Returns whether the driver still has the call. */
+  #abandon(call: Call): boolean {
+    if (call.phase === "running") call.discard?.();
+    if (call.phase !== "running") return false;
+    call.phase = "abandoned";
+    this.#abandoned++;
+    return true;
+  }
+
+  #refuse(call: Call, error: unknown): void {
+    this.#waiting.delete(call);
+    call.phase = "ended";
+    const cause = error instanceof NoConnection ? error.cause : error;
+    call.waiter.reject(new NoConnection("no connection", { cause }));
+  }
+
+  /** Asks the server about the lost statements, and fails the calls that wait for them in vain. */
+  async #review(): Promise<void> {
+    this.#isReviewing = true;
+    const pauseMs = Math.min(this.#listedAt + ROUND_TRIP_MS - realTime.now(), ROUND_TRIP_MS);
+    if (pauseMs > 0) await new Promise((resolve) => realTime.setTimeout(resolve, pauseMs));
+    const { stalled, error } = await this.#lost
+      .review(() => this.#listBackends())
+      .then(
+        (lanes) => ({ stalled: lanes, error: stallError() }),
+        (failure: unknown) => ({ stalled: undefined, error: failure }),
+      );
+    this.#listedAt = realTime.now();
+    const hopeless = [...this.#waiting].filter(({ lane }) => {
+      return (stalled?.has(lane) ?? this.#lost.count(lane) > 0) && !this.#hasRoom(lane);
+    });
+    for (const call of hopeless) this.#refuse(call, error);
+    this.#isReviewing = false;
+    this.#advance();
+  }
+
+  async #listBackends(): Promise<PostgresRow[]> {
+    try {
+      return rowsOf(
+        await waitFor((waiter) => {
+          const call: Call = { ...LIST, waiter };
+          const timer = realTime.setTimeout(() => {
+            this.#abandon(call);
+            waiter.reject(new Error("the statement timed out"));
+          }, LIST_TIMEOUT_MS);
+          timer.unref();
+          if (this.#abandoned >= MAX_ABANDONED_STATEMENTS) waiter.reject(backlogError());
+          else this.#hand(call);
+          return () => realTime.clearTimeout(timer);
+        }),
+      );
+    } catch (error) {
+      // A role that may not read the list must still recover from dead connections.
+      if (isRefused(error)) return [];
+      throw error;
+    }
+  }
+}
+
+const LIST: Omit<Call, "waiter"> = {
+  lane: "setUp",
+  statement: BUSY_BACKENDS,
+  values: [],
+  phase: "running",
+  discard: undefined,
+};
+
+export function textOf(statement: Statement): string {
+  return typeof statement === "string" ? statement : statement.text;
+}
+
+function stallError(): Error {
+  return new ServiceFailure({
+    expected: "the server to finish earlier statements",
+    received: "a server that still runs them after their timeout",
+    cure: "look in pg_stat_activity for a lock or a missing synchronous standby. The node resumes when these statements end",
+    mayHaveRun: false,
+  });
+}
+
+function backlogError(): Error {
+  return new ServiceFailure({
+    expected: "answers to earlier statements",
+    received: `none to ${MAX_ABANDONED_STATEMENTS} of them`,
+    cure: "check the database, and give the pool a query_timeout and a connectionTimeoutMillis",
+    mayHaveRun: false,
+  });
+}

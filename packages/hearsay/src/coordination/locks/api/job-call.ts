@@ -1,0 +1,84 @@
+/**
+ * One call of the function of a job: it ends by itself, is overdue after its signal has aborted, or is given up by a node that ends.
+ * @module
+ */
+import type { ClaimEnd } from "../../agreement/protocol/index.ts";
+import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { Rings } from "../../rings/api/rings.ts";
+import type { JobFailures } from "./job-failures.ts";
+import type { SingleFunction, SingleRun } from "./single-options.ts";
+
+export class JobCall {
+  readonly #name: string;
+  readonly #stopWithinMs: number;
+  readonly #rings: Rings;
+  readonly #failures: JobFailures;
+  #end: (hasThrown: boolean) => void = noop;
+
+  /** @param name such as `job report` */
+  constructor(name: string, stopWithinMs: number, rings: Rings, failures: JobFailures) {
+    this.#name = name;
+    this.#stopWithinMs = stopWithinMs;
+    this.#rings = rings;
+    this.#failures = failures;
+  }
+
+  /** Resolves with whether the function has thrown. */
+  run(fn: SingleFunction, run: SingleRun): Promise<boolean> {
+    const { signal } = run;
+    const { clock } = this.#rings;
+    return waitFor<boolean>((wait) => {
+      const onAbort = (): void => {
+        const at = later(clock.now(), this.#stopWithinMs);
+        wait.setDeadline({ clock, at, onTimeout: () => this.#onOverdue() });
+      };
+      this.#end = wait.resolve;
+      // Listen before the call, because the function may close the node at once.
+      signal.addEventListener("abort", onAbort);
+      void this.#rings.host.calls.detached(() => this.#call(fn, run));
+      return () => signal.removeEventListener("abort", onAbort);
+    });
+  }
+
+  giveUp(): void {
+    this.#end(false);
+  }
+
+  async #call(fn: SingleFunction, run: SingleRun): Promise<void> {
+    this.#failures.started();
+    try {
+      await fn(run);
+      this.#end(false);
+    } catch (error) {
+      this.#end(true);
+      if (run.signal.aborted) return;
+      this.#failures.threw(error);
+      this.#rings.host.threw(`the ${this.#name}`, error);
+    }
+  }
+
+  #onOverdue(): false {
+    this.#rings.host.trouble(overdueError(this.#name, this.#stopWithinMs));
+    return false;
+  }
+}
+
+export function overdueError(name: string, stopWithinMs: number): HearsayError {
+  const message = `${name} has not returned ${stopWithinMs} ms after its signal was aborted, so another member can start it now. Make the function return when its signal aborts`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+/** The reason of the signal of a job or lock whose grant has ended. */
+export function reasonOf(name: string, why: ClaimEnd): HearsayError {
+  if (why === "ineligible") {
+    return new HearsayError(
+      "ERR_NO_OWNER",
+      `${name}: this node does not have the tags of its ring, or has closed the ring`,
+    );
+  }
+  let detail = "it moves to another member";
+  if (why === "leaseEnded") detail = "the lease of this node has expired";
+  if (why === "olderMember") detail = "a member with hearsay 0.1 or 0.2 has joined the cluster";
+  return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
+}

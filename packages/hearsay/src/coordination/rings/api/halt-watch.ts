@@ -1,0 +1,53 @@
+/**
+ * Reports a halt that lasts, and then each minute, with its current reason.
+ * @module
+ */
+import { later, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+
+export class HaltWatch {
+  readonly #clock: Pick<Clock, "now" | "wake">;
+  readonly #afterMs: number;
+  readonly #report: (forMs: number) => void;
+  #since: Instant | undefined;
+  #isReported = false;
+  #cancel: () => void = noop;
+
+  constructor(
+    clock: Pick<Clock, "now" | "wake">,
+    afterMs: number,
+    report: (forMs: number) => void,
+  ) {
+    this.#clock = clock;
+    this.#afterMs = afterMs;
+    this.#report = report;
+  }
+
+  /** 0 if there is no halt. */
+  get forMs(): number {
+    return this.#since === undefined ? 0 : Math.round(this.#clock.now() - this.#since);
+  }
+
+  /** Whether the present halt has lasted long enough. */
+  get isReported(): boolean {
+    return this.#isReported;
+  }
+
+  set(isHalted: boolean): void {
+    if (isHalted === (this.#since !== undefined)) return;
+    this.#cancel();
+    this.#isReported = false;
+    this.#since = isHalted ? this.#clock.now() : undefined;
+    if (isHalted) this.#reportIn(this.#afterMs);
+  }
+
+  #reportIn(ms: number): void {
+    this.#cancel = this.#clock.wake(later(this.#clock.now(), ms), () => {
+      this.#reportIn(REPORT_INTERVAL_MS);
+      this.#isReported = true;
+      this.#report(this.forMs);
+    });
+  }
+}

@@ -1,0 +1,88 @@
+/**
+ * The view of a ring with a policy: the agreed members, while the lease of this node lasts. The
+ * clock is read at each call.
+ *
+ * The node acts for a key only if it owns it in the committed view and in the one that it has
+ * accepted since. While weights change, it uses its own lower weight and the others' higher ones.
+ * So no two nodes own the same key.
+ * @module
+ */
+import type { Halt, ViewMember } from "../../agreement/protocol/index.ts";
+import { ownersAmong } from "../../../cluster/ownership/index.ts";
+import type { OwnerView, CurrentOwners } from "../../../cluster/ownership/index.ts";
+import type { Group } from "../../agreement/api/group.ts";
+
+/** The inputs from which the cached owners were computed. */
+interface Sources {
+  readonly accepted: readonly ViewMember[];
+  readonly committed: readonly ViewMember[];
+  readonly isMember: boolean;
+  readonly mayAct: boolean;
+}
+
+const NO_MEMBERS: readonly ViewMember[] = [];
+
+export class LeasedViewSource {
+  readonly #group: Group;
+  readonly #self: string;
+  #made: (Sources & { readonly owned: CurrentOwners }) | undefined;
+  #isStale = true;
+
+  constructor(group: Group, self: string) {
+    this.#group = group;
+    this.#self = self;
+  }
+
+  /** Returns the same object as long as no key moves. */
+  current(): CurrentOwners {
+    const { state, mayAct, isMember } = this.#group;
+    const accepted = state?.ledger?.members ?? NO_MEMBERS;
+    const committed = state?.committed ?? NO_MEMBERS;
+    const before = this.#made;
+    const isSameView = before?.accepted === accepted && before.committed === committed;
+    const isSame = isSameView && before.mayAct === mayAct && before.isMember === isMember;
+    if (isSame && !this.#isStale) return before.owned;
+    this.#isStale = false;
+    const refusal = mayAct ? undefined : this.#group.halt;
+    if (isSame && refusal?.words === before.owned.view.refusal?.words) return before.owned;
+    const sources = { accepted, committed, isMember, mayAct };
+    this.#made = { ...sources, owned: this.#make(sources, refusal) };
+    return this.#made.owned;
+  }
+
+  expire(): void {
+    this.#isStale = true;
+  }
+
+  #make({ accepted, committed, isMember }: Sources, refusal: Halt | undefined): CurrentOwners {
+    const self = this.#self;
+    const run = isMember ? this.#group.state?.run : undefined;
+    const named = accepted.filter(({ name }) => isMember || name !== self);
+    const view = ownersAmong([...new Map(named.map((member) => [member.name, member])).values()]);
+    if (refusal !== undefined) return { view: { owners: view.owners, refusal }, earlier: [] };
+    const isSettled = accepted.every(({ weight, settledWeight }) => weight === settledWeight);
+    const own = accepted.filter(({ name }) => name === self);
+    if (accepted === committed && isSettled && own.every((member) => member.run === run)) {
+      return { view, earlier: [] };
+    }
+    return {
+      view,
+      earlier: [...new Set([accepted, committed])].map((one) => safeViewOf(one, self, run)),
+    };
+  }
+}
+
+/** The view in which this run owns only keys that no other run can own. */
+function safeViewOf(
+  members: readonly ViewMember[],
+  self: string,
+  run: number | undefined,
+): OwnerView {
+  const hasOtherRun = members.some((member) => member.name === self && member.run !== run);
+  return ownersAmong(
+    members.map(({ name, weight, settledWeight }) => {
+      if (name !== self) return { name, weight: Math.max(weight, settledWeight) };
+      return { name, weight: hasOtherRun ? 0 : Math.min(weight, settledWeight) };
+    }),
+  );
+}

@@ -1,0 +1,35 @@
+/**
+ * What all rings of a node share. `Rings` implements it.
+ * @module
+ */
+import type { MemberView } from "../../../gossip/swim/index.ts";
+import type { Groups } from "../../agreement/api/groups.ts";
+import type { EventBuffer } from "../../../runtime/events/emitter.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import type { RowTicks } from "../../agreement/api/row-ticks.ts";
+import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
+
+export interface RingContext {
+  readonly self: string;
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly groups: Groups;
+  readonly rowTicks: RowTicks | undefined;
+  readonly buffer: EventBuffer;
+  readonly joinTime: { readonly isAway: boolean };
+  readonly haltMs: number;
+  forget(ring: { readonly name: string }): void;
+  visibleMembers(): readonly MemberView[];
+  reportHalt(message: string, why: string): void;
+}
+
+/** For the parts of rings that send requests to other members. */
+export interface AskingContext extends RingContext {
+  /** `undefined` with the option `requests: false`. */
+  readonly requests: () => NodeRequests | undefined;
+}
+
+/** A halt, without the member that has it. */
+export type OwnHalt = Omit<ReportedHalt, "member">;

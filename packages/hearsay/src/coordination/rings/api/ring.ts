@@ -1,0 +1,390 @@
+/**
+ * A ring: which living member owns which key. Made by `node.ring`.
+ *
+ *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
+ *                                                                             └── differs from the last one ──▶ watchers
+ *
+ * @see docs/run-it-once.md#one-owner-for-each-key
+ * @module
+ */
+import { MAX_CLAIM_KEY_BYTES } from "../../agreement/protocol/index.ts";
+import type { Halt } from "../../agreement/protocol/index.ts";
+import {
+  checkOptions,
+  checkInteger,
+  HearsayError,
+  Latch,
+  optionError,
+} from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import {
+  hasTags,
+  isLivingMember,
+  makeView,
+  NO_VIEW,
+  ownerIn,
+  sameView,
+} from "../../../cluster/ownership/index.ts";
+import type { CurrentOwners, NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
+import { Emitter } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { Group } from "../../agreement/api/group.ts";
+import { checkShortText } from "../../../runtime/options/request-options.ts";
+import { claimInRing, ONCE_OPTIONS } from "../../agreement/api/ticks.ts";
+import type { OnceOptions } from "../../agreement/api/ticks.ts";
+import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
+import { HaltWatch } from "./halt-watch.ts";
+import type { OwnHalt } from "./ring-context.ts";
+import { LeasedViewSource } from "./leased-view-source.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { ringViewOf } from "./ring-view.ts";
+import type { RingView } from "./ring-view.ts";
+import type { RingContext } from "./ring-context.ts";
+
+/** The owner of a key before and after a change. */
+export interface KeyMove {
+  /** The previous owner, or `undefined` if this node assigned no owner before the change. */
+  readonly from: string | undefined;
+  /** The new owner, or `undefined` if this node now assigns no owner. */
+  readonly to: string | undefined;
+}
+
+/** A change of a ring, in which keys have moved to other owners. */
+export interface RingChange {
+  readonly type: "moved";
+  readonly ring: string;
+  /** The members that can own keys as of this change. */
+  readonly joined: readonly string[];
+  /** The members that can no longer own keys. */
+  readonly left: readonly string[];
+  /**
+   * Whether this node now assigns owners. If not, the node must not work on any key, and
+   * `ring.owner` throws an error with the reason.
+   */
+  readonly hasOwners: boolean;
+  /**
+   * Returns the previous and the new owner of a key, or `undefined` if the owner has not changed.
+   */
+  readonly moveOf: (key: string) => KeyMove | undefined;
+}
+
+const PAUSED: Refused<NoOwnerReason> = {
+  why: "paused",
+  words: "this node was paused, and has not caught up with the cluster yet",
+};
+
+/** Owners that one call of `ring.owners` returns. */
+const MAX_OWNERS = 65_536;
+
+/** Assigns each key to one live member. Returned by `node.ring`; see docs/run-it-once.md#one-owner-for-each-key. */
+export class Ring {
+  /** The name of the ring. */
+  readonly name: string;
+  /** @internal @deprecated Internal. */
+  readonly options: ResolvedRingOptions;
+  /** Allows locks under the policy `all`, where each side of a partition has its own. For the adapter of node-cron. @internal @deprecated Internal. */
+  allowsLocks = false;
+  readonly #rings: RingContext;
+  readonly #group: Group | undefined;
+  /** With a policy, the owners come from the agreed view. */
+  readonly #leased: LeasedViewSource | undefined;
+  readonly #watch: HaltWatch;
+  readonly #emitter: Emitter<RingChange>;
+  readonly #ready = new Latch();
+  /** Without a policy, the owners come from the members that the node sees. */
+  #seen: CurrentOwners = { view: NO_VIEW, earlier: [] };
+  #isSeenStale = true;
+  /** The owners of which watchers were notified last. */
+  #notified: CurrentOwners | undefined;
+  #isWarned = false;
+  #isEnded = false;
+  #isClosed = false;
+
+  /** `group` is `undefined` for the ring that requests follow when none is open. */
+  constructor(name: string, options: ResolvedRingOptions, rings: RingContext, group?: Group) {
+    this.name = name;
+    this.options = options;
+    this.#rings = rings;
+    this.#group = group;
+    this.#leased =
+      group && options.rule !== "all" ? new LeasedViewSource(group, rings.self) : undefined;
+    this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
+    this.#emitter = new Emitter(
+      (error) => rings.host.threw("a watcher of a ring", error),
+      undefined,
+      rings.host.calls,
+    );
+    group?.watch(() => {
+      this.expire();
+      this.refresh();
+    });
+  }
+
+  /**
+   * Resolves when this node can assign owners for the first time. That requires that the node has
+   * joined its cluster or is its first node, and that the policy lets the node work.
+   * @throws HearsayError `ERR_STATE` if the node stops first; the signal's reason if the signal
+   *   aborts
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.#rings.host.calls.run(() => this.#ready.wait(options), options);
+  }
+
+  /**
+   * Returns the name of the member that owns a key. Nodes that see the same members return the same
+   * owner.
+   * @throws HearsayError `ERR_NO_OWNER`, with the reason, if this node cannot assign owners now;
+   *   `ERR_OPTION`, `ERR_STATE`
+   */
+  owner(key: string): string {
+    const owner = this.#ownerOf(key);
+    if (typeof owner === "string") return owner;
+    const message = `ring ${this.name} has no owner here for ${JSON.stringify(key)}: ${owner.words}`;
+    throw new HearsayError("ERR_NO_OWNER", message, { received: owner.why });
+  }
+
+  /**
+   * Returns up to `count` members for a key: the owner, followed by its successors. If the owner
+   * dies, the second member owns the key.
+   * @throws HearsayError as `owner` does
+   */
+  owners(key: string, count: number): string[] {
+    checkInteger("count", count, 1, MAX_OWNERS);
+    this.owner(key);
+    return this.#current().view.owners.owners(key, count);
+  }
+
+  /**
+   * Whether this node owns a key and may work on it. The result is `false` while the node cannot
+   * assign owners or is not running.
+   */
+  isMine(key: string): boolean {
+    if (this.#isClosed || this.#rings.host.running === undefined) {
+      checkKey(key);
+      return false;
+    }
+    return this.#ownerOf(key) === this.#rings.self;
+  }
+
+  /**
+   * Resolves with `true` for at most one of all calls with this key in the cluster, and with
+   * `false` for the other calls. Use it for scheduled tasks, with a key such as
+   * `"report:2026-12-24"`. The call waits while the policy does not let this node work.
+   *
+   * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
+   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs hearsay 0.1 or 0.2, every call resolves
+   * with `false`. With the node option `database` and no `policy`, a tick is a row in the database
+   * and needs no leader.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many calls wait, or the ring has no
+   * room for another key; the signal's reason if the signal aborts
+   */
+  once(key: string, options: OnceOptions = {}): Promise<boolean> {
+    return this.#rings.host.calls.run(async () => {
+      checkShortText("key", key, MAX_CLAIM_KEY_BYTES);
+      const { ttlMs, signal } = ONCE_OPTIONS.resolve(options);
+      const { group } = this;
+      const { groups, clock, rowTicks } = this.#rings;
+      const tick = { name: key, ttlMs, askedAt: clock.now() };
+      if (this.options.claimsRows && rowTicks) return rowTicks.once(group, tick, { signal });
+      return claimInRing(group, tick, groups, { signal, headStartMs: group.headStartMs(key) });
+    }, options);
+  }
+
+  /** The sorted names of the members that can own keys. */
+  get members(): string[] {
+    if (this.#isClosed || this.#rings.host.running === undefined) return [];
+    return this.#current().view.owners.candidates.map(({ name }) => name);
+  }
+
+  /** Calls `handler` whenever keys move, until you call the returned function. */
+  watch(handler: (change: RingChange) => void): Unsubscribe {
+    return this.#emitter.on("moved", handler);
+  }
+
+  /**
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number.
+   */
+  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<RingChange | MissedEvents> {
+    return this.#emitter.events({ ...this.#rings.buffer, ...checkOptions(buffer) });
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<RingChange | MissedEvents> {
+    return this.changes();
+  }
+
+  /**
+   * Closes the ring on this node, and ends its watchers and iterators. You can open it again with
+   * `node.ring`.
+   */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.end(new HearsayError("ERR_STATE", `ring ${this.name} was closed`));
+    this.#rings.host.calls.detached(() => this.#group?.close());
+    this.#rings.forget(this);
+  }
+
+  static {
+    showAs(this.prototype, (ring) => #inspect in ring && ring.#inspect());
+  }
+
+  #inspect(): string {
+    const state = this.#isEnded ? "closed" : "open";
+    return inspection("Ring", { name: this.name, state, policy: this.options.rule });
+  }
+
+  /** @internal @deprecated Always 0: with a policy, a key moves when its lease has ended. */
+  get settleMs(): number {
+    return 0;
+  }
+
+  /** @internal @deprecated Use `owners`. */
+  rankOf(key: string, most: number): number {
+    const rank = this.#current().view.owners.owners(key, most).indexOf(this.#rings.self);
+    return rank === -1 ? most : rank;
+  }
+
+  /** @internal What its members agree on. @deprecated Internal. */
+  get group(): Group {
+    return this.#group as Group;
+  }
+
+  /** @internal For how many ms this node may act at least. The agent passes it on to its clients. @deprecated Internal. */
+  get leaseMs(): number {
+    return this.group.leaseMs;
+  }
+
+  /** @internal Why this node names no owner for any key. @deprecated Internal. */
+  get refusal(): Refused<NoOwnerReason> | undefined {
+    return this.#current().view.refusal;
+  }
+
+  /** @internal @deprecated Internal. */
+  get view(): RingView {
+    return ringViewOf(this.group, this.#watch.forMs);
+  }
+
+  /** @internal Its halt, once that is reported as a `trouble` event. @deprecated Internal. */
+  get lastingHalt(): OwnHalt | undefined {
+    const halt = this.#watch.isReported ? this.#halt : undefined;
+    return halt && { kind: "ring", name: this.name, ...halt, forMs: this.#watch.forMs };
+  }
+
+  /** @internal Members may have changed: invalidates the cached owners. @deprecated Internal. */
+  expire(): void {
+    this.#isSeenStale = true;
+    this.#leased?.expire();
+  }
+
+  /** @internal Informs the watchers of what has changed. @deprecated Internal. */
+  refresh(): void {
+    if (this.#isEnded || this.#rings.host.running === undefined) return;
+    const { rule } = this.options;
+    if (typeof rule === "number" && !this.#isWarned) this.#checkQuorum(rule);
+    this.#watch.set(this.#group?.isHalted === true);
+    const before = this.#notified;
+    const now = this.#current();
+    if (now === before) return;
+    this.#notified = now;
+    if (now.view.refusal === undefined) this.#ready.resolve();
+    const change = before && this.#changeOf(before, now);
+    if (change !== undefined) this.#emitter.emit(change);
+  }
+
+  /** @internal @deprecated Internal. */
+  end(error: Error): void {
+    this.#isEnded = true;
+    this.#watch.set(false);
+    this.#ready.reject(error);
+    this.#emitter.close();
+  }
+
+  #ownerOf(key: string): string | Refused<NoOwnerReason> {
+    checkKey(key);
+    const owned = this.#current();
+    // A lease ends by itself during a pause.
+    const isAway = this.#leased === undefined && this.#rings.joinTime.isAway;
+    return isAway ? PAUSED : ownerIn(owned, this.#rings.self, key);
+  }
+
+  /** Returns the same object as long as no key moves. */
+  #current(): CurrentOwners {
+    if (this.#isClosed) {
+      throw new HearsayError("ERR_STATE", `ring ${this.name} is closed: open it again`);
+    }
+    if (this.#leased !== undefined) return this.#leased.current();
+    if (this.#isSeenStale) {
+      const rings = this.#rings;
+      const isReady = rings.groups.readiness.by !== undefined;
+      const members = isReady ? rings.visibleMembers() : [];
+      const draining = rings.groups.draining.withoutKeys(members);
+      const { degraded } = rings.groups;
+      const view = isReady ? makeView(members, this.options, draining, degraded) : NO_VIEW;
+      // Most changes of members move no key, and then no watcher is called.
+      if (!sameView(view, this.#seen.view)) this.#seen = { view, earlier: [] };
+      this.#isSeenStale = false;
+    }
+    return this.#seen;
+  }
+
+  get #halt(): Halt | undefined {
+    const group = this.#group;
+    return group?.isHalted === true && group.needsLeader ? group.halt : undefined;
+  }
+
+  #report(forMs: number): void {
+    const halt = this.#halt;
+    if (halt === undefined) return;
+    const since = `has been unavailable on this node for ${Math.round(forMs / 1000)} s`;
+    this.#rings.reportHalt(`ring ${this.name} ${since}: ${halt.words}. ${halt.cure}`, halt.why);
+  }
+
+  /** Warns if a partition could leave a quorum on both sides: a split brain. */
+  #checkQuorum(quorum: number): void {
+    const { name, options } = this;
+    const { length } = this.#rings
+      .visibleMembers()
+      .filter((member) => isLivingMember(member) && hasTags(member, options));
+    if (length < 2 * quorum) return;
+    this.#isWarned = true;
+    const least = Math.floor(length / 2) + 1;
+    const message =
+      `ring ${name} has ${length} members and the quorum ${quorum}: during a partition, both sides can reach the quorum. ` +
+      `Set at least ${least} on all nodes`;
+    const details = { option: "policy.quorum", expected: `at least ${least}`, received: quorum };
+    this.#rings.host.trouble(new HearsayError("ERR_OPTION", message, details));
+  }
+
+  /** `undefined` if no key has moved. */
+  #changeOf(before: CurrentOwners, now: CurrentOwners): RingChange | undefined {
+    const weights = new Map(
+      before.view.owners.candidates.map(({ name, weight }) => [name, weight]),
+    );
+    const joined: string[] = [];
+    const wasHeldBack = before.earlier.length > 0 && now.earlier.length < before.earlier.length;
+    let isSame = before.view.refusal?.why === now.view.refusal?.why && !wasHeldBack;
+    for (const { name, weight } of now.view.owners.candidates) {
+      const known = weights.get(name);
+      if (known === undefined) joined.push(name);
+      if (known !== weight) isSame = false;
+      weights.delete(name);
+    }
+    const left = [...weights.keys()];
+    if (isSame && left.length === 0) return undefined;
+    const nameIn = (owned: CurrentOwners, key: string): string | undefined => {
+      const owner = ownerIn(owned, this.#rings.self, key);
+      return typeof owner === "string" ? owner : undefined;
+    };
+    const moveOf = (key: string): KeyMove | undefined => {
+      const [from, to] = [nameIn(before, key), nameIn(now, key)];
+      return from === to ? undefined : { from, to };
+    };
+    const hasOwners = now.view.refusal === undefined;
+    return { type: "moved", ring: this.name, joined, left, hasOwners, moveOf };
+  }
+}
+
+function checkKey(key: unknown): void {
+  if (typeof key !== "string") throw optionError("key", "text", key);
+}

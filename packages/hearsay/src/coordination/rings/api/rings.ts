@@ -1,0 +1,289 @@
+/**
+ * The rings of a node.
+ *
+ *     join fail leave update ──▶ Rings ── at the end of the turn ──▶ each ring ──▶ its watchers
+ *
+ * A state exchange can bring a thousand members at once. Reads see each at once, and watchers get one change for all.
+ * @module
+ */
+import { timingOf } from "../../agreement/protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../updates/protocol/index.ts";
+import { HearsayError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
+import type { DatabaseServices, NodeEvent, Rng } from "../../../core/kernel/index.ts";
+import type { MemberEvent, MemberView, MembershipConfig } from "../../../gossip/swim/index.ts";
+import type { Groups } from "../../agreement/api/groups.ts";
+import type { EventBuffer } from "../../../runtime/events/emitter.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import { RowTicks } from "../../agreement/api/row-ticks.ts";
+import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { OwnHalt } from "./ring-context.ts";
+import { JoinExchanges } from "./join-exchanges.ts";
+import { JoinTime } from "./join-time.ts";
+import { Ring } from "./ring.ts";
+import {
+  arbiterOf,
+  checkRingName,
+  checkSameRing,
+  resolveRingOptions,
+} from "../../agreement/api/ring-options.ts";
+import type {
+  ResolvedRingOptions,
+  RingOptions,
+  RingPolicy,
+} from "../../agreement/api/ring-options.ts";
+import type { RingView } from "./ring-view.ts";
+import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+
+export interface RingsParts {
+  readonly self: string;
+  readonly groups: Groups;
+  readonly database: DatabaseServices | undefined;
+  readonly rng: Rng;
+  readonly membership: MembershipConfig;
+  readonly buffer: EventBuffer;
+  /** `undefined` with the option `requests: false`. */
+  readonly requests: () => NodeRequests | undefined;
+  /** A halt is about to be reported. */
+  readonly halted: () => void;
+}
+
+interface OpenRing {
+  readonly ring: Ring;
+  /** Whether only jobs or locks have opened it. It then closes with its last user. */
+  isImplicit: boolean;
+  users: number;
+}
+
+/**
+ * Open rings. More are refused with `ERR_QUEUE_FULL`. A program needs only a few, so the limit
+ * catches a leak.
+ */
+const MAX_RINGS = 1024;
+
+const MEMBER_CHANGES: ReadonlySet<string> = new Set<string>([
+  "join",
+  "suspect",
+  "alive",
+  "fail",
+  "leave",
+  "update",
+]);
+
+export class Rings implements Subsystem {
+  /** Groups that are listed with the rings: those of maps. */
+  readonly others: Set<{ readonly view: RingView | undefined }> = new LazySet();
+  readonly self: string;
+  readonly host: SubsystemHost;
+  readonly clock: Clock;
+  readonly groups: Groups;
+  readonly rowTicks: RowTicks | undefined;
+  readonly buffer: EventBuffer;
+  readonly requests: RingsParts["requests"];
+  readonly joinTime: JoinTime;
+  /** A halt is reported after this time, which is longer than an election takes. */
+  readonly haltMs: number;
+  /** `undefined` without a database. */
+  readonly #databasePolicy: RingPolicy | undefined;
+  readonly #halted: () => void;
+  readonly #openWatchers = new LazyMap<string, () => void>();
+  readonly #joinExchanges = new JoinExchanges(this);
+  readonly #open = new LazyMap<string, OpenRing>();
+  /** The ring of all members, for requests of names for which no ring is open. */
+  #defaultRing: Ring | undefined;
+  #members: readonly MemberView[] | undefined;
+  #isRefreshDue = false;
+  /** Why no further ring can name owners: the node was stopped. */
+  #ended: Error | undefined;
+
+  constructor({ self, groups, database, rng, membership, buffer, requests, halted }: RingsParts) {
+    this.self = self;
+    this.host = groups.host;
+    this.clock = groups.clock;
+    this.groups = groups;
+    this.rowTicks = database && new RowTicks(groups, database, rng);
+    this.#databasePolicy = database && { arbiter: database.arbiter };
+    this.buffer = buffer;
+    this.requests = requests;
+    this.joinTime = new JoinTime(this, membership);
+    this.haltMs = 2 * timingOf(membership.probeIntervalMs).leaseMs;
+    this.#halted = halted;
+  }
+
+  /** @internal */
+  capacities(): Capacity[] {
+    return [{ kind: "rings", used: this.#open.size, limit: MAX_RINGS }];
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  open(name: string, options: RingOptions): Ring {
+    const open = this.#opened(name, options);
+    open.isImplicit = false;
+    return open.ring;
+  }
+
+  /**
+   * Opens a ring for a job or a lock, until `takeBack`.
+   * @param isForLocks whether the ring may take standby voters
+   * @throws HearsayError as `open` does
+   */
+  lend(name: string, options: RingOptions, isForLocks = false): Ring {
+    const isNew = !this.#open.has(name);
+    const open = this.#opened(name, options, isForLocks);
+    if (isNew) open.isImplicit = true;
+    open.users++;
+    return open.ring;
+  }
+
+  /** Closes a ring, unless the program has opened it too, or another job or lock still uses it. */
+  takeBack(ring: Ring): void {
+    const open = this.#open.get(ring.name);
+    if (open?.ring === ring && --open.users === 0 && open.isImplicit) ring.close();
+  }
+
+  /** The policy of a ring that is opened without one. Maps in memory do not depend on the database. */
+  defaultPolicy(name: string): RingPolicy {
+    return name === UPDATE_REQUESTS ? "all" : (this.#databasePolicy ?? "all");
+  }
+
+  /** The ring of this name, if it is open. */
+  find(name: string): Ring | undefined {
+    return this.#open.get(name)?.ring;
+  }
+
+  /** Calls back when the ring of this name is opened or closed. */
+  watchOpen(name: string, watcher: () => void): void {
+    this.#openWatchers.set(name, watcher);
+  }
+
+  /** The ring that requests of this name follow: the one that is open, else one of all members. */
+  followed(name: string): Ring {
+    const open = this.#open.get(name);
+    if (open !== undefined) return open.ring;
+    return (this.#defaultRing ??= new Ring("of all members", resolveRingOptions({}), this));
+  }
+
+  /** A ring was closed. */
+  forget({ name }: Pick<Ring, "name">): void {
+    this.#open.delete(name);
+    this.#openWatchers.get(name)?.();
+  }
+
+  /**
+   * The members that the node sees, without itself once it leaves.
+   * @throws HearsayError `ERR_STATE` while the node does not run
+   */
+  visibleMembers(): readonly MemberView[] {
+    if (this.#members !== undefined) return this.#members;
+    const all = this.host.need().membership.members();
+    this.#members = this.groups.isLeaving ? all.filter(({ name }) => name !== this.self) : all;
+    return this.#members;
+  }
+
+  /** Reports the halt of a ring or a job. From now on, the node answers `node.halts` of others. */
+  reportHalt(message: string, why: string): void {
+    this.#halted();
+    this.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+  }
+
+  views(): RingView[] {
+    return [...this.#rings, ...this.others].flatMap(({ view }) => view ?? []);
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  halts(): OwnHalt[] {
+    return this.#rings.flatMap(({ lastingHalt }) => lastingHalt ?? []);
+  }
+
+  start(): void {
+    this.#changed();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "degradedChanged") this.#changed();
+    if (!MEMBER_CHANGES.has(event.type)) return false;
+    this.joinTime.handleEvent(event);
+    this.groups.draining.update((event as MemberEvent).member);
+    if (event.type === "join") this.#joinExchanges.memberAdded();
+    this.#changed();
+    return false;
+  }
+
+  /** The node is ready, or has found others after all. */
+  ready(): void {
+    if (this.groups.readiness.by === "joined") {
+      this.joinTime.markJoined();
+      this.#joinExchanges.joined();
+    }
+    this.#changed();
+  }
+
+  /** The node gives up its keys at once, before others learn that it leaves. */
+  leave(): void {
+    this.groups.isLeaving = true;
+    this.#changed();
+  }
+
+  close(error: Error): void {
+    this.#ended = error;
+    for (const tick of this.rowTicks?.endAll() ?? []) tick.giveUp();
+    this.#invalidate();
+    for (const { ring } of this.#open.values()) ring.end(error);
+  }
+
+  get #rings(): Ring[] {
+    return Array.from(this.#open.values(), ({ ring }) => ring);
+  }
+
+  #opened(name: string, options: RingOptions, isForLocks = false): OpenRing {
+    checkRingName(name);
+    const known = this.#open.get(name);
+    const defaultPolicy = this.defaultPolicy(name);
+    if (known === undefined) {
+      const resolved = resolveRingOptions(options, defaultPolicy);
+      const { rule, tags, policy } = resolved;
+      if (rule === "arbiter" && arbiterOf(policy) === arbiterOf(defaultPolicy)) {
+        return this.#make(name, { ...resolved, claimsRows: true });
+      }
+      const takesStandbys =
+        isForLocks && tags.size === 0 && (rule === "majority" || rule === "oldest");
+      return this.#make(name, takesStandbys ? { ...resolved, locks: "user" } : resolved);
+    }
+    checkSameRing(name, known.ring.options, options, defaultPolicy);
+    return known;
+  }
+
+  #make(name: string, options: ResolvedRingOptions): OpenRing {
+    if (this.#open.size >= MAX_RINGS) {
+      const message = `${MAX_RINGS} rings are already open: close those that you no longer need`;
+      throw this.host.calls.refused(new HearsayError("ERR_QUEUE_FULL", message));
+    }
+    const ring = new Ring(name, options, this, this.groups.open(name, options));
+    const open = { ring, isImplicit: false, users: 0 };
+    this.#open.set(name, open);
+    if (this.#ended === undefined) ring.refresh();
+    else ring.end(this.#ended);
+    this.#openWatchers.get(name)?.();
+    return open;
+  }
+
+  #changed(): void {
+    this.#invalidate();
+    if (this.#isRefreshDue || this.#open.size === 0) return;
+    this.#isRefreshDue = true;
+    void Promise.resolve().then(() => {
+      this.#isRefreshDue = false;
+      for (const { ring } of this.#open.values()) ring.refresh();
+    });
+  }
+
+  #invalidate(): void {
+    this.#members = undefined;
+    this.#defaultRing?.expire();
+    for (const { ring } of this.#open.values()) ring.expire();
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * The replicas of one map, as a group of agreement. Its coordinator owns all keys of the map.
+ *
+ * The group has the policy and the tags of the ring "hearsay.maps", and begins with the first update on any replica. With a policy,
+ * it begins only where that ring may act, so a partition causes no split brain. A map with a policy of its own does not wait for that ring: its
+ * group begins when the map is opened.
+ * @module
+ */
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type { NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
+import { GROUP_PREFIX, UPDATE_REQUESTS } from "../protocol/index.ts";
+import type { Group } from "../../agreement/api/group.ts";
+import { HaltWatch } from "../../rings/api/halt-watch.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { ringViewOf } from "../../rings/api/ring-view.ts";
+import type { RingView } from "../../rings/api/ring-view.ts";
+import type { Rings } from "../../rings/api/rings.ts";
+import { shownName } from "../../../gossip/maps/api/map-reports.ts";
+
+export class MapGroup {
+  readonly group: Group;
+  /** The policy, as requests name it. */
+  readonly rule: string;
+  readonly #rings: Rings;
+  readonly #name: string;
+  /** Whether its options are those of the ring "hearsay.maps". */
+  readonly #followsRing: boolean;
+  readonly #watch: HaltWatch;
+  #asked = 0;
+
+  constructor(store: string, options: ResolvedRingOptions, followsRing: boolean, rings: Rings) {
+    this.#rings = rings;
+    this.#followsRing = followsRing;
+    this.#name = JSON.stringify(shownName(store));
+    this.rule = String(options.rule);
+    this.group = rings.groups.open(GROUP_PREFIX + store, options, followsRing || !this.hasPolicy);
+    this.#watch = new HaltWatch(rings.clock, rings.haltMs, (forMs) => this.#report(forMs));
+    this.group.watch(() => this.#review());
+    if (this.hasPolicy && !this.group.isClosed) rings.others.add(this);
+  }
+
+  /** `undefined` before the first update. */
+  get view(): RingView | undefined {
+    const { group } = this;
+    if (group.state?.isDormant !== false) return undefined;
+    return ringViewOf(group, this.#watch.forMs);
+  }
+
+  get hasPolicy(): boolean {
+    return this.rule !== "all";
+  }
+
+  /**
+   * @param waitMs how long the call may wait
+   * @throws HearsayError `ERR_NO_OWNER`, with the reason
+   */
+  ownerOf(waitMs: number): string {
+    const rings = this.#rings;
+    const { self } = rings;
+    const { group } = this;
+    const refusal = this.wake();
+    if (refusal !== undefined) throw this.#noOwner(refusal);
+    const { state, coordinator } = group;
+    if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
+    if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
+    // A node that may not found the group asks others, until a replica does.
+    const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
+    const other = others[this.#asked++ % others.length];
+    if (other !== undefined) return other;
+    throw this.#noOwner({ why: "notAgreed", words: group.halt.words });
+  }
+
+  /** Begins to agree with the other replicas. Returns why updates are forbidden here. */
+  wake(): Refused<NoOwnerReason> | undefined {
+    if (this.group.isBlocked) return this.group.halt;
+    const isGuarded = this.#followsRing && this.hasPolicy && !this.group.isClosed;
+    const refusal = isGuarded ? this.#rings.followed(UPDATE_REQUESTS).refusal : undefined;
+    if (refusal === undefined) this.group.wake();
+    return refusal;
+  }
+
+  #review(): void {
+    const { group } = this;
+    this.#watch.set(this.hasPolicy && group.isHalted);
+    if (group.isClosed) this.#rings.others.delete(this);
+  }
+
+  /** A map with its own policy cannot distinguish a partition from an election. So a call waits, unless the halt is older than its timeout. */
+  #halted(waitMs: number): HearsayError {
+    const { why, words, cure, missing } = this.group.halt;
+    if (missing.length === 0) return this.#noOwner({ why: "notAgreed", words });
+    const mayPass = !this.#followsRing && this.#watch.forMs < waitMs;
+    return this.#noOwner({ why: mayPass ? "notAgreed" : why, words: `${words}. ${cure}` });
+  }
+
+  #noOwner({ why, words }: Refused<NoOwnerReason>): HearsayError {
+    const message = `map ${this.#name} has no leader that this node can use: ${words}`;
+    return new HearsayError("ERR_NO_OWNER", message, { received: why });
+  }
+
+  #report(forMs: number): void {
+    // That ring reports a halt of its own.
+    const ring = this.#rings.find(UPDATE_REQUESTS);
+    if (this.#followsRing && ring?.group.isHalted !== false) return;
+    const { why, words, cure } = this.group.halt;
+    const since = `have been unavailable on this node for ${Math.round(forMs / 1000)} s`;
+    const message = `updates of map ${this.#name} ${since}: ${words}. ${cure}`;
+    this.#rings.host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+  }
+}

@@ -1,0 +1,314 @@
+/**
+ * Read-modify-write (`update`, `add`, `latest`) for all maps of a node.
+ *
+ *     OwnUpdates ── request ──▶ MapUpdates of the leader ── command ──▶ the machine (coordination/updates/protocol/)
+ *
+ * A map gets its group with its first update here, when another replica asks for the group, or when the program sets a policy.
+ * @module
+ */
+import { HearsayError, LazyMap, optionError } from "../../../core/kernel/index.ts";
+import type { NodeEvent } from "../../../core/kernel/index.ts";
+import { listed } from "../../agreement/protocol/index.ts";
+import type { HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
+import { GROUP_PREFIX, UPDATE_REQUESTS, UPDATES } from "../protocol/index.ts";
+import type { AskedUpdate, HostTime } from "../protocol/index.ts";
+import type { UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
+import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";
+import type { CancellableRequest } from "../../../cluster/requests/api/handlers.ts";
+import { MapGroup } from "./map-group.ts";
+import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
+import { MigratingUpdates } from "../../database/api/migrating-updates.ts";
+import { OwnUpdates } from "./own-updates.ts";
+import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+
+/** One map that is open, or whose replica drains. */
+interface Entry {
+  readonly store: string;
+  /** The policy of this map, in place of that of the ring "hearsay.maps". */
+  policy: ResolvedRingOptions | undefined;
+  own?: OwnUpdates;
+  replicas?: MapGroup;
+  /** Whether the program has closed the map. */
+  isReleased?: boolean;
+  /** The wait of `whenCurrent`. */
+  wait?: Readonly<Record<"callback" | "cancel" | "unwatch", (error?: Error) => void>>;
+}
+
+interface OpenCall {
+  resolve(answer: unknown): void;
+  reject(error: Error): void;
+}
+
+export class MapUpdates {
+  readonly #node: UpdatingNode;
+  readonly #host: NodeMapHost;
+  readonly #hosted: HostedMaps;
+  readonly #entries = new LazyMap<string, Entry>();
+  readonly #calls = new LazyMap<number, OpenCall>();
+  #count = 0;
+  #options: ResolvedRingOptions = resolveRingOptions({});
+
+  constructor(node: UpdatingNode, host: NodeMapHost, hosted: HostedMaps) {
+    this.#node = node;
+    this.#host = host;
+    this.#hosted = hosted;
+    node.requests.handle(UPDATE_REQUESTS, (value, request) => {
+      return this.#serve(value as AskedUpdate, request as CancellableRequest);
+    });
+    node.rings.watchOpen(UPDATE_REQUESTS, () => this.#readOptions());
+    node.rings.groups.watchAsked((ring, rule) => {
+      if (!ring.startsWith(GROUP_PREFIX)) return;
+      const entry = this.#entries.get(ring.slice(GROUP_PREFIX.length));
+      if (entry !== undefined && rule === String(this.#optionsOf(entry).rule)) this.#join(entry);
+    });
+  }
+
+  /** This node has loaded the snapshot of a map that is not open, for another node. */
+  lent(store: string): void {
+    this.#node.rings.groups.command({ type: "lent", ring: GROUP_PREFIX + store });
+  }
+
+  opened(store: string, policy: ResolvedRingOptions | undefined): void {
+    const draining = this.#entries.get(store);
+    if (draining !== undefined && draining.policy?.fingerprint === policy?.fingerprint) {
+      draining.isReleased = false;
+      return;
+    }
+    this.closed(store);
+    const entry = { store, policy };
+    this.#entries.set(store, entry);
+    this.#joinIfUsed(entry);
+  }
+
+  /**
+   * For a map that is open: `holdAll` opens maps without their policy.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  setPolicy(store: string, policy: ResolvedRingOptions): void {
+    const entry = this.#entries.get(store) as Entry;
+    if (entry.policy?.fingerprint === policy.fingerprint) return;
+    if (entry.policy !== undefined) {
+      const expected = `${entry.policy.rule}, with which the map was opened`;
+      throw optionError("policy", expected, policy.rule);
+    }
+    entry.policy = policy;
+    this.#rejoin(entry);
+  }
+
+  /**
+   * A map has ended its search. After a restart, its latest updates may be only in the voters' files, and count once a quorum has
+   * confirmed them. Calls back when the store has them, or when the wait has been reported as too long.
+   */
+  whenCurrent(store: string, callback: (error?: Error) => void): void {
+    const { host, haltMs } = this.#node.rings;
+    const entry = this.#entries.get(store);
+    const group = entry?.replicas?.group;
+    const ready = (): void => this.#command({ type: "ready", store });
+    if (entry === undefined || group?.hasDisk !== true || group.isClosed) {
+      if (group !== undefined) ready();
+      return callback();
+    }
+    const cancel = this.#host.after(haltMs, () => {
+      const { why, words, cure } = group.halt;
+      const message = `map ${JSON.stringify(shownName(store))} is ready, but may lack its latest updates until a quorum confirms them: ${words}. ${cure}`;
+      host.trouble(new HearsayError("ERR_HALTED", message, { received: why }));
+      this.#endWait(entry)?.();
+    });
+    const unwatch = group.watch(() => {
+      if (!group.isClosed) return ready();
+      const waiting = this.#endWait(entry);
+      if (this.#entries.get(store) === entry) waiting?.(leftError(store));
+    });
+    entry.wait = { callback, cancel, unwatch };
+    ready();
+  }
+
+  /** The node has stopped. */
+  stop(): void {
+    this.#node.stranded.close();
+  }
+
+  /**
+   * The program has closed the map, but can open the draining replica again. A ring without disks loses its epoch with its last
+   * member, so the node stays a member until `drained`. So does a closing node, whose successor may not have joined yet.
+   */
+  released(store: string): void {
+    const entry = this.#entries.get(store);
+    const { group, hasPolicy } = entry?.replicas ?? {};
+    const seeksSuccessor = this.#node.rings.groups.readiness.successorSearch !== undefined;
+    const mustStay = group?.state !== undefined && (!group.hasDisk || seeksSuccessor);
+    if (entry && hasPolicy && mustStay) entry.isReleased = true;
+    else this.closed(store);
+  }
+
+  /** The store of a released map is about to close, or passes to a migration. */
+  drained(store: string): void {
+    if (this.#entries.get(store)?.isReleased === true) this.closed(store);
+  }
+
+  /** While its store is still there. */
+  closed(store: string): void {
+    const entry = this.#entries.get(store);
+    this.#entries.delete(store);
+    entry?.replicas?.group.close();
+  }
+
+  /** For a map that is open. */
+  of(store: string): OwnUpdates {
+    const entry = this.#entries.get(store) as Entry;
+    entry.own ??= new OwnUpdates(
+      store,
+      this.#node,
+      () => this.#join(entry),
+      (key) => this.#host.store(store)?.values(key),
+    );
+    return entry.own;
+  }
+
+  /** For a durable map whose other replicas may still have only this policy. */
+  forwarding(store: string, { rule }: ResolvedRingOptions, durable: KeyUpdates): KeyUpdates {
+    const leader = (): string | undefined => this.#entries.get(store)?.replicas?.group.coordinator;
+    return new MigratingUpdates(store, String(rule), this.#node, durable, leader);
+  }
+
+  /** For a map that is open. */
+  hasPolicy(store: string): boolean {
+    return this.#optionsOf(this.#entries.get(store) as Entry).rule !== "all";
+  }
+
+  isLeader(store: string): boolean {
+    const group = this.#entries.get(store)?.replicas?.group;
+    return group?.mayAct === true && group.coordinator === this.#node.rings.self;
+  }
+
+  /** Takes the events of updates; false for any other event. */
+  deliver(given: NodeEvent): boolean {
+    const event = given as UpdatesEvent;
+    switch (event.type) {
+      case "updateSettled": {
+        const { id, answer, refusal, error } = event;
+        const call = this.#calls.get(id);
+        this.#calls.delete(id);
+        if (refusal)
+          call?.reject(new HandlerRefusal(refusal.code, refusal.message, refusal.hasRun));
+        else if (error) call?.reject(Object.assign(new Error(error.message), error));
+        else call?.resolve(answer);
+        // The caller gets `ERR_HANDLER`, and may be on another node.
+        if (error?.code === "ERR_QUEUE_FULL")
+          this.#node.rings.host.calls.refused(new HearsayError(error.code, error.message));
+        return true;
+      }
+      case "updatesDue":
+        this.#host.nextTurn(() => {
+          this.#command({ type: "resume", store: event.store, time: this.#time });
+        });
+        return true;
+      case "updatesCurrent":
+        this.#endWait(this.#entries.get(event.store))?.();
+        return true;
+      case "updatesMissing": {
+        const message = `map ${JSON.stringify(shownName(event.store))} continues without the copies of ${listed(event.names)}, which did not answer. Updates from before a recovery or a change of policy may be lost: check that these members run`;
+        this.#node.rings.host.trouble(
+          new HearsayError("ERR_MEMORY_LOST", message, { received: "unanswered" }),
+        );
+        return true;
+      }
+      case "takeRefused": {
+        const message = `take() returns undefined for the older values of map ${JSON.stringify(shownName(event.store))}, because ring ${GROUP_PREFIX}${event.store} cannot prove that they were never taken. Use a durable map, or issue new tokens with update()`;
+        this.#node.rings.host.trouble(
+          new HearsayError("ERR_MEMORY_LOST", message, { received: "takeRefused" }),
+        );
+        return true;
+      }
+      case "snapshotWanted": {
+        const { store } = event;
+        this.#hosted.changed(store, event.isUrgent);
+        this.#command({ type: "stored", store, changes: this.#hosted.savedChanges(store) });
+        return true;
+      }
+      default:
+        return false;
+    }
+  }
+
+  /** Returns the callback of `whenCurrent`, if one waits. */
+  #endWait(entry: Entry | undefined): ((error?: Error) => void) | undefined {
+    const wait = entry?.wait;
+    delete entry?.wait;
+    wait?.cancel();
+    wait?.unwatch();
+    return wait?.callback;
+  }
+
+  get #time(): HostTime {
+    const { joinTime } = this.#node.rings;
+    return { wallMs: this.#host.wallMs(), cameAt: joinTime.isAway ? undefined : joinTime.cameAt };
+  }
+
+  #command(command: UpdatesCommand): void {
+    this.#node.rings.host.running?.driver.command(UPDATES, command);
+  }
+
+  #serve(asked: AskedUpdate, request: CancellableRequest): Promise<unknown> {
+    const { store, key } = asked;
+    if (typeof store !== "string" || typeof key !== "string")
+      throw new Error("malformed update request");
+    const entry = this.#entries.get(store);
+    const reason = entry
+      ? this.#join(entry).wake()?.words
+      : `${this.#node.rings.self} does not hold the map`;
+    if (reason !== undefined) throw new HandlerRefusal("ERR_NO_OWNER", reason, false);
+    const id = ++this.#count;
+    request.onCancel = () => {
+      if (this.#calls.delete(id)) this.#command({ type: "cancel", store, key, id });
+    };
+    return new Promise((resolve, reject) => {
+      this.#calls.set(id, { resolve, reject });
+      this.#command({
+        type: "call",
+        store,
+        call: { id, from: request.from, asked },
+        time: this.#time,
+      });
+    });
+  }
+
+  #readOptions(): void {
+    const { tags, policy } = this.#node.rings.find(UPDATE_REQUESTS)?.options ?? {};
+    // One replica owns all keys, so weights mean nothing.
+    const options = resolveRingOptions(
+      tags === undefined ? {} : { tags: Object.fromEntries(tags), policy: policy ?? "all" },
+    );
+    if (options.fingerprint === this.#options.fingerprint) return;
+    this.#options = options;
+    for (const entry of this.#entries.values()) if (entry.policy === undefined) this.#rejoin(entry);
+  }
+
+  #optionsOf(entry: Entry): ResolvedRingOptions {
+    return entry.policy ?? this.#options;
+  }
+
+  #rejoin(entry: Entry): void {
+    const callback = this.#endWait(entry);
+    entry.replicas?.group.close();
+    delete entry.replicas;
+    this.#joinIfUsed(entry);
+    if (callback !== undefined) this.whenCurrent(entry.store, callback);
+  }
+
+  /** With a policy, the disk may have votes and updates of an earlier process. */
+  #joinIfUsed(entry: Entry): void {
+    const isUsed = this.#node.rings.groups.announcedRule(GROUP_PREFIX + entry.store) === "all";
+    if (isUsed || this.#optionsOf(entry).rule !== "all") this.#join(entry);
+  }
+
+  #join(entry: Entry): MapGroup {
+    if (entry.replicas !== undefined) return entry.replicas;
+    const { store, policy } = entry;
+    entry.replicas = new MapGroup(store, this.#optionsOf(entry), !policy, this.#node.rings);
+    entry.replicas.group.beforeRetiring(() => this.#command({ type: "flush", store }));
+    return entry.replicas;
+  }
+}

@@ -1,0 +1,208 @@
+/**
+ * The updates that this node makes to one map. Each is a compare-and-swap at the owner.
+ *
+ *     caller   4 ◀──── "it is 4, and your turn" ── owner
+ *              4 ──fn──▶ 5 ── "4 becomes 5" ─────▶ owner: done, or "no: it is 6", and the function runs again
+ *
+ * @module
+ */
+import { encodeBase64 } from "../../../core/codec/index.ts";
+import {
+  cutText,
+  HearsayError,
+  later,
+  LazyMap,
+  RESPONSE_MS,
+  Slab,
+  within,
+} from "../../../core/kernel/index.ts";
+import { UPDATE_REQUESTS, updatedBytes } from "../protocol/index.ts";
+import type { AskedUpdate, CompareAndSwap, SwapResult } from "../protocol/index.ts";
+import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
+import type { Rings } from "../../rings/api/rings.ts";
+import type { RequestOptions } from "../../../runtime/options/request-options.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import type { MapGroup } from "./map-group.ts";
+import { StrandedError } from "./stranded-calls.ts";
+import type { StrandedCalls } from "./stranded-calls.ts";
+import { callChange } from "../../../gossip/maps/api/value-change.ts";
+import type { ChangeOutcome, ChangeValues } from "../../../gossip/maps/api/value-change.ts";
+import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";
+
+export interface UpdatingNode {
+  readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
+  readonly rings: Rings;
+  readonly stranded: StrandedCalls;
+}
+
+/** `add`, `latest` and `update` of one map. */
+export interface KeyUpdates {
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
+  read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
+  update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
+}
+
+/** `undefined` while the map has no store. */
+type LocalValues = (key: string) => readonly Uint8Array[] | undefined;
+
+/**
+ * UTF-16 code units in the key of an update's request. A longer key is truncated, which is harmless
+ * because the request's value has the whole key.
+ */
+const MAX_UNITS = 80;
+/** Ends a request that names a policy which the map has replaced since. */
+const OTHER_POLICY = new Error("the policy of the map has changed");
+
+const VALUES = /* @__PURE__ */ new Slab();
+
+/** An encoding that may keep its bytes gets a copy of them, so they need no buffer of their own. */
+function bytesToDecode(base64: string): Uint8Array {
+  return updatedBytes(base64, VALUES);
+}
+
+export class OwnUpdates implements KeyUpdates {
+  readonly #store: string;
+  readonly #node: UpdatingNode;
+  readonly #replicas: () => Pick<MapGroup, "rule" | "ownerOf">;
+  readonly #localValues: LocalValues;
+  /**
+   * The last update of each key that is under way here: the next one waits for it, in place of a race against it. It resolves with
+   * the owner's values, unless it has failed.
+   */
+  readonly #last = new LazyMap<string, Promise<readonly string[] | undefined>>();
+
+  constructor(
+    store: string,
+    node: UpdatingNode,
+    replicas: () => Pick<MapGroup, "rule" | "ownerOf">,
+    localValues: LocalValues = () => undefined,
+  ) {
+    this.#localValues = localValues;
+    this.#store = store;
+    this.#node = node;
+    this.#replicas = replicas;
+  }
+
+  /** Has the owner add to the number of a key. Resolves with the new one. */
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number> {
+    const { timeoutMs, signal, ttlMs } = options;
+    const addition = { store: this.#store, key, amount, ttlMs };
+    return this.#ask(addition, { timeoutMs, signal }) as Promise<number>;
+  }
+
+  /** The values that the owner has. */
+  async read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]> {
+    const { timeoutMs, signal } = options;
+    const read = { store: this.#store, key, before: [], turn: "none" } as const;
+    const result = await this.#ask(read, { timeoutMs, signal, retry: true }, true);
+    return (result as SwapResult).values.map(bytesToDecode);
+  }
+
+  /** Settles when the owner has taken what `change` makes of its value. */
+  async update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void> {
+    const earlier = this.#last.get(key);
+    const own = this.#try(key, change, options, earlier);
+    // One that gives up does not let the next overtake the earlier ones.
+    const last = (earlier?.then(() => own) ?? own).catch(() => undefined);
+    this.#last.set(key, last);
+    const forget = (): void => {
+      if (this.#last.get(key) === last) this.#last.delete(key);
+    };
+    void last.then(forget);
+    await own;
+    forget();
+  }
+
+  async #try(
+    key: string,
+    change: ChangeValues,
+    { timeoutMs, signal, ttlMs, optimistic, isTake }: CheckedUpdateOptions,
+    earlier: Promise<readonly string[] | undefined> | undefined,
+  ): Promise<readonly string[]> {
+    const { clock } = this.#node.rings;
+    const endsAt = later(clock.now(), timeoutMs);
+    const read = { store: this.#store, key, before: [], isTake };
+    const ask = (exchange: CompareAndSwap, retry: boolean): Promise<SwapResult> => {
+      const options = { timeoutMs: this.#leftMs(endsAt), signal, retry };
+      return this.#ask(exchange, options, retry || optimistic === true) as Promise<SwapResult>;
+    };
+    const tooLate = (why: string): HearsayError => {
+      const message = `${JSON.stringify(key)} was not updated within ${timeoutMs} ms: ${why}`;
+      return new HearsayError("ERR_TIMEOUT", message);
+    };
+    const inTime = <T>(promise: Promise<T>, why: string): Promise<T> => {
+      const onTimeout = (): never => {
+        throw tooLate(why);
+      };
+      return within(promise, { signal, deadline: { clock, at: endsAt, onTimeout } });
+    };
+    const take = async (): Promise<readonly string[]> =>
+      (await ask({ turn: "take", ...read }, true)).values;
+    if (signal?.aborted === true) throw signal.reason;
+    let before = await (earlier &&
+      inTime(earlier, "earlier updates of this node have not finished"));
+    if (optimistic === true) before ??= this.#localValues(key)?.map((bytes) => encodeBase64(bytes));
+    let hasTurn = before === undefined;
+    before ??= await take();
+    try {
+      for (;;) {
+        const outcome: ChangeOutcome = await callChange(
+          change,
+          before.map(bytesToDecode),
+          (pending) => inTime(pending, "the function has not returned"),
+        );
+        if ("error" in outcome) {
+          // No swap checks a failure, and it may be due to a stale value.
+          if (optimistic !== true || hasTurn) throw outcome.error;
+          before = await take();
+          hasTurn = true;
+          continue;
+        }
+        const after = outcome.value && encodeBase64(outcome.value);
+        const swap = { store: this.#store, key, before, isTake, after, ttlMs, isSlow: hasTurn };
+        const result: SwapResult = await ask(swap, false);
+        if (result.isDone) return result.values;
+        hasTurn = true;
+        if (clock.now() >= endsAt) throw tooLate("other nodes kept changing the key");
+        before = result.values;
+      }
+    } catch (error) {
+      // If this is lost, the turn ends by its time.
+      if (hasTurn) this.#ask({ ...read, turn: "pass" }, { timeoutMs: RESPONSE_MS }).catch(noop);
+      throw error;
+    }
+  }
+
+  /** @param mayStrand whether the call gives up on a replaced leader; it is repeated if it has `retry` */
+  async #ask(
+    asked: AskedUpdate,
+    options: RequestOptions & { timeoutMs: number },
+    mayStrand = false,
+  ): Promise<unknown> {
+    const { rings, requests, stranded } = this.#node;
+    const endsAt = later(rings.clock.now(), options.timeoutMs);
+    for (let limits = options; ;) {
+      const { rule } = this.#replicas();
+      const ownerOf = (): string => {
+        const replicas = this.#replicas();
+        if (replicas.rule !== rule) throw OTHER_POLICY;
+        return replicas.ownerOf(options.timeoutMs);
+      };
+      const key = cutText(` ${asked.key}`, MAX_UNITS);
+      const attempt = limits;
+      const send = (route: () => string): Promise<unknown> =>
+        requests.requestVia(route, UPDATE_REQUESTS, key, { rule, ...asked }, attempt);
+      try {
+        return await (mayStrand && rule !== "all" ? stranded.watch(ownerOf, send) : send(ownerOf));
+      } catch (error) {
+        const isRepeated = error instanceof StrandedError && options.retry === true;
+        if (error !== OTHER_POLICY && !isRepeated) throw error;
+        limits = { ...options, timeoutMs: this.#leftMs(endsAt) };
+      }
+    }
+  }
+
+  #leftMs(endsAt: number): number {
+    return Math.max(1, Math.ceil(endsAt - this.#node.rings.clock.now()));
+  }
+}

@@ -1,0 +1,126 @@
+/**
+ * Each replica copies the committed records of a map's ring into its store, and reports the checkpoints that the store has.
+ *
+ *     committed records ──the map is ready──▶ store ──with a disk, its snapshot──▶ kept
+ *     records that have left the ledger ──▶ a comparison with the leader ──┘
+ *
+ * @see coordination/agreement/protocol/consensus/checkpoints.ts
+ * @module
+ */
+import { later, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
+import type { CommittedRecords, LedgerRecord } from "../../agreement/protocol/index.ts";
+import { hasCheckpoint } from "../../../gossip/maps/protocol/index.ts";
+import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
+import type { UpdatesEvent } from "./events.ts";
+import { mutate, STORING, UNAWAITED } from "./map-state.ts";
+import type { MapStep } from "./map-state.ts";
+
+/** Pauses between two checks of a comparison or a snapshot. They double, from a local round trip to more than one round. */
+const FIRST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 1600;
+/**
+ * A snapshot is written early if that takes at least one record out of the voters' files for so
+ * many of its keys. A large map is not rewritten for a few updates.
+ */
+const KEYS_PER_RECORD = 8;
+
+export function takeRecords({ map }: MapStep, committed: CommittedRecords): void {
+  const { records, checkpoints, isWhole } = committed;
+  for (const { key, value } of records) if (value !== undefined) map.waiting.set(key, value);
+  map.checkpoints = checkpoints;
+  if (!isWhole) return;
+  map.lacking = checkpoints.base;
+  // The map may have been opened again, with a new store.
+  map.noted = undefined;
+  map.markedEpoch = undefined;
+  map.savedChanges = 0;
+}
+
+/** The rows merge like those of any other replica. The prefix keeps a record of the new ledger from replacing them before that. */
+export function takeAbandoned({ map }: MapStep, records: readonly LedgerRecord[]): void {
+  for (const { key, value } of records) if (value !== undefined) map.waiting.set(`~${key}`, value);
+}
+
+/** Does all that the store allows now. */
+export function storeRecords(step: MapStep): void {
+  const { map, store } = step;
+  const { checkpoints } = map;
+  if (store === undefined || map.storing !== undefined) return;
+  if (map.waiting.size > 0) {
+    map.storing = new Map(map.waiting);
+    return mutate(step, STORING, { type: "agreed", records: [...map.waiting.values()] });
+  }
+  if (checkpoints === undefined) return;
+  const { base, next } = checkpoints;
+  if (map.lacking !== undefined) {
+    if (!hasCheckpoint(store, map.lacking) && !hasCheckpoint(store, base)) return catchUp(step);
+    map.lacking = undefined;
+  }
+  keep(step, store, next === "" ? base : next);
+}
+
+/** The store has answered. It refuses records while it has no room for them. */
+export function endStoring(step: MapStep, isDone: boolean): void {
+  const { map, store } = step;
+  const { storing, waiting } = map;
+  map.storing = undefined;
+  if (!isDone || store === undefined) return void retryLater(step);
+  if (typeof storing === "string") {
+    map.noted = { checkpoint: storing, changes: store.changes };
+    askForSnapshot(step, store);
+  } else
+    for (const [key, value] of storing ?? []) if (waiting.get(key) === value) waiting.delete(key);
+  storeRecords(step);
+}
+
+/** Whether the ring has a history, such as one from before a restart, of which the store may lack updates. */
+export function isBehind({ map, ring }: MapStep): boolean {
+  if (map.checkpoints !== undefined) return map.lacking !== undefined || map.waiting.size > 0;
+  return (ring.ledger ?? ring.awaited ?? ring.role.leader) !== undefined;
+}
+
+function catchUp(step: MapStep): void {
+  const { parts, map, ring, effects } = step;
+  report(step, undefined);
+  if (!retryLater(step)) return;
+  const peer = parts.agreement.cluster.peerOf(ring.role.leader ?? "");
+  mutate(step, UNAWAITED, { type: "askSeen" });
+  const reconcile = { type: "reconcile", id: UNAWAITED, store: map.name };
+  effects.command(parts.maps.name, peer === NO_PEER ? reconcile : { ...reconcile, peer });
+}
+
+function keep(step: MapStep, store: MapStore, checkpoint: string): void {
+  const { map, ring } = step;
+  if (checkpoint === "") return;
+  if (map.noted?.checkpoint !== checkpoint) {
+    map.storing = checkpoint;
+    mutate(step, STORING, { type: "checkpoint", checkpoint });
+  } else if (ring.disk.isUsed && map.savedChanges < map.noted.changes) {
+    if (retryLater(step)) askForSnapshot(step, store, false);
+  } else {
+    map.pauseMs = 0;
+    report(step, checkpoint);
+  }
+}
+
+function askForSnapshot({ map, ring, effects }: MapStep, store: MapStore, isNew = true): void {
+  const records = ring.ledger?.records.size ?? 0;
+  // Until its snapshot has the checkpoint, a replica cannot vote or succeed a leader that leaves.
+  const awaitsAdmission = ring.ledger?.members.every(({ run }) => run !== ring.run) === true;
+  const isWorthIt = awaitsAdmission || records * KEYS_PER_RECORD >= store.size;
+  const isUrgent = isNew && ring.disk.isUsed && isWorthIt;
+  effects.notify<UpdatesEvent>({ type: "snapshotWanted", store: map.name, isUrgent });
+}
+
+function report({ parts, ring, effects }: MapStep, checkpoint: string | undefined): void {
+  if (ring.wanted.kept === checkpoint || ring.wanted.isClosing) return;
+  effects.command(parts.agreement.name, { type: "keep", ring: ring.name, checkpoint });
+}
+
+/** Returns false if a retry is planned already. */
+function retryLater({ map, now }: MapStep): boolean {
+  if (map.retryAt !== NEVER) return false;
+  map.pauseMs = Math.min(Math.max(2 * map.pauseMs, FIRST_PAUSE_MS), LONGEST_PAUSE_MS);
+  map.retryAt = later(now, map.pauseMs);
+  return true;
+}

@@ -1,0 +1,79 @@
+/**
+ * The rule that lets `take` give a value at most once: only the epoch in which a value was written may give it.
+ *
+ * An epoch loses no commit, so its leader knows whether the value was taken. A row names its epoch in the name of its writer,
+ * `WRITER@EPOCH`, which all versions store and replicate unchanged.
+ * @see docs/protocols/one-time-values.md
+ * @module
+ */
+import type { LedgerEpoch } from "../../agreement/protocol/index.ts";
+import type { Row } from "../../../gossip/crdt/index.ts";
+import { hasCheckpoint } from "../../../gossip/maps/protocol/index.ts";
+import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
+import type { UpdatesEvent } from "./events.ts";
+import { mutate, UNAWAITED } from "./map-state.ts";
+import type { MapStep } from "./map-state.ts";
+
+export function mayTake(epoch: LedgerEpoch | undefined, { replica }: Row<unknown>): boolean {
+  if (epoch === undefined) return false;
+  if (epoch.adopts === "all") return true;
+  return isMarked(replica) ? isOfEpoch(replica, epoch) : epoch.adopts === "unmarked";
+}
+
+/** A caller cannot tell a refused value from a taken value, and not every new epoch follows a reported loss. */
+export function reportRefusedTake({ map, ring, effects }: MapStep): void {
+  const id = ring.ledger?.epoch?.id;
+  if (map.reportedEpoch === id) return;
+  map.reportedEpoch = id;
+  effects.notify<UpdatesEvent>({ type: "takeRefused", store: map.name });
+}
+
+/** The epoch that a leader must commit before its first decision; `undefined` if the ledger's epoch stays as it is. */
+export function epochToCommit(step: MapStep, store: MapStore): LedgerEpoch | undefined {
+  const { ledger, term } = step.ring;
+  const next = nextEpoch(step, store);
+  return ledger?.epoch?.mergedIn === 0 ? { ...(next ?? ledger.epoch), mergedIn: term } : next;
+}
+
+function nextEpoch({ map, ring }: MapStep, store: MapStore): LedgerEpoch | undefined {
+  if (map.rule === "all" || ring.ledger === undefined) return undefined;
+  const { epoch, position } = ring.ledger;
+  // The publication that has started the present epoch has the same id as that epoch.
+  const nextId = position.id + 1;
+  // The ledger comes from version 0.4, and an upgrade loses no commit.
+  if (epoch === undefined) return { id: nextId, adopts: "all" };
+  if (!hasCheckpoint(store, epoch.checkpoint ?? "")) return { id: nextId, adopts: "none" };
+  if (epoch.adopts !== "undecided") return undefined;
+  const mayHaveHadRing =
+    store.isRestored ||
+    store.map.context().some(([writer]) => isMarked(writer) && !isOfEpoch(writer, epoch));
+  return { ...epoch, adopts: mayHaveHadRing ? "none" : "unmarked" };
+}
+
+/** `set` bypasses the leader, so each replica marks its own writes. */
+export function markOwnWrites(step: MapStep): void {
+  const { map, ring, store } = step;
+  const epoch = ring.ledger?.epoch;
+  if (store === undefined || epoch === undefined || map.markedEpoch === epoch.id) return;
+  map.markedEpoch = epoch.id;
+  mutate(step, UNAWAITED, { type: "writeAs", writer: markedName(store.map.replica, epoch, store) });
+}
+
+/** The name of a writer in an epoch. `maxKeyBytes` also limits names, so a very low limit shortens both random parts. */
+export function markedName(
+  writer: string,
+  epoch: LedgerEpoch | undefined,
+  { map }: MapStore,
+): string {
+  if (epoch === undefined) return writer;
+  const length = Math.floor((map.limits.maxKeyBytes - 1) / 2);
+  return `${writer.slice(-length)}@${epoch.id.toString(36).slice(-length)}`;
+}
+
+function isMarked(writer: string): boolean {
+  return writer.includes("@");
+}
+
+function isOfEpoch(writer: string, { id }: LedgerEpoch): boolean {
+  return id.toString(36).endsWith(writer.slice(writer.indexOf("@") + 1));
+}

@@ -1,0 +1,313 @@
+/**
+ * The leader of a map's ring decides all calls for the map.
+ *
+ *     all        decide ──▶ write to the store ──▶ answer        the rows follow as records, for the next leader
+ *     a policy   decide ──▶ rows as records ──▶ committed ──▶ all replicas merge them ──▶ answer
+ *     a read     decide ──▶ answer                               under a read lease; without one, it waits for a commit too
+ *
+ * With a policy, no row enters a store before it is committed, and each has a later stamp than the row that it replaces. So neither
+ * a deposed leader nor a wrong clock can undo an answer. Calls that arrive during a commit share the next one.
+ * @module
+ */
+import { describeThrown, later } from "../../../core/kernel/index.ts";
+import type { Thrown } from "../../../core/kernel/index.ts";
+import { isLedgerFull, READ_HEARTBEATS } from "../../agreement/protocol/index.ts";
+import type { LedgerEpoch, LedgerRecord } from "../../agreement/protocol/index.ts";
+import type { Row } from "../../../gossip/crdt/index.ts";
+import { MANY_WRITES, writeAgreedRows } from "../../../gossip/maps/protocol/index.ts";
+import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
+import { decideUpdate } from "./compare-and-swap.ts";
+import type { UpdateOutcome } from "./compare-and-swap.ts";
+import { epochToCommit, markedName } from "./epochs.ts";
+import type { HostTime, UpdateRefusal, UpdatesEvent, UpdateSettled } from "./events.ts";
+import { liveValues } from "./live-values.ts";
+import { mutate, UNAWAITED, WRITING } from "./map-state.ts";
+import type { Decision, MapStep } from "./map-state.ts";
+import type { UpdateCall } from "./update-turns.ts";
+
+/** A key that is decided and not committed yet. */
+interface Draft {
+  readonly row: Row<unknown>;
+  readonly values: readonly Uint8Array[];
+}
+
+/** Under `all`, the time between two publications of rows. Each goes to all replicas. */
+const RECORD_MS = 100;
+/** A publication takes no further rows beyond this size, a quarter of what the ledger holds. */
+const BATCH_BYTES: number = 4 << 20;
+/** Under `all`, the writes of one event-loop iteration. They take about a millisecond. */
+const WRITES_AT_ONCE = 100;
+
+const DEPOSED = "leadership was lost before the update committed";
+
+export function addCall(step: MapStep, call: UpdateCall): void {
+  const { id, from, asked } = call;
+  const { parts, map, ring, store, effects } = step;
+  if ("before" in asked && asked.turn === "pass") {
+    map.turns.pass(from, asked.key);
+    effects.notify<UpdateSettled>({ type: "updateSettled", id, answer: null });
+  } else if (asked.rule !== map.rule) {
+    const reason = `${parts.name} has the policy ${map.rule} for this map, and the caller ${asked.rule}`;
+    effects.notify(refusedUpdate(id, reason));
+  } else if (map.rule === "all" || !("before" in asked) || asked.turn === undefined)
+    map.turns.add(call);
+  else {
+    const isRenewed = asked.turn === "none" && ring.role.lead?.readHeartbeats !== READ_HEARTBEATS;
+    if (isRenewed) effects.command(parts.agreement.name, { type: "read", ring: ring.name });
+    // A read does not overtake earlier calls for its key.
+    const isFirst = !map.turns.has(asked.key) && map.batch?.keys.has(asked.key) !== true;
+    if (store !== undefined && isFirst && mayAnswerAlone(step)) {
+      effects.notify(read(step, store, call));
+    } else map.turns.add(call);
+  }
+}
+
+function read(step: MapStep, store: MapStore, call: UpdateCall): UpdateSettled {
+  const { id, asked } = call;
+  // The call has just brought the time.
+  const { wallMs } = step.map.time as HostTime;
+  try {
+    return {
+      type: "updateSettled",
+      id,
+      answer: decide(step, call, liveValues(step, store, asked, wallMs)).answer,
+    };
+  } catch (error) {
+    return { type: "updateSettled", id, error: describeThrown(error) };
+  }
+}
+
+/** Whether the store has every update that any leader can have acknowledged by now. */
+function mayAnswerAlone(step: MapStep): boolean {
+  const { parts, map, ring, now } = step;
+  const isComplete = map.waiting.size === 0 && (map.lacking ?? map.inheritance) === undefined;
+  if (!isComplete || map.proven !== tenureOf(step, 0) || objection(step) !== undefined)
+    return false;
+  return parts.agreement.hasReadLease(ring, now);
+}
+
+function tenureOf({ ring }: MapStep, cameAt: number): string {
+  return `${ring.term} ${ring.role.lead?.electedAt} ${cameAt}`;
+}
+
+/** The next event-loop iteration has begun: sends the writes that were gathered. */
+export function resume(step: MapStep): void {
+  const { map } = step;
+  if (map.writes > 1)
+    mutate(step, UNAWAITED, { type: "spread", isMany: map.writes >= MANY_WRITES });
+  map.writes = 0;
+  map.isDue = false;
+}
+
+/** Does the leader's work that is possible now. */
+export function lead(step: MapStep, isResumed: boolean): void {
+  const { map, ring, store, now } = step;
+  if (ring.role.lead === undefined || ring.wanted.isClosing) map.proven = undefined;
+  const mustFlush = isResigning(ring) && map.writing === undefined;
+  if (now >= map.recordAt || mustFlush) recordWrites(step);
+  // The followers wait for this commit before they pull, so it does not wait for a call.
+  const mustCommit = ring.role.lead !== undefined && ring.ledger?.epoch?.mergedIn === 0;
+  if (map.turns.isEmpty && !mustCommit) return;
+  const reason = objection(step);
+  if (reason !== undefined) return refuseAll(step, reason);
+  const isBusy = (map.batch ?? map.writing ?? map.storing ?? map.inheritance) !== undefined;
+  if (!(map.turns.hasNext(now) || mustCommit) || isBusy || store === undefined) return;
+  const { time } = map;
+  const hasPolicy = map.rule !== "all";
+  const mayBegin = hasPolicy
+    ? isResumed || (map.wasLone && !map.isDue)
+    : map.writes < WRITES_AT_ONCE;
+  if (time?.at !== now || !mayBegin) return askToResume(step);
+  // Without a policy there is no lease, and a node that was paused may have been replaced.
+  const cameAt = hasPolicy ? 0 : time.cameAt;
+  if (cameAt === undefined) return refuseAll(step, `${step.parts.name} was paused`);
+  const tenure = tenureOf(step, cameAt);
+  if (map.proven !== tenure) publish(step, tenure, [], [], new Set(), epochToCommit(step, store));
+  else if (map.lacking !== undefined || map.waiting.size > 0) {
+    refuseAll(step, "the leader has not received all earlier updates from the other replicas yet");
+  } else if (hasPolicy) commit(step, store, time, tenure);
+  else write(step, store, time);
+}
+
+/** The publication in flight is committed, or has failed. */
+export function onRecorded(step: MapStep, isCommitted: boolean): void {
+  const { map, now } = step;
+  // If commits wait for nothing, a loop of updates that do not wait either would block the process.
+  map.wasLone = map.batch?.calls.length === 1 && map.time?.at !== now;
+  endBatch(step, isCommitted);
+}
+
+/** Answers the calls of the publication in flight. Reads and errors have waited too: they may rest on drafts, or on a lost leadership. */
+export function endBatch(
+  { map, effects }: Pick<MapStep, "map" | "effects">,
+  isCommitted: boolean,
+): void {
+  const { batch } = map;
+  if (batch === undefined) return;
+  map.batch = undefined;
+  if (isCommitted) map.proven = batch.tenure;
+  for (const { outcome, isWrite } of batch.calls) {
+    effects.notify(isCommitted ? outcome : refusedUpdate(outcome.id, DEPOSED, isWrite));
+  }
+}
+
+/** Under `all`: the store has taken the write, or has refused it with this error. */
+export function endWrite({ map, effects }: MapStep, error: Thrown | undefined): void {
+  const { writing } = map;
+  if (writing === undefined) return;
+  map.writing = undefined;
+  effects.notify<UpdateSettled>(error ? { type: "updateSettled", id: writing.id, error } : writing);
+}
+
+/** Under `all`: publishes the present rows of the keys that were written. */
+export function recordWrites({ parts, map, ring, store, now, effects }: MapStep): void {
+  if (map.unrecorded.size === 0) return;
+  const keys = [...map.unrecorded];
+  map.unrecorded.clear();
+  map.recordAt = later(now, RECORD_MS);
+  if (store === undefined || ring.role.lead === undefined || ring.ledger === undefined) return;
+  // The rows still spread as any write does.
+  if (isLedgerFull(ring.ledger)) return;
+  const records: LedgerRecord[] = [];
+  let bytes = 0;
+  for (const key of keys.toReversed()) {
+    const record = recordOf(store, key, store.map.rowsAt(key));
+    records.push(record);
+    if ((bytes += record.value.length) > BATCH_BYTES) break;
+  }
+  effects.command(parts.agreement.name, { type: "record", ring: ring.name, id: 0, records });
+}
+
+export function refuseAll(
+  { map, effects }: Pick<MapStep, "map" | "effects">,
+  reason: string,
+): void {
+  map.turns.releaseAll();
+  for (let call; (call = map.turns.take()) !== undefined;) {
+    effects.notify(refusedUpdate(call.id, reason));
+  }
+}
+
+export function refusedUpdate(id: number, message: string, hasRun = false): UpdateSettled {
+  const code: UpdateRefusal["code"] = hasRun ? "ERR_UNANSWERED" : "ERR_NO_OWNER";
+  return { type: "updateSettled", id, refusal: { code, message, hasRun } };
+}
+
+function objection({ parts: { name, agreement }, ring, now }: MapStep): string | undefined {
+  const isLeader = ring.role.lead !== undefined && ring.told.isEligible && !ring.wanted.isClosing;
+  const mayAct = agreement.mayAct(ring.name, now) && agreement.cluster.oldMembers.length === 0;
+  return isLeader && mayAct && !isResigning(ring)
+    ? undefined
+    : `${name} is not the leader of this map now`;
+}
+
+function isResigning({ role }: MapStep["ring"]): boolean {
+  return role.lead?.resignsAt !== undefined;
+}
+
+function askToResume({ map, effects }: MapStep): void {
+  if (map.isDue) return;
+  map.isDue = true;
+  effects.notify<UpdatesEvent>({ type: "updatesDue", store: map.name });
+}
+
+/** Under `all`: answers calls until one must be written. The next call waits until the store has that write. */
+function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
+  const { map, effects } = step;
+  for (let call; (call = map.turns.take()) !== undefined;) {
+    const { id } = call;
+    const { key, ttlMs } = call.asked;
+    try {
+      const { answer, isWrite, value } = decide(
+        step,
+        call,
+        liveValues(step, store, call.asked, wallMs),
+      );
+      const outcome = { type: "updateSettled", id, answer } as const;
+      if (!isWrite) {
+        effects.notify(outcome);
+        continue;
+      }
+      const pace = map.writes++ === 0 ? "frequent" : "gathered";
+      map.writing = outcome;
+      map.unrecorded.add(key);
+      if (value === undefined) {
+        mutate(step, WRITING, { type: "delete", key, awaited: undefined, pace }, wallMs);
+      } else
+        mutate(step, WRITING, { type: "set", key, value, ttlMs, awaited: undefined, pace }, wallMs);
+      return askToResume(step);
+    } catch (error) {
+      effects.notify<UpdateSettled>({ type: "updateSettled", id, error: describeThrown(error) });
+    }
+  }
+}
+
+function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: string): void {
+  const { map, ring, now } = step;
+  if (ring.ledger !== undefined && isLedgerFull(ring.ledger)) {
+    return refuseAll(step, "too many updates wait until all replicas have stored them");
+  }
+  map.wasLone = false;
+  const drafts = new Map<string, Draft>();
+  const calls: Decision[] = [];
+  for (let bytes = 0, call; bytes < BATCH_BYTES && (call = map.turns.take()) !== undefined;) {
+    const { id } = call;
+    const { key, ttlMs } = call.asked;
+    try {
+      const known = drafts.get(key)?.values ?? liveValues(step, store, call.asked, wallMs);
+      const { answer, isWrite, value } = decide(step, call, known);
+      if (isWrite) {
+        const row = store.draft({ key, value, ttlMs }, step.parts.maps.clusterMs(wallMs, now), now);
+        drafts.set(key, { row, values: value === undefined ? [] : [value] });
+      }
+      calls.push({ outcome: { type: "updateSettled", id, answer }, isWrite });
+    } catch (thrown) {
+      const error = describeThrown(thrown);
+      calls.push({ outcome: { type: "updateSettled", id, error }, isWrite: false });
+    }
+    bytes += key.length + (drafts.get(key)?.values[0]?.length ?? 0);
+  }
+  // The run is a name that no other writer has. Only the last row of a key gets a number: each gap would cost all replicas memory.
+  const replica = markedName(map.run.toString(36), ring.ledger?.epoch, store);
+  const records = Array.from(drafts, ([key, { row }]) => {
+    return recordOf(store, key, [{ ...row, replica, number: ++map.rows }]);
+  });
+  if (records.length > 0 || !mayAnswerAlone(step))
+    return publish(step, tenure, records, calls, new Set(drafts.keys()));
+  for (const { outcome } of calls) step.effects.notify(outcome);
+  if (map.turns.hasNext(now)) askToResume(step);
+}
+
+/** Even without records, the commit proves that this node was still the leader after the calls had arrived. */
+function publish(
+  step: MapStep,
+  tenure: string,
+  records: LedgerRecord[],
+  calls: Decision[],
+  keys: ReadonlySet<string>,
+  epoch?: LedgerEpoch,
+): void {
+  const { parts, map, ring, effects } = step;
+  const id = ++map.batches;
+  map.batch = { id, tenure, calls, keys };
+  effects.command(parts.agreement.name, { type: "record", ring: ring.name, id, records, epoch });
+}
+
+function decide(
+  { map, now }: MapStep,
+  call: UpdateCall,
+  known: readonly Uint8Array[],
+): UpdateOutcome {
+  const outcome = decideUpdate(call.asked, known);
+  if (typeof outcome.answer !== "number" && !outcome.answer.isDone) map.turns.give(call, now);
+  return outcome;
+}
+
+/** Prefixes keys with "=": agreement reserves the empty key. */
+function recordOf(
+  store: MapStore,
+  key: string,
+  rows: readonly Row<unknown>[],
+): LedgerRecord & { readonly value: Uint8Array } {
+  return { key: `=${key}`, value: writeAgreedRows(store, rows) };
+}

@@ -1,0 +1,37 @@
+/**
+ * The values on which the leader decides. Two kinds of stored values do not count:
+ *
+ * - An expired value, which the store deletes only at its next periodic check, up to a second late.
+ * - For `take`, a value of another epoch, because a lost update may have taken it (`epochs.ts`).
+ * @module
+ */
+import type { Row, Sibling } from "../../../gossip/crdt/index.ts";
+import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
+import type { AskedUpdate } from "./compare-and-swap.ts";
+import { mayTake, reportRefusedTake } from "./epochs.ts";
+import type { MapStep } from "./map-state.ts";
+
+/** The values of the asked key that count, the latest first. */
+export function liveValues(
+  step: MapStep,
+  store: MapStore,
+  asked: AskedUpdate,
+  wallMs: number,
+): readonly Uint8Array[] {
+  const values = store.values(asked.key);
+  const rows = store.map.rowsAt(asked.key);
+  const isTake = "before" in asked && asked.isTake === true;
+  if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
+  const nowMs = step.parts.maps.clusterMs(wallMs, step.now);
+  const unexpired = rows.filter(({ expires = Infinity }) => expires > nowMs);
+  const live = unexpired.filter((row) => !isTake || mayTake(step.ring.ledger?.epoch, row));
+  if (live.length === rows.length) return values;
+  if (live.length < unexpired.length && values.length > 0) reportRefusedTake(step);
+  return values.filter((value) => live.some((row) => hasValue(row, value)));
+}
+
+/** Only an observed-remove map has live and expired rows under one key. */
+function hasValue(row: Row<unknown>, value: Uint8Array): boolean {
+  const own = (row.value as Sibling<Uint8Array> | undefined)?.value;
+  return own?.length === value.length && own.every((byte, i) => byte === value[i]);
+}

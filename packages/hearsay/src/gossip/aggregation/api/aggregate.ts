@@ -1,0 +1,177 @@
+/**
+ * An aggregate: statistics over one number from each node.
+ *
+ *     value() ──▶ epoch ──▶ epoch ──▶ …      each with the values of its beginning
+ *                   └──▶ result  └──▶ result      mean · sum · count · min · max · variance · quantiles
+ *
+ * Made by `node.aggregate`. Every node that defines it computes the same result, without a central
+ * collector.
+ * @module
+ */
+import { quantileOf } from "../protocol/index.ts";
+import type { Aggregated, AggregateResult } from "../protocol/index.ts";
+import { checkOptions, Waiters } from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import { Emitter } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+
+/** What an aggregate needs of its node. */
+export interface AggregatePorts {
+  /** @internal @deprecated Internal. */
+  readonly calls: Calls;
+  /** The machine's result; `undefined` while the node does not run. */
+  result(inProgress: boolean): AggregateResult | undefined;
+  withdraw(): void;
+  /** Asks for the results of the next epochs. */
+  want(): void;
+  onError(error: unknown): void;
+  readonly buffer: EventBuffer;
+}
+
+/** Cluster-wide statistics of one number per node, returned by `node.aggregate`. */
+export class Aggregate {
+  readonly name: string;
+  readonly #ports: AggregatePorts;
+  readonly #emitter: Emitter<Aggregated>;
+  readonly #waiting = new Waiters<AggregateResult>();
+  /** Handlers and iterators. */
+  #readers = 0;
+  /** Why there are no further results. */
+  #ended: Error | undefined;
+
+  constructor(name: string, ports: AggregatePorts) {
+    this.name = name;
+    this.#ports = ports;
+    this.#emitter = new Emitter(ports.onError, undefined, ports.calls);
+  }
+
+  /**
+   * Returns the result of the last completed epoch, or `undefined` before the first epoch has
+   * ended.
+   */
+  result(): AggregateResult | undefined {
+    const result = this.#ports.result(false);
+    return result?.settled === true ? result : undefined;
+  }
+
+  /**
+   * Returns the estimate of the current epoch. It is newer than `result()` but less accurate,
+   * especially early in an epoch.
+   */
+  estimate(): AggregateResult | undefined {
+    return this.#ports.result(true);
+  }
+
+  // One number of the last result.
+
+  /** The mean of all values in the latest result. */
+  get mean(): number | undefined {
+    return this.result()?.mean;
+  }
+
+  /** The sum of all values in the latest result. */
+  get sum(): number | undefined {
+    return this.result()?.sum;
+  }
+
+  /** The estimated number of nodes that contribute a value. */
+  get count(): number | undefined {
+    return this.result()?.count;
+  }
+
+  /** The minimum value in the latest result. */
+  get min(): number | undefined {
+    return this.result()?.min;
+  }
+
+  /** The maximum value in the latest result. */
+  get max(): number | undefined {
+    return this.result()?.max;
+  }
+
+  /** The variance of the values in the latest result. */
+  get variance(): number | undefined {
+    return this.result()?.variance;
+  }
+
+  /**
+   * Returns the `q` quantile of all values, for `q` from 0 to 1. It is accurate to within the
+   * result's `quantileError`.
+   */
+  quantile(q: number): number | undefined {
+    const result = this.result();
+    return result?.sketch && quantileOf(result.sketch, q, result);
+  }
+
+  /**
+   * Resolves with the result of the next epoch that ends on this node. If no node contributes a
+   * value, the promise stays pending, so pass a `signal` with a timeout.
+   * @throws HearsayError `ERR_STATE` if the aggregate is closed or the node stops first
+   */
+  next(options: AbortOptions = {}): Promise<AggregateResult> {
+    return this.#ports.calls.run(() => {
+      if (this.#ended !== undefined) return Promise.reject(this.#ended);
+      this.#ports.want();
+      return this.#waiting.wait(options);
+    }, options);
+  }
+
+  /** Calls `handler` with every future result, until you call the returned function. */
+  subscribe(handler: (result: AggregateResult) => void): Unsubscribe {
+    this.#begin();
+    const off = this.#emitter.on("aggregated", ({ result }) => handler(result));
+    let subscribed = true;
+    return () => {
+      if (!subscribed) return;
+      subscribed = false;
+      this.#readers--;
+      off();
+    };
+  }
+
+  /**
+   * Returns an async iterator over all future results, as `aggregated` events. If the reader is too
+   * slow and the buffer overflows, the oldest results are dropped, and a `missed` item reports
+   * their number.
+   */
+  results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
+    this.#begin();
+    return this.#emitter.events({ ...this.#ports.buffer, ...checkOptions(buffer) }, () => {
+      this.#readers--;
+    });
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<Aggregated | MissedEvents> {
+    return this.results();
+  }
+
+  /** Stops contributing to the aggregate. This node's value still counts until the next epoch. */
+  close(): void {
+    this.#ports.withdraw();
+  }
+
+  /** @internal @deprecated Internal. */
+  deliver(event: Aggregated): void {
+    this.#waiting.resolve(event.result);
+    this.#emitter.emit(event);
+    this.renew();
+  }
+
+  /** @internal Repeats the request for results, which expires after some epochs. @deprecated Internal. */
+  renew(): void {
+    if (this.#readers > 0 || this.#waiting.size > 0) this.#ports.want();
+  }
+
+  #begin(): void {
+    this.#readers++;
+    this.#ports.want();
+  }
+
+  /** @internal Ends every iterator. @deprecated Internal. */
+  end(error: Error): void {
+    this.#ended ??= error;
+    this.#waiting.reject(error);
+    this.#emitter.close();
+  }
+}

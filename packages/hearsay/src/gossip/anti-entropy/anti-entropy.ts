@@ -1,0 +1,622 @@
+/**
+ * Anti-entropy: stores of one name at different nodes come to the same.
+ *
+ *     mutate ──▶ store ── delta ──▶ the other replicas       at once: see `Changes`
+ *     every intervalMs     message ──▶ one replica           what changes have missed
+ *                          ◀── answer
+ *                          message ──▶ …                     until nothing differs
+ *
+ * Guarantee: a change at a living node eventually reaches every node that it can reach, whatever is lost.
+ * The cost is one comparison for each node and round. One machine hosts any
+ * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
+ * without stores sleeps.
+ *
+ * In a `HearsayNode`, the directory lists the replicas of each store. Members of 0.1 and 0.2 have no directory, so they are
+ * no replicas, and their messages are dropped. In a machine without a directory, all members are _unlisted_: each may hold any store,
+ * and changes spread as rumors.
+ *
+ * Messages that fit a packet use datagrams. A larger comparison uses a stream, where it then stays. Each round has an upper limit; the
+ * rest waits for the next round, which continues where differences remain.
+ * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
+ * and 1.3
+ * @module
+ */
+import {
+  assertNever,
+  earlier,
+  HearsayError,
+  later,
+  LazySet,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  Sfc32,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type {
+  Channel,
+  DirectoryInput,
+  DirectoryView,
+  Instant,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+  Saved,
+  SessionEffects,
+  SessionInput,
+  Tenant,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import { Changes } from "./changes.ts";
+import { resolveAntiEntropyConfig } from "./config.ts";
+import type { AntiEntropyConfig } from "./config.ts";
+import { HandOverAnswers } from "./hand-over-answers.ts";
+import { HandOvers } from "./hand-overs.ts";
+import { HostedStores } from "./hosted-stores.ts";
+import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
+import { ClusterTime } from "./cluster-time.ts";
+import type { InputContext } from "./input-context.ts";
+import { ListedReplicas } from "./listed-replicas.ts";
+import { LostReplicas } from "./lost-replicas.ts";
+import type { AntiEntropyMessage, Seek, Sought, TalkPart } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import { Searches } from "./searches.ts";
+import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
+import { Summaries } from "./summaries.ts";
+import { ThrottledSender } from "./throttled-sender.ts";
+import {
+  ANTI_ENTROPY_CHANNEL,
+  ANTI_ENTROPY_MESSAGES,
+  bytesOf,
+  ENVELOPE_BYTES,
+  MAX_STORE_NAME,
+} from "./wire.ts";
+
+type Effects = SessionEffects<AntiEntropyMessage>;
+type Command<T> = Extract<AntiEntropyCommand, { readonly type: T }>;
+
+/** Options of `AntiEntropy`. */
+export interface AntiEntropyOptions {
+  /** The name of this node, from which it chooses the peers for large changes. @default it chooses them by `epoch` */
+  readonly name?: string;
+  /** The table of peers, which all protocols of a node share. */
+  readonly peers: Peers;
+  /** Samples the peers for pushed changes and comparisons, among those that read this channel. */
+  readonly sampler: PeerSampler;
+  /** Creates a store of a given kind, for a command or when a saved state is restored. */
+  readonly make: StoreMaker;
+  /** Seconds since 1970 at boot: used as the wall clock until a command sets it. */
+  readonly epoch: number;
+  /** Options that differ from the defaults. */
+  readonly config?: Partial<AntiEntropyConfig>;
+  /** Further channels that this node announces, for what its comparisons and stores read. @default none */
+  readonly capabilities?: readonly Channel[];
+  /** Lists the replicas of each store. @default each member may hold any store @internal */
+  readonly directory?: DirectoryView | undefined;
+  /** How far wall clocks may differ, in ms. @default no limit @internal */
+  readonly maxDriftMs?: number;
+}
+/**
+ * Bytes of changes that wait for one peer, enough for 64 of the largest values. The peer gets
+ * further changes through anti-entropy (`peerFull`), and further offers when there is room.
+ */
+const MAX_POSTED_BYTES = 4 << 20;
+
+const NO_MEMBERS: PeerSampler = { size: 0, sample: () => [] };
+
+export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyCommand> {
+  readonly name: string = "antiEntropy";
+  readonly wire: TenantWire<AntiEntropyMessage>;
+  readonly #config: AntiEntropyConfig;
+  readonly #peers: Peers;
+  readonly #sampler: PeerSampler;
+  readonly #unlisted: PeerSampler;
+  readonly #directory: DirectoryView | undefined;
+  readonly #replicas: ListedReplicas;
+  readonly #epoch: number;
+  private readonly hosted: HostedStores;
+  private readonly throttled: ThrottledSender;
+  private readonly lost = new LostReplicas();
+  private readonly searches: Searches;
+  private readonly changes: Changes;
+  private readonly summaries: Summaries;
+  private readonly handOvers: HandOvers;
+  private readonly handOverAnswers: HandOverAnswers;
+  /** Whether the application waits for `storesListed`. */
+  private isListing = false;
+  private roundAt: Instant = NEVER;
+  /** Stores that have work left from their round, the next one first. They share one step in each millisecond. */
+  private readonly tending = new LazySet<string>();
+  private tendAt: Instant = NEVER;
+  /** The wall clock when the host's clock was 0. */
+  private wallOrigin: number | undefined = undefined;
+  private readonly time: ClusterTime;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(options: AntiEntropyOptions) {
+    const { peers, sampler, make, epoch, capabilities, directory } = options;
+    const config = resolveAntiEntropyConfig(options.config);
+    const [channel, messages] = [ANTI_ENTROPY_CHANNEL, ANTI_ENTROPY_MESSAGES];
+    const sessions = { fullBytes: MAX_POSTED_BYTES };
+    this.wire = wiring({ channel, messages, capabilities, sessions });
+    this.#config = config;
+    this.#peers = peers;
+    this.#sampler = sampler;
+    this.#unlisted = directory === undefined ? sampler : NO_MEMBERS;
+    this.#directory = directory;
+    this.#replicas = new ListedReplicas(directory, peers);
+    this.#epoch = epoch;
+    this.hosted = new HostedStores(make, config.maxStores);
+    this.time = new ClusterTime(options.maxDriftMs ?? Infinity, () => {
+      const listed = this.stores.flatMap((store) => this.listedHolders(store));
+      return new Set([...listed, ...this.unlistedMembers]);
+    });
+    this.throttled = new ThrottledSender(config, peers, {
+      answer: (part, count, poster, context) => this.#answersTo(part, context, poster, count),
+      streamed: (store, isOpen, hasCome, now) =>
+        this.store(store)?.streamed?.(isOpen, hasCome, now),
+    });
+    const parts: AntiEntropyParts = {
+      name: options.name ?? `${epoch}`,
+      config,
+      peers,
+      replicas: this.#replicas,
+      lost: this.lost,
+      unlisted: this.#unlisted,
+      stores: this.hosted,
+      throttled: this.throttled,
+      members: () => this.#members(),
+      turn: (store, context) => this.#turn(store, context),
+      compare: (stores, peer, context, isPosted) => this.#compare(stores, peer, context, isPosted),
+    };
+    this.searches = new Searches(parts);
+    this.changes = new Changes(parts, this.searches);
+    this.summaries = new Summaries(parts, this.searches);
+    this.handOvers = new HandOvers(parts, this.searches);
+    this.handOverAnswers = new HandOverAnswers(parts);
+  }
+
+  get deadline(): Instant {
+    const usual = earlier(earlier(this.roundAt, this.searches.deadline), this.changes.deadline);
+    const handOvers = earlier(this.handOvers.deadline, this.handOverAnswers.deadline);
+    return earlier(earlier(usual, handOvers), earlier(this.tendAt, this.throttled.deadline));
+  }
+
+  /** Names of the stores of this node. */
+  get stores(): readonly string[] {
+    return this.hosted.names;
+  }
+
+  /** How many members this node can compare its stores with. */
+  get partners(): number {
+    return this.#members().length;
+  }
+
+  /** The stores that other members have open, as far as the directory lists them. @internal */
+  get listedStores(): Iterable<string> {
+    return this.#directory?.names("store") ?? [];
+  }
+
+  /** The names of the members that may hold any store: none in a machine with a directory. @internal */
+  get unlistedMembers(): string[] {
+    const all = this.#unlisted.sample(this.#unlisted.size, NO_PEER, new Sfc32(0));
+    return all.map((peer) => this.#peers.nameOf(peer));
+  }
+
+  /** The names of the other members that the directory lists as replicas of a store. @internal */
+  listedHolders(store: string): string[] {
+    return this.#replicas.of(store).map((peer) => this.#peers.nameOf(peer));
+  }
+
+  /** Whether there is such a member. @internal */
+  isListed(store: string): boolean {
+    return this.#replicas.of(store).length > 0;
+  }
+
+  /** The names of the replicas that were declared dead, and have not returned. @internal */
+  lostReplicas(store: string, now: Instant): string[] {
+    return this.lost.absentNames(store, now);
+  }
+
+  /** Returns the store with this name, for reading. */
+  store(name: string): Store | undefined {
+    return this.hosted.get(name)?.store;
+  }
+
+  /** The wall clock, as last set by a command. @internal */
+  wallMs(now: Instant): number {
+    return now + (this.wallOrigin ?? 0);
+  }
+
+  /** The cluster time at which this node's wall clock shows `wallMs`. @internal */
+  clusterMs(wallMs: number, now: Instant): number {
+    return this.time.read(wallMs, now);
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  handle(
+    input: TenantInput<AntiEntropyMessage, AntiEntropyCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    this.wallOrigin ??= 1000 * this.#epoch - now;
+    const context: InputContext = { now, rng, effects };
+    switch (input.type) {
+      case "message":
+        if (input.peer === NO_PEER) return effects.drop("stranger");
+        if (input.isPosted !== true && this.#replicas.isTooOld(input.peer)) {
+          return effects.drop("oldVersion");
+        }
+        return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
+      case "timeout":
+        if (now >= this.roundAt) this.#round(context);
+        if (now >= this.tendAt) this.#tendNext(context);
+        if (now >= this.throttled.deadline) this.throttled.step(context);
+        this.searches.timeout(context);
+        this.handOvers.timeout(context);
+        this.handOverAnswers.timeout(context);
+        return this.changes.timeout(context);
+      case "command":
+        return this.#onCommand(input.command, context);
+      case "accepted":
+      case "opened":
+      case "chunk":
+      case "writable":
+      case "ended":
+      case "failed":
+        return this.throttled.onStream(input, context);
+      case "signal":
+        if (input.signal.type === "peerDown") {
+          this.searches.onGone(input.signal.peer, input.signal.reason === "failed", context);
+        }
+        this.handOvers.onSignal(input.signal, context);
+        return this.changes.onSignal(input.signal, context);
+      default:
+        return;
+    }
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
+    const context: InputContext = { now, rng, effects };
+    this.changes.onSession(input, context);
+    this.handOvers.onSession(input, context);
+    if (input.type === "sessionDown" && input.reason === "refused")
+      this.searches.onEnded(input.peer, context);
+  }
+
+  /** @internal */
+  handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
+    const context: InputContext = { now, rng, effects };
+    if (input.type === "zonesChanged") this.#replicas.zonesChanged();
+    if (input.type === "settled") this.#onSettled(context);
+    if (input.type !== "changed" || input.kind !== "store") return;
+    const { peer, names, isOpen } = input;
+    for (const store of names) {
+      if (this.hosted.get(store) !== undefined) {
+        this.lost.onReplica(store, this.#peers.nameOf(peer), isOpen, now);
+        this.changes.onListedReplica(store, peer, isOpen, context);
+        this.searches.onReplica(store, peer, isOpen);
+        this.handOvers.onReplica(store, peer, isOpen, context);
+        if (!isOpen) this.handOverAnswers.forget(store, peer);
+      } else if (!isOpen) {
+        const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
+        this.lost.setOrphaned(store, isOrphaned, now);
+      } else if (this.#replicas.of(store)[0] === peer) {
+        // The directory may have learned of several replicas in one input, so their number says nothing.
+        notifyApplication(context, { type: "storeUnknown", store });
+      }
+    }
+  }
+
+  #onSettled(context: InputContext): void {
+    this.changes.settled(context);
+    this.searches.settled(context);
+    this.handOvers.settled(context);
+    if (!this.isListing || this.#directory?.isComplete === false) return;
+    this.isListing = false;
+    notifyApplication(context, { type: "storesListed" });
+  }
+
+  #onMessage(
+    message: AntiEntropyMessage,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const { changes, summaries, searches } = this;
+    changes.heard(peer);
+    switch (message.type) {
+      case "change":
+        summaries.onChange(message);
+        return changes.onChange(message, peer, context);
+      case "changeWave":
+        return changes.onWave(message, peer, context);
+      case "changeEcho":
+        return changes.waves.onEcho(message, peer, context);
+      case "news":
+        return changes.onNews(message, peer, context);
+      case "offer":
+        return changes.onOffer(message, peer, isPosted, context);
+      case "confirmed":
+      case "declined":
+        return changes.onAnswer(message, peer, isPosted, context);
+      case "summary":
+        return guarded(context, () => summaries.onSummary(message, peer, context));
+      case "seek":
+        this.#checkClock(message, peer, context.now);
+        return searches.onSeek(message, peer, isPosted, context);
+      case "sought":
+        this.#checkClock(message, peer, context.now);
+        return searches.onSought(message, peer, isPosted, context);
+      case "handOver":
+        return this.handOverAnswers.onHandOver(message, peer, context);
+      case "handOverAnswer":
+        return this.handOvers.onAnswer(message, peer, context);
+      case "handOverHint":
+        return this.handOvers.onHint(message);
+      case "talk":
+        if (isPosted) this.throttled.onPosted(message, peer, context);
+        else {
+          const answers = message.parts.flatMap((part) => this.#answersTo(part, context) ?? []);
+          this.throttled.sendParts(answers, peer, false, context.effects);
+        }
+        if (this.#replicas.hasDirectory) return;
+        for (const { store, step } of message.parts) {
+          if (step <= 1) changes.onUnlistedReplica(store, peer, context);
+        }
+        return;
+      default:
+        assertNever(message);
+    }
+  }
+
+  #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
+    if (clock === undefined || this.store(store) === undefined) return;
+    this.time.heard(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
+  }
+
+  #setClock(wallMs: number, now: Instant): void {
+    this.wallOrigin = wallMs - now;
+    this.time.advance(wallMs, now);
+  }
+
+  #onCommand(command: AntiEntropyCommand, context: InputContext): void {
+    switch (command.type) {
+      case "mutate":
+        this.#setClock(command.wallMs, context.now);
+        return attempt(command, context, () => this.#mutate(command, context));
+      case "clock":
+        this.#setClock(command.wallMs, context.now);
+        if (command.busyMs !== undefined) this.searches.onBusy(later(context.now, command.busyMs));
+        return;
+      case "open":
+        return attempt(command, context, () => this.#open(command, context));
+      case "close":
+        return this.#close(command, context);
+      case "reconcile":
+        return attempt(command, context, () => this.#reconcile(command, context));
+      case "search": {
+        const { id, store } = command;
+        this.searches.begin(store, context, command);
+        this.changes.settled(context);
+        return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
+      }
+      case "saved":
+        return this.searches.listSaved(command.stores);
+      case "kept":
+        return this.searches.setSaved(command.store, command.isKept);
+      case "handOver":
+        this.changes.sendEarly(command.store, context);
+        return this.handOvers.begin(command, context);
+      case "list":
+        this.isListing = true;
+        this.#replicas.wake(context);
+        return this.#onSettled(context);
+      default:
+        assertNever(command);
+    }
+  }
+
+  #open({ id, store, kind, options }: Command<"open">, context: InputContext): void {
+    const { now, rng } = context;
+    const isNew = this.hosted.get(store) === undefined;
+    this.hosted.open({ store, kind, options });
+    if (isNew) this.#replicas.declare(store, true, context);
+    this.searches.opened(store);
+    // A random phase, so that nodes that start together do not compare at the same time.
+    if (this.roundAt === NEVER) this.roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
+    notifyApplication(context, { type: "storeOpened", id, store });
+    this.changes.opened(store, context);
+  }
+
+  #close({ id, store }: Command<"close">, context: InputContext): void {
+    this.hosted.close(store);
+    this.#replicas.declare(store, false, context);
+    this.changes.closed(store);
+    this.searches.closed(store);
+    this.lost.closed(store);
+    this.#reviewHandOvers(store, context);
+    notifyApplication(context, { type: "storeClosed", id, store });
+    if (this.hosted.size === 0) this.roundAt = NEVER;
+  }
+
+  #mutate({ id, store: name, mutation }: Command<"mutate">, context: InputContext): void {
+    const { store } = this.hosted.find(name);
+    const wasEnding = store.copies?.isEnding;
+    const delta = store.mutate(mutation, this.#turn(name, context));
+    const wanted = store.copies?.wanted;
+    const hops = this.#config.newsHops;
+    const told =
+      delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
+    this.searches.loaded(name, context);
+    if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
+    if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
+    notifyApplication(context, { type: "mutated", id, store: name, told });
+  }
+
+  #reconcile(command: Command<"reconcile">, context: InputContext): void {
+    const { id, store, peers = 1, peer, pullFrom } = command;
+    const { succession } = this.hosted.find(store).comparison;
+    if (pullFrom !== undefined) {
+      const words = succession?.pull(pullFrom, this.#turn(store, context));
+      const from = this.#replicas.named(pullFrom);
+      if (from !== undefined)
+        this.throttled.sendParts([{ store, step: 0, words }], from, true, context.effects);
+      return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
+    }
+    const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
+    const chosen = isNamed ? [peer] : this.#drawReplicas(store, peers, context.rng);
+    for (const one of chosen) this.#compare([store], one, context);
+    notifyApplication(context, { type: "reconciling", id, store, peers: chosen.length });
+  }
+
+  #drawReplicas(store: string, count: number, rng: Rng): PeerId[] {
+    const listed = [...this.#replicas.of(store)];
+    while (listed.length > count) listed.splice(rng.below(listed.length), 1);
+    return listed.concat(this.#unlisted.sample(count - listed.length, NO_PEER, rng));
+  }
+
+  /** A store is closed, has begun to close, or stays open after all. */
+  #reviewHandOvers(store: string, context: InputContext): void {
+    this.handOvers.review(store, context);
+    this.handOverAnswers.review(store, context);
+  }
+
+  /** One round: summaries for listed replicas; or, without a directory, comparisons with a random member. */
+  #round(context: InputContext): void {
+    const { intervalMs, storesPerRound } = this.#config;
+    this.roundAt = later(context.now, intervalMs);
+    this.changes.renew();
+    this.throttled.renew(context);
+    const chosen = this.hosted.takeTurns(storesPerRound);
+    for (const name of chosen) this.#tend(name, context);
+    this.summaries.round(context);
+    if (this.#unlisted.size === 0) return;
+    for (const peer of this.#unlisted.sample(1, NO_PEER, context.rng)) {
+      this.#compare(chosen, peer, context);
+    }
+  }
+
+  #tend(name: string, context: InputContext): void {
+    const store = this.store(name);
+    store?.tend?.(this.#turn(name, context));
+    this.tending.delete(name);
+    if (store?.isTending === true) this.tending.add(name);
+    this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
+  }
+
+  #tendNext(context: InputContext): void {
+    const [name = ""] = this.tending;
+    this.#tend(name, context);
+  }
+
+  #compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted = false): void {
+    const parts: TalkPart[] = [];
+    for (const store of stores) {
+      const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
+      if (isStreamed || this.searches.isTooEarly(store)) continue;
+      const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
+      const turn = this.#turn(store, context, room);
+      const { comparison } = this.hosted.find(store);
+      const words =
+        comparison.beginWith === undefined
+          ? comparison.begin(turn)
+          : comparison.beginWith(this.#peers.channelsOf(peer), turn);
+      if (words !== undefined) parts.push({ store, step: 0, words });
+    }
+    this.throttled.sendParts(parts, peer, isPosted, context.effects);
+  }
+
+  /**
+   * `poster` is the sender, if the message came in a session. A message on a connection may have
+   * `count` answers. Returns `undefined` if the comparison ends.
+   */
+  #answersTo(
+    { store, step, words }: TalkPart,
+    context: InputContext,
+    poster: PeerId = NO_PEER,
+    count?: number,
+  ): TalkPart[] | undefined {
+    const comparison = this.hosted.get(store)?.comparison;
+    if (comparison === undefined) return void reportUnknown(store, context);
+    if (step + 1 >= this.#config.maxSteps) return void context.effects.drop("talkTooLong");
+    if (!this.#mayCompare(store, poster)) return undefined;
+    if (count === undefined && !this.throttled.mayAnswer(context.effects)) return undefined;
+    const turn = this.#turn(store, context, this.#config.packetBytes, step);
+    const answers = guarded(context, () => {
+      if (count !== undefined && comparison.answerOrdered !== undefined) {
+        return comparison.answerOrdered(bytesOf(words), turn, count);
+      }
+      const answer = comparison.answer(bytesOf(words), turn);
+      return answer && [answer];
+    });
+    this.searches.review(store, context);
+    this.handOverAnswers.review(store, context);
+    return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
+  }
+
+  /** A hand-over cannot wait until the search of either store has begun. */
+  #mayCompare(store: string, poster: PeerId): boolean {
+    if (!this.searches.isTooEarly(store)) return true;
+    if (poster === NO_PEER) return false;
+    return this.store(store)?.copies?.isEnding === true || this.handOverAnswers.has(store, poster);
+  }
+
+  #members(): PeerId[] {
+    const all = this.#sampler.sample(this.#sampler.size, NO_PEER, new Sfc32(0));
+    return all.filter((peer) => !this.#replicas.isTooOld(peer));
+  }
+
+  #turn(
+    store: string,
+    context: InputContext,
+    packetBytes: number = this.#config.packetBytes,
+    step = 0,
+  ): StoreTurn {
+    const { now, rng, effects } = context;
+    return {
+      now,
+      wallMs: this.wallMs(now),
+      time: this.time,
+      rng,
+      maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
+      maxRows: this.#config.maxWordsRows,
+      packetBytes,
+      step,
+      notify: (event) => effects.notify(event),
+      drop: (reason) => effects.drop(reason),
+      spread: (delta, wanted, isOneOfMany = false) => {
+        // If every member gets the change from this node, no member needs to relay it.
+        const { newsFanout, newsHops } = this.#config;
+        const hops = this.#sampler.size <= newsFanout ? 0 : newsHops;
+        this.changes.start(store, delta, hops, wanted, isOneOfMany, context);
+      },
+    };
+  }
+}
+
+/** Reports an error of the caller as `storeRefused`. Nothing has changed then. */
+function attempt(
+  { id, store }: Command<"open" | "mutate" | "reconcile">,
+  context: InputContext,
+  act: () => void,
+): void {
+  try {
+    act();
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    const { code, message } = error;
+    notifyApplication(context, { type: "storeRefused", id, store, code, message });
+  }
+}

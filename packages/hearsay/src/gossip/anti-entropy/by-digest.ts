@@ -1,0 +1,110 @@
+/**
+ * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and
+ * stores of your own.
+ *
+ *     digest ──▶                 what the sender has seen
+ *     ◀── delta, digest          what the sender lacks; a digest, if the sender has more
+ *     delta ──▶                  in parts: after each but the last, the receiver sends a new digest
+ *
+ * A digest that does not fit a packet is not sent at first, but a checksum of it: as long as two
+ * agree, that is all.
+ *
+ *     message   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
+ *
+ * `gives` and `wants` are directions as the sender sees them.
+ * @module
+ */
+import { bool, bytes, record, uint32 } from "../../core/codec/index.ts";
+import { readField, writeField } from "./field-bytes.ts";
+import { fingerprintOf, sameFingerprint } from "../../core/kernel/index.ts";
+import type { Comparison, DigestStore, Direction, StoreTurn } from "./store.ts";
+import { MAX_BYTES } from "./wire.ts";
+
+interface DigestMessage {
+  readonly gives: boolean;
+  readonly wants: boolean;
+  /** Fingerprint of a digest that is left out. */
+  readonly high: number;
+  readonly low: number;
+  readonly digest: Uint8Array | undefined;
+  readonly delta: Uint8Array | undefined;
+  /** Whether there is more than this delta. */
+  readonly more: boolean;
+}
+
+const MESSAGE = record<DigestMessage>({
+  gives: bool(),
+  wants: bool(),
+  high: uint32(),
+  low: uint32(),
+  digest: bytes(MAX_BYTES),
+  delta: bytes(MAX_BYTES),
+  more: bool(),
+});
+
+/** Bytes of a message without its contents. Its flags, checksum and headers, rounded up. */
+const OVERHEAD_BYTES = 32;
+
+export class ByDigest implements Comparison {
+  readonly #store: DigestStore;
+  readonly #gives: boolean;
+  readonly #wants: boolean;
+
+  constructor(store: DigestStore, direction: Direction = "pushPull") {
+    this.#store = store;
+    this.#gives = direction !== "pull";
+    this.#wants = direction !== "push";
+  }
+
+  begin(turn: StoreTurn): Uint8Array {
+    const digest = this.#store.digest(turn);
+    const fits = digest.length + OVERHEAD_BYTES <= turn.packetBytes;
+    return writeField(MESSAGE, {
+      ...this.#emptyMessage(this.#gives, this.#wants),
+      ...(fits ? { digest } : fingerprintOf(digest)),
+    });
+  }
+
+  answer(bytesRead: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    const heard = readField(MESSAGE, bytesRead);
+    const gained = heard.delta !== undefined && this.#store.merge(heard.delta, turn);
+    const reply = this.#emptyMessage(heard.wants, heard.gives);
+    if (heard.digest === undefined && heard.delta === undefined) {
+      // Only a checksum: if it differs from the own one, the answer contains the whole digest.
+      const digest = this.#store.digest(turn);
+      return sameFingerprint(heard, fingerprintOf(digest))
+        ? undefined
+        : writeField(MESSAGE, { ...reply, digest });
+    }
+    // A node that gets nothing new stops asking, so false claims of "more" have no effect.
+    const asksOn = heard.more && gained;
+    const isBehind = heard.digest !== undefined && this.#store.isBehind(heard.digest, turn);
+    const digest = heard.gives && (asksOn || isBehind) ? this.#store.digest(turn) : undefined;
+    const maxBytes = Math.max(1, turn.maxBytes - OVERHEAD_BYTES - (digest?.length ?? 0));
+    const part =
+      heard.wants && heard.digest !== undefined
+        ? this.#store.delta(heard.digest, limited(turn, maxBytes))
+        : undefined;
+    if (digest === undefined && part === undefined) return undefined;
+    return writeField(MESSAGE, { ...reply, digest, delta: part?.bytes, more: part?.more ?? false });
+  }
+
+  #emptyMessage(gives: boolean, wants: boolean): DigestMessage {
+    return { gives, wants, high: 0, low: 0, digest: undefined, delta: undefined, more: false };
+  }
+}
+
+/** The same turn with less room. */
+function limited(turn: StoreTurn, maxBytes: number): StoreTurn {
+  const { now, wallMs, rng, packetBytes } = turn;
+  return {
+    now,
+    wallMs,
+    rng,
+    maxBytes,
+    packetBytes,
+    notify: (event) => turn.notify(event),
+    drop: (reason) => turn.drop(reason),
+    spread: (delta) => turn.spread(delta),
+  };
+}

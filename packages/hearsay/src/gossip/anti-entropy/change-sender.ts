@@ -1,0 +1,139 @@
+/**
+ * Sends changes to single peers, and tracks which sessions are full or connected. In a machine
+ * without a directory, it also spreads changes as rumors:
+ *
+ *     fits a packet ───────────────────────────▶ datagrams, to peers chosen at random
+ *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
+ *
+ * The partners stay the same while the members do, so that a change finds its connections open. The
+ * first partner is the next member on a ring of hashed names, so every member is the partner of
+ * another one. The others have a different order at each node, so a change needs few hops.
+ * @module
+ */
+import { HASHER, LazyMap, LazySet, NO_PEER, Sfc32 } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, SessionEnd, SessionInput } from "../../core/kernel/index.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Change, News, Offer } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import { sizeOfMessage } from "./wire.ts";
+
+/**
+ * For so long after an answer, the connection to a peer is probably open. A wrong guess costs one
+ * datagram, or one round trip.
+ */
+const CONNECTED_MS = 50_000;
+
+/** Whether a new session would bring no answer either. */
+export function isPeerGone(reason: SessionEnd): boolean {
+  return reason === "dead" || reason === "refused" || reason === "incapable";
+}
+
+export class ChangeSender {
+  readonly #parts: AntiEntropyParts;
+  /** Peers whose sessions take nothing more at present. */
+  private readonly full = new LazySet<PeerId>();
+  /** When each peer last answered in its session. */
+  private readonly answeredAt = new LazyMap<PeerId, Instant>();
+  private order: readonly PeerId[] = [];
+  /** The number of members when `order` was computed; -1 if it is out of date. */
+  private orderedAmong = -1;
+
+  constructor(parts: AntiEntropyParts) {
+    this.#parts = parts;
+  }
+
+  /** How many unlisted members get a change at once. */
+  get fanout(): number {
+    const { config, unlisted } = this.#parts;
+    return config.newsFanout === Infinity ? unlisted.size : config.newsFanout;
+  }
+
+  /** All unlisted members, the partners of this node first. */
+  get partners(): readonly PeerId[] {
+    const { name, peers, unlisted } = this.#parts;
+    if (unlisted.size === this.orderedAmong) return this.order;
+    this.orderedAmong = unlisted.size;
+    const own = HASHER.begin(0).text(name).high;
+    const rows = unlisted.sample(unlisted.size, NO_PEER, new Sfc32(0)).map((peer) => {
+      const place = HASHER.begin(0).text(peers.nameOf(peer)).high;
+      return { peer, distance: (place - own) >>> 0, rank: HASHER.begin(own).word(place).high };
+    });
+    const [next] = rows.toSorted((a, b) => a.distance - b.distance || a.peer - b.peer);
+    if (next !== undefined) next.rank = -1;
+    this.order = rows.sort((a, b) => a.rank - b.rank || a.peer - b.peer).map(({ peer }) => peer);
+    return this.order;
+  }
+
+  /** The members may have changed. */
+  renewPartners(): void {
+    this.orderedAmong = -1;
+  }
+
+  /** Sends a change to unlisted members, without awaiting an answer. Returns their number. */
+  gossip(
+    change: News | Offer,
+    count: number,
+    except: PeerId,
+    isOneOfMany: boolean,
+    context: InputContext,
+  ): number {
+    const { unlisted, throttled } = this.#parts;
+    let told = 0;
+    if (count === 0 || unlisted.size === 0) return told;
+    if (!isOneOfMany && this.#fitsPacket(change)) {
+      for (const peer of unlisted.sample(count, except, context.rng)) {
+        if (throttled.send(change, peer, context.effects)) told++;
+      }
+      return told;
+    }
+    const chosen = this.partners.slice(0, count + 1).filter((peer) => peer !== except);
+    for (const peer of chosen.slice(0, count)) if (this.post(change, peer, context)) told++;
+    return told;
+  }
+
+  /** Posts an offer. Returns false if there is no room for it now. */
+  offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, context: InputContext): boolean {
+    if (!this.post(offer, peer, context)) return false;
+    if (!isOneOfMany) this.sendDatagramToo(offer, peer, context);
+    return true;
+  }
+
+  /** A new connection takes two round trips, so a peer without one also gets a small offer in a datagram. */
+  sendDatagramToo(offer: Offer, peer: PeerId, { now, effects }: InputContext): void {
+    const isConnected = now - (this.answeredAt.get(peer) ?? -Infinity) <= CONNECTED_MS;
+    if (!isConnected && this.#fitsPacket(offer)) this.#parts.throttled.send(offer, peer, effects);
+  }
+
+  /** Returns false if there is no room for the change now. */
+  post(change: News | Offer | Change, peer: PeerId, { effects }: InputContext): boolean {
+    if (this.full.has(peer)) effects.drop("peerFull");
+    else if (change.type !== "change") return this.#parts.throttled.post(change, peer, effects);
+    // The session has limits of its own, and a change that is left out would be late by a round.
+    else effects.post(peer, change);
+    return !this.full.has(peer);
+  }
+
+  isFull(peer: PeerId): boolean {
+    return this.full.has(peer);
+  }
+
+  /** A peer has answered an offer in its session. */
+  answered(peer: PeerId, now: Instant): void {
+    this.answeredAt.set(peer, now);
+  }
+
+  onSession({ type, peer }: SessionInput): void {
+    if (type === "sessionFull") this.full.add(peer);
+    if (type === "sessionFree" || type === "sessionDown") this.full.delete(peer);
+    if (type === "sessionDown") this.forget(peer);
+  }
+
+  /** The peer may restart, and then needs a new connection. */
+  forget(peer: PeerId): void {
+    this.answeredAt.delete(peer);
+  }
+
+  #fitsPacket(change: News | Offer): boolean {
+    return sizeOfMessage(change) <= this.#parts.config.packetBytes;
+  }
+}

@@ -1,0 +1,273 @@
+/**
+ * Changes that wait for all replicas: a change goes down the multicast tree, and a count of its copies comes back.
+ *
+ *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
+ *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
+ *
+ * The echo names the silent replicas. If the second echo still counts too few, or a relay of 0.3 has left out those names, this node
+ * sends to each replica itself. A
+ * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
+ *
+ * A machine without a directory has no tree. It offers the change to every member, and waits for
+ * those that answer.
+ * @module
+ */
+import { earlier, later, LazyMap, NO_PEER } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, SessionInput } from "../../core/kernel/index.ts";
+import { EACH_MEMBER, EVERY_ZONE, SILENT_WITHIN_MS, Waves } from "../../core/multicast/index.ts";
+import type { ChangeSender } from "./change-sender.ts";
+import type { InputContext } from "./input-context.ts";
+import type { ChangeEcho, ChangeWave } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import { bytesOf, MAX_SILENT_NAMES } from "./wire.ts";
+
+/** What has become of a change at the replicas of a part of the tree. */
+type Reached = Pick<ChangeEcho, "holders" | "refusals" | "answers" | "silent">;
+
+interface Payload {
+  readonly store: string;
+  readonly delta: Uint8Array;
+}
+
+interface OwnWave extends Payload {
+  readonly ticket: number;
+  /** The replicas at the start of the first wave; `undefined` from the second one on. */
+  first: readonly PeerId[] | undefined;
+  isDirect: boolean;
+}
+
+/** The unlisted members that have not answered the offer of a change. */
+interface UnlistedWait {
+  readonly until: Instant;
+  readonly peers: Set<PeerId>;
+}
+
+/**
+ * Bytes of this node's changes in flight to all replicas. Further changes wait. The limit is half
+ * of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
+ */
+const MAX_WAVE_BYTES: number = 2 << 20;
+const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };
+
+export class ChangeWaves {
+  readonly #parts: AntiEntropyParts;
+  readonly #sender: ChangeSender;
+  readonly #searches: Searches;
+  private readonly waves: Waves<Payload, Reached, InputContext>;
+  /** By store: the tickets of changes whose wave has not begun. */
+  private readonly queues = new LazyMap<string, Set<number>>();
+  private readonly own = new LazyMap<number, OwnWave>();
+  /** By the same ids, the oldest first. */
+  private readonly waits = new LazyMap<number, UnlistedWait>();
+  /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
+  private readonly silent = new LazyMap<string, Set<PeerId>>();
+  private bytes = 0;
+  private count = 0;
+
+  constructor(parts: AntiEntropyParts, sender: ChangeSender, searches: Searches) {
+    const { peers, replicas } = parts;
+    this.#parts = parts;
+    this.#sender = sender;
+    this.#searches = searches;
+    this.waves = new Waves(peers, {
+      treeOf: ({ store }) => replicas.treeOf(store),
+      send: (peer, id, reach, { store, delta }, { effects }) => {
+        if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
+        effects.post(peer, { type: "changeWave", store, delta, reach, id });
+      },
+      echo: (peer, id, findings, context) => {
+        const reached = sumOf(findings);
+        if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
+        else {
+          const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
+          const { holders, refusals, answers } = reached;
+          context.effects.post(peer, {
+            type: "changeEcho",
+            id,
+            holders,
+            refusals,
+            answers,
+            silent,
+          });
+        }
+      },
+      passedOver: (peer) =>
+        peers.has(peer) ? [{ ...UNKNOWN, holders: 1, silent: [peers.nameOf(peer)] }] : [],
+    });
+  }
+
+  get deadline(): Instant {
+    if (this.waits.size === 0) return this.waves.deadline;
+    const [oldest] = this.waits.values();
+    return earlier(this.waves.deadline, (oldest as UnlistedWait).until);
+  }
+
+  /** A change of this node waits for all replicas. Its delta is asked for again if its wave cannot begin now. */
+  start(store: string, delta: Uint8Array, ticket: number, context: InputContext): void {
+    if (!this.queues.has(store) && this.#mayBegin(store)) {
+      return this.#begin({ store, delta }, ticket, context);
+    }
+    this.queues.set(store, (this.queues.get(store) ?? new Set<number>()).add(ticket));
+  }
+
+  /** Begins the waves that have waited for the replicas to be known, or for room. */
+  resume(context: InputContext): void {
+    if (this.queues.size === 0) return;
+    for (const [store, tickets] of this.queues) {
+      const offering = this.#parts.stores.get(store)?.store.copies?.offering;
+      for (const ticket of tickets) {
+        if (offering?.awaits(ticket) !== true) tickets.delete(ticket);
+        else if (!this.#mayBegin(store)) break;
+        else {
+          tickets.delete(ticket);
+          this.#begin({ store, delta: offering.delta(ticket) }, ticket, context);
+        }
+      }
+      if (tickets.size === 0) this.queues.delete(store);
+    }
+  }
+
+  /** Passes a wave on. `take` merges its change here, and returns whether the store has refused it. */
+  onWave(
+    { store, delta, reach, id }: ChangeWave,
+    peer: PeerId,
+    take: () => boolean,
+    context: InputContext,
+  ): void {
+    const wave = this.waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
+    this.waves.finish(
+      wave,
+      [{ holders: 1, refusals: Number(take()), answers: 1, silent: [] }],
+      context,
+    );
+  }
+
+  onEcho(
+    { id, holders, refusals, answers, silent }: ChangeEcho,
+    peer: PeerId,
+    context: InputContext,
+  ): void {
+    // The echo of a node of 0.3 proves only that this node has answered.
+    this.waves.onEcho(
+      peer,
+      id,
+      [{ holders, refusals, answers: Math.max(1, answers), silent }],
+      context,
+    );
+    this.resume(context);
+  }
+
+  /** An unlisted member has answered an offer; or, without a ticket, has shown that it holds the store. */
+  onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
+    this.silent.get(store)?.delete(peer);
+    for (const id of this.waits.keys()) {
+      const wave = this.own.get(id) as OwnWave;
+      if (wave.store === store && wave.ticket === ticket) this.#release(id, peer, context);
+    }
+  }
+
+  onSession(input: SessionInput, context: InputContext): void {
+    this.waves.onSession(input, context);
+    this.resume(context);
+  }
+
+  onGone(peer: PeerId, context: InputContext): void {
+    this.waves.onGone(peer, context);
+    for (const peers of this.silent.values()) peers.delete(peer);
+    for (const id of this.waits.keys()) this.#release(id, peer, context);
+    this.resume(context);
+  }
+
+  closed(store: string): void {
+    this.queues.delete(store);
+    this.silent.delete(store);
+  }
+
+  timeout(context: InputContext): void {
+    this.waves.timeout(context);
+    for (const [id, { until, peers }] of this.waits) {
+      if (until > context.now) break;
+      const { store } = this.own.get(id) as OwnWave;
+      this.silent.set(store, new Set([...(this.silent.get(store) ?? []), ...peers]));
+      this.#end(id, UNKNOWN, context);
+    }
+    this.resume(context);
+  }
+
+  #mayBegin(store: string): boolean {
+    return this.bytes < MAX_WAVE_BYTES && this.#searches.knowsReplicas(store);
+  }
+
+  #begin({ store, delta }: Payload, ticket: number, context: InputContext): void {
+    const id = ++this.count;
+    const first = this.#parts.replicas.of(store);
+    this.own.set(id, { store, delta, ticket, first, isDirect: false });
+    this.bytes += delta.length;
+    const { partners } = this.#sender;
+    if (partners.length === 0) return this.#send(id, { store, delta }, context);
+    const peers = new Set<PeerId>();
+    for (const peer of partners) {
+      this.#sender.offer({ type: "offer", store, hops: 0, delta, ticket }, peer, true, context);
+      if (this.silent.get(store)?.has(peer) !== true) peers.add(peer);
+    }
+    if (peers.size === 0) this.#send(id, { store, delta }, context);
+    else this.waits.set(id, { until: later(context.now, SILENT_WITHIN_MS), peers });
+  }
+
+  #send(id: number, payload: Payload, context: InputContext, reach: number = EVERY_ZONE): void {
+    const wave = this.waves.begin({ peer: NO_PEER, id, reach }, payload, context);
+    this.waves.finish(wave, [], context);
+  }
+
+  #onOwnEcho(id: number, reached: Reached, context: InputContext): void {
+    const { holders, answers, silent } = reached;
+    const isNamed = answers + silent.length >= holders;
+    const wave = this.own.get(id) as OwnWave;
+    const { store, delta, first } = wave;
+    const present = this.#parts.replicas.of(store);
+    const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
+    if ((isAll && isNamed) || wave.isDirect) return this.#end(id, reached, context);
+    wave.isDirect = first === undefined || !isNamed;
+    wave.first = undefined;
+    this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
+  }
+
+  #release(id: number, peer: PeerId, context: InputContext): void {
+    const { peers } = this.waits.get(id) as UnlistedWait;
+    if (peers.delete(peer) && peers.size === 0) this.#end(id, UNKNOWN, context);
+  }
+
+  #end(id: number, { refusals, silent }: Reached, context: InputContext): void {
+    const { store, delta, ticket } = this.own.get(id) as OwnWave;
+    const { lost, peers, replicas, stores, turn } = this.#parts;
+    this.own.delete(id);
+    this.waits.delete(id);
+    this.bytes -= delta.length;
+    if (refusals > 0) return;
+    const present = replicas.of(store);
+    const names = silent.length === 0 ? [] : present.map((peer) => peers.nameOf(peer));
+    const unconfirmed = names.filter((name) => silent.includes(name));
+    const copies = present.length - unconfirmed.length;
+    if (copies === 0) unconfirmed.push(...lost.namesOf(store, context.now));
+    const offering = stores.get(store)?.store.copies?.offering;
+    offering?.everywhere?.(ticket, turn(store, context), copies, unconfirmed.sort());
+  }
+}
+
+function sumOf(findings: readonly Reached[]): Reached {
+  if (findings.length === 1) return findings[0] as Reached;
+  let [holders, refusals, answers] = [0, 0, 0];
+  const silent: string[] = [];
+  for (const one of findings) {
+    holders += one.holders;
+    refusals += one.refusals;
+    answers += one.answers;
+    silent.push(...one.silent);
+  }
+  return { holders, refusals, answers, silent };
+}
+
+function isAmong(some: readonly PeerId[], all: readonly PeerId[]): boolean {
+  return some === all || some.every((peer) => all.includes(peer));
+}

@@ -1,0 +1,274 @@
+/**
+ * The changes of all stores, on their way out and in.
+ *
+ *     change ──▶ relayed within its reach ──▶ merge          between listed replicas: `ChangeTree`, `ChangeWaves`
+ *     news ────▶ merge ──▶ relayed, if it was new            without a directory: `ChangeSender`
+ *
+ *     either with a ticket ──▶ confirmed     this node has the change, and keeps running
+ *                         └──▶ declined      it does not hold the store, refuses the change, or is shutting down
+ *
+ * A node that opens a store compares it with the members whose offers it has declined. They then
+ * send these offers again.
+ * @module
+ */
+import { earlier, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, SessionInput } from "../../core/kernel/index.ts";
+import { ChangeSender, isPeerGone } from "./change-sender.ts";
+import { ChangeTree } from "./change-tree.ts";
+import { ChangeWaves } from "./change-waves.ts";
+import { guarded, reportUnknown } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Change, ChangeWave, Confirmed, Declined, News, Offer } from "./messages.ts";
+import { Offers } from "./offers.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import type { WantedCopies } from "./store.ts";
+import { bytesOf, NO_TICKET } from "./wire.ts";
+
+/**
+ * Remembered offers for stores that are not open, one for each store and peer. Beyond the limit,
+ * the oldest offer is forgotten, and its change waits for the next anti-entropy round.
+ */
+const MAX_DECLINED = 64;
+
+export class Changes {
+  readonly waves: ChangeWaves;
+  readonly #parts: AntiEntropyParts;
+  readonly #searches: Searches;
+  private readonly sender: ChangeSender;
+  private readonly tree: ChangeTree;
+  private readonly offers: Offers;
+  /** The peers that have offered changes of stores that are not open here. */
+  private declined: (readonly [store: string, peer: PeerId])[] = [];
+
+  constructor(parts: AntiEntropyParts, searches: Searches) {
+    this.#parts = parts;
+    this.#searches = searches;
+    this.sender = new ChangeSender(parts);
+    this.tree = new ChangeTree(parts, this.sender);
+    this.waves = new ChangeWaves(parts, this.sender, searches);
+    this.offers = new Offers(parts, this.sender, this.tree);
+  }
+
+  get deadline(): Instant {
+    return earlier(earlier(this.offers.deadline, this.tree.deadline), this.waves.deadline);
+  }
+
+  opened(store: string, context: InputContext): void {
+    const { peers, compare } = this.#parts;
+    this.offers.opened(store);
+    for (const [name, peer] of this.declined) {
+      if (name === store && peers.has(peer)) compare([store], peer, context);
+    }
+    this.declined = this.declined.filter(([name]) => name !== store);
+  }
+
+  closed(store: string): void {
+    this.offers.closed(store);
+    this.tree.early.delete(store);
+    this.waves.closed(store);
+  }
+
+  /** The replicas of some stores may be known now. */
+  settled(context: InputContext): void {
+    for (const store of this.tree.early.keys()) this.sendEarly(store, context);
+    this.offers.settled(context);
+    this.waves.resume(context);
+  }
+
+  /** Sends the changes from before the replicas were known. A closing store does not wait for its snapshot, which may come too late. */
+  sendEarly(store: string, context: InputContext): void {
+    const { replicas, stores } = this.#parts;
+    const row = stores.get(store);
+    const isUrgent =
+      row?.store.copies?.isEnding === true &&
+      row.comparison.succession?.isLoading() === true &&
+      replicas.isSettled(store) &&
+      replicas.of(store).length > 0;
+    if (isUrgent || this.#searches.knowsReplicas(store)) this.tree.resend(store, context);
+  }
+
+  /** Sends a change of this node, to at least as many peers as it wants copies. Returns the number of peers. */
+  start(
+    store: string,
+    delta: Uint8Array,
+    hops: number,
+    wanted: WantedCopies | undefined,
+    isOneOfMany: boolean,
+    context: InputContext,
+  ): number {
+    const { config, replicas } = this.#parts;
+    const { sender, tree, offers } = this;
+    if (wanted?.isForAll === true) {
+      this.waves.start(store, delta, wanted.ticket, context);
+      if (wanted.copies === 0) return replicas.of(store).length;
+    } else if (!this.#searches.knowsReplicas(store) && replicas.hasDirectory) {
+      if (config.newsFanout > 0) tree.keep(store, delta);
+    }
+    if (wanted === undefined) {
+      if (config.newsFanout === 0) return 0;
+      const { size } = tree.start(store, delta, undefined, context);
+      const news: News = { type: "news", store, hops, delta };
+      return size + sender.gossip(news, sender.fanout, NO_PEER, isOneOfMany, context);
+    }
+    const offer: Offer = { type: "offer", store, hops, delta, ticket: wanted.ticket };
+    if (offers.awaits(store, wanted.ticket))
+      return offers.start(offer, wanted, isOneOfMany, context);
+    const { size } = tree.start(store, delta, wanted, context);
+    const count = Math.max(sender.fanout, wanted.copies);
+    return size + sender.gossip(offer, count, NO_PEER, isOneOfMany, context);
+  }
+
+  /** Relays a change of a listed replica, merges it, and answers if it has a ticket. */
+  onChange(change: Change, from: PeerId, context: InputContext): void {
+    const { store, delta, ticket } = change;
+    this.tree.relay(change, context);
+    this.#merge(store, delta, context);
+    if (ticket === NO_TICKET) return;
+    const answer = this.#answerTo(change, context);
+    // The session names the sender.
+    const isConfirmed = answer.type === "confirmed";
+    context.effects.post(
+      from,
+      isConfirmed ? { type: "confirmed", store, ticket, holder: "" } : answer,
+    );
+  }
+
+  onWave(wave: ChangeWave, from: PeerId, context: InputContext): void {
+    const { store, delta } = wave;
+    const isRefused = (): boolean => {
+      this.#merge(store, delta, context);
+      if (this.#parts.stores.get(store) === undefined) return false;
+      const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, context);
+      return answer.type === "declined" && !answer.isEnding;
+    };
+    this.waves.onWave(wave, from, isRefused, context);
+  }
+
+  /** Merges a change, and relays it if it was new and has hops left. */
+  onNews({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
+    const hopsLeft = Math.min(hops, this.#parts.config.newsHops) - 1;
+    if (!this.#merge(store, delta, context) || hopsLeft < 0) return;
+    const news: News = { type: "news", store, hops: hopsLeft, delta };
+    this.sender.gossip(news, this.sender.fanout, from, false, context);
+  }
+
+  /** Handles an offer like news, and answers it. An offer in a datagram is never declined, because it is only a shortcut. */
+  onOffer(offer: Offer, from: PeerId, isPosted: boolean, context: InputContext): void {
+    const { store } = offer;
+    const { stores, throttled } = this.#parts;
+    this.onNews(offer, from, context);
+    const isOpen = stores.get(store) !== undefined;
+    if (!isOpen && !this.declined.some(([name, peer]) => name === store && peer === from)) {
+      this.declined = [...this.declined.slice(1 - MAX_DECLINED), [store, from]];
+    }
+    const answer = this.#answerTo(offer, context);
+    if (isPosted) context.effects.post(from, answer);
+    else if (answer.type === "confirmed") throttled.send(answer, from, context.effects);
+  }
+
+  onAnswer(
+    answer: Confirmed | Declined,
+    from: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const { store, ticket } = answer;
+    const { peers, replicas, stores, turn } = this.#parts;
+    if (isPosted) this.sender.answered(from, context.now);
+    const isListed = replicas.lists(from);
+    if (!isListed) this.waves.onUnlisted(store, from, ticket, context);
+    if (answer.type === "declined") {
+      if (isListed) this.tree.markUnreliable(from, context.now);
+      return this.offers.answered(
+        store,
+        ticket,
+        from,
+        answer.isEnding ? "ending" : "declined",
+        context,
+      );
+    }
+    const holder = answer.holder === "" ? peers.nameOf(from) : answer.holder;
+    stores.get(store)?.store.copies?.confirmed(ticket, holder, turn(store, context));
+    this.offers.answered(store, ticket, from, "confirmed", context);
+  }
+
+  /** A peer has sent any message. */
+  heard(peer: PeerId): void {
+    this.tree.forget(peer);
+  }
+
+  /** An unlisted member begins a comparison of a store, or answers the first message of one. */
+  onUnlistedReplica(store: string, peer: PeerId, context: InputContext): void {
+    this.offers.heard(store, peer, context);
+    this.waves.onUnlisted(store, peer, undefined, context);
+  }
+
+  /** A member has opened or closed a store, or has joined or left with it. */
+  onListedReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
+    if (!isOpen) return this.offers.lost(store, peer, "declined", context);
+    this.tree.forget(peer);
+    this.offers.appeared(store, peer, ["declined", "ending"], context);
+  }
+
+  onSignal({ type, peer }: NodeSignal, context: InputContext): void {
+    if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
+    const { stores } = this.#parts;
+    this.sender.renewPartners();
+    if (type === "peerDown") {
+      this.sender.forget(peer);
+      this.tree.forget(peer);
+      this.waves.onGone(peer, context);
+      for (const store of stores.names) this.offers.lost(store, peer, "declined", context);
+    } else if (this.offers.deadline !== NEVER && this.sender.partners.includes(peer)) {
+      for (const store of stores.names) this.offers.appeared(store, peer, ["declined"], context);
+    }
+  }
+
+  onSession(input: SessionInput, context: InputContext): void {
+    this.sender.onSession(input);
+    this.tree.onSession(input, context.now);
+    this.waves.onSession(input, context);
+    const { peer } = input;
+    const { replicas, stores } = this.#parts;
+    if (input.type === "sessionFree") {
+      for (const store of stores.names) {
+        const mayHold = !replicas.lists(peer) || replicas.of(store).includes(peer);
+        if (mayHold) this.offers.appeared(store, peer, [], context);
+      }
+    } else if (input.type === "sessionDown") {
+      const state = isPeerGone(input.reason) ? "declined" : "postponed";
+      for (const store of stores.names) this.offers.lost(store, peer, state, context);
+    }
+  }
+
+  /** A new round. No signal says that a member has become suspect or has recovered. */
+  renew(): void {
+    this.sender.renewPartners();
+  }
+
+  timeout(context: InputContext): void {
+    if (context.now >= this.tree.deadline) this.tree.release(context);
+    this.waves.timeout(context);
+    this.offers.timeout(context);
+  }
+
+  /** Returns whether the delta contained anything new. */
+  #merge(store: string, delta: Uint8Array | undefined, context: InputContext): boolean {
+    const { stores, turn } = this.#parts;
+    const row = stores.get(store);
+    if (row === undefined) reportUnknown(store, context);
+    return guarded(context, () => row?.store.merge(bytesOf(delta), turn(store, context))) === true;
+  }
+
+  #answerTo(
+    { store, delta, ticket }: Pick<Offer, "store" | "delta" | "ticket">,
+    context: InputContext,
+  ): Confirmed | Declined {
+    const copies = this.#parts.stores.get(store)?.store.copies;
+    const holder = guarded(context, () => copies?.confirm(bytesOf(delta), context.now));
+    if (holder === undefined) return { type: "declined", store, ticket, isEnding: false };
+    if (copies?.isEnding === true) return { type: "declined", store, ticket, isEnding: true };
+    return { type: "confirmed", store, ticket, holder };
+  }
+}

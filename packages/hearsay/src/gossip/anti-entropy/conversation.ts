@@ -1,0 +1,68 @@
+/**
+ * Two comparisons that talk to each other without a network: for tests, experiments, and stores in one process.
+ *
+ *     begin ──▶ answer ──▶ answer ──▶ … until one has nothing to say
+ *
+ * @module
+ */
+import type { Instant, Rng } from "../../core/kernel/index.ts";
+import type { Comparison, StoreTurn } from "./store.ts";
+
+export interface ConversationOptions {
+  /** Source of randomness. */
+  readonly rng: Rng;
+  /** The wall-clock time of both stores. */
+  readonly wallMs: number;
+  /** Bytes of one message. @default 262144 */
+  readonly maxBytes?: number;
+  /**
+   * The size in bytes up to which the first message needs no stream.
+   * @default 1200
+   */
+  readonly packetBytes?: number;
+  /**
+   * The number of messages after which the comparison is aborted.
+   * @default 100000
+   */
+  readonly maxSteps?: number;
+  /** Called with every message. */
+  readonly onWords?: (words: Uint8Array) => void;
+  /** Counts omitted work. */
+  readonly drop?: (reason: string) => void;
+}
+
+/**
+ * Runs a whole comparison, which `from` begins. Returns the number of messages.
+ * @throws DecodeError when one does not understand the other
+ */
+export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
+  // It only ends a comparison that would never end.
+  const { maxSteps = 100_000, onWords } = options;
+  const turn = turnOf(options);
+  let [sender, receiver] = [from, to];
+  let words: Uint8Array | undefined = sender.begin(turn);
+  let steps = 0;
+  while (words !== undefined) {
+    onWords?.(words);
+    if (++steps >= maxSteps) break;
+    words = receiver.answer(words, turn);
+    [sender, receiver] = [receiver, sender];
+  }
+  return steps;
+}
+
+/** A turn outside of any machine: events of the store for the application are dropped. */
+export function turnOf(options: ConversationOptions): StoreTurn {
+  // The defaults of `maxWordsBytes` and `packetBytes` of anti-entropy.
+  const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;
+  return {
+    now: wallMs as Instant,
+    wallMs,
+    rng,
+    maxBytes,
+    packetBytes,
+    notify: () => {},
+    drop,
+    spread: () => {},
+  };
+}

@@ -1,0 +1,174 @@
+/**
+ * The successor's side of a hand-over: a replica fetches what it lacks from a closing store, and reports its progress.
+ *
+ *     is closing too, or is not open ──▶ refused, and names a replica that may accept
+ *     has the same fingerprint ────────▶ complete
+ *     has no room ─────────────────────▶ full
+ *     otherwise ───────────────────────▶ comparing ── pulls the sender's contents ──▶ complete
+ *
+ * The pull begins after the question, so it covers all that the sender had then. A replica that is making its first copy answers
+ * `searching` in place of `comparing`, because the sender may find a faster successor.
+ * @see hand-overs.ts
+ * @module
+ */
+import { Deadlines, later, LazyMap, MINUTE_MS, sameFingerprint } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
+import type { HandOver, HandOverAnswer } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+
+interface Asker {
+  readonly question: HandOver;
+  readonly name: string;
+  /** When it has certainly stopped waiting. */
+  readonly until: Instant;
+  /** The latest answer to it. */
+  state: HandOverAnswer["state"] | undefined;
+  hasPulled: boolean;
+}
+
+/** A comparison that has broken off is begun again after this time. Half a round. */
+const RETRY_MS = 500;
+/**
+ * Time for a node that holds all stores to open one that it hears of. Some turns of the event loop.
+ */
+const OPENING_MS = 50;
+/**
+ * Time after which a node forgets a replica that has asked it to take over a store. It is twice as
+ * long as `map.close` waits.
+ */
+const MAX_ASKER_MS = 2 * MINUTE_MS;
+
+export class HandOverAnswers {
+  readonly #parts: AntiEntropyParts;
+  private readonly askers = new LazyMap<string, Map<PeerId, Asker>>();
+  private readonly due = new Deadlines<string>();
+
+  constructor(parts: AntiEntropyParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.due.next;
+  }
+
+  /** Whether this peer waits for an answer about the store. */
+  has(store: string, peer: PeerId): boolean {
+    return this.askers.get(store)?.has(peer) === true;
+  }
+
+  onHandOver(question: HandOver, peer: PeerId, context: InputContext): void {
+    const name = this.#parts.peers.nameOf(peer);
+    const until = later(context.now, MAX_ASKER_MS);
+    const { store } = question;
+    this.forget(store, peer);
+    const askers = this.askers.get(store) ?? new Map<PeerId, Asker>();
+    this.askers.set(
+      store,
+      askers.set(peer, { question, name, until, state: undefined, hasPulled: false }),
+    );
+    const isOpen = this.#parts.stores.get(store) !== undefined;
+    this.due.set(store, later(context.now, isOpen ? RETRY_MS : OPENING_MS));
+    if (isOpen) this.review(store, context);
+    else notifyApplication(context, { type: "storeUnknown", store });
+  }
+
+  /** The store has changed. Tells the askers what is new for them. */
+  review(store: string, context: InputContext): void {
+    for (const [peer, asker] of this.#currentAskers(store)) {
+      const state = this.#stateFor(asker, context);
+      const isOver = state !== "comparing" && state !== "searching";
+      if (state === "complete") this.#succeed(store, peer, context);
+      if (state === "refused") this.#redirect(peer, asker, context);
+      const { ticket } = asker.question;
+      if (state !== asker.state)
+        context.effects.post(peer, { type: "handOverAnswer", store, ticket, state });
+      asker.state = state;
+      if (isOver) this.forget(store, peer);
+      else if (!asker.hasPulled && (state === "comparing" || this.#isIdle(store, context))) {
+        this.#pull(peer, asker, context);
+      }
+    }
+  }
+
+  /** A peer no longer waits. */
+  forget(store: string, peer: PeerId): void {
+    const askers = this.askers.get(store);
+    const asker = askers?.get(peer);
+    if (askers === undefined || asker === undefined) return;
+    this.#parts.stores.get(store)?.comparison.succession?.endPull(asker.name);
+    askers.delete(peer);
+    if (askers.size > 0) return;
+    this.askers.delete(store);
+    this.due.delete(store);
+  }
+
+  timeout(context: InputContext): void {
+    const { now } = context;
+    for (let store; (store = this.due.takeDue(now)) !== undefined;) {
+      this.due.set(store, later(now, RETRY_MS));
+      const isIdle = this.#isIdle(store, context);
+      for (const [peer, asker] of this.#currentAskers(store)) {
+        if (asker.hasPulled && isIdle) this.#pull(peer, asker, context);
+      }
+      this.review(store, context);
+    }
+  }
+
+  /** An asker can exit before the directory has listed it, and then no event reports that its id was released. */
+  #currentAskers(store: string): Iterable<[PeerId, Asker]> {
+    for (const peer of this.askers.get(store)?.keys() ?? []) {
+      if (!this.#parts.peers.has(peer)) this.forget(store, peer);
+    }
+    return this.askers.get(store) ?? [];
+  }
+
+  /** Whether no large transfer is arriving, which a pull would only repeat. */
+  #isIdle(store: string, { now }: InputContext): boolean {
+    const search = this.#parts.stores.get(store)?.comparison.search;
+    return search !== undefined && (!search.isReceiving(now) || search.isStalled(now));
+  }
+
+  #stateFor(
+    { question, name, until, hasPulled }: Asker,
+    { now }: InputContext,
+  ): HandOverAnswer["state"] {
+    const row = this.#parts.stores.get(question.store);
+    const { search, succession, summary } = row?.comparison ?? {};
+    if (succession === undefined || row?.store.copies?.isEnding === true || now > until)
+      return "refused";
+    const isEqual = sameFingerprint(question, succession.fingerprint());
+    if (search?.isFull() === true) return isEqual ? "complete" : "full";
+    if (hasPulled && !succession.isPulling(name)) return "complete";
+    // Even with equal rows, a new replica needs the pull: it also brings the record of forgotten deletions.
+    if (search?.isOn() === true) return "searching";
+    return isEqual && summary?.isDue() !== true ? "complete" : "comparing";
+  }
+
+  /** The comparison is sent before the answer, so that a search can still end with the sender as its source. */
+  #succeed(store: string, peer: PeerId, context: InputContext): void {
+    const { search, succession } = this.#parts.stores.find(store).comparison;
+    succession?.custody.accept(context.now);
+    if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
+  }
+
+  /** The asker may not have heard yet of this node's successor, or of a replica that this node lists. */
+  #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
+    const { peers, replicas, stores } = this.#parts;
+    const row = stores.get(store);
+    const successor = replicas.named(row?.comparison.succession?.custody.successor ?? "");
+    const other = row === undefined ? replicas.of(store).find((one) => one !== peer) : successor;
+    if (other === undefined || other === peer) return;
+    effects.post(peer, { type: "handOverHint", store, ticket, member: peers.nameOf(other) });
+  }
+
+  #pull(peer: PeerId, asker: Asker, context: InputContext): void {
+    const { question, name } = asker;
+    const { store } = question;
+    asker.hasPulled = true;
+    const { stores, throttled, turn } = this.#parts;
+    const words = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
+    throttled.sendParts([{ store, step: 0, words }], peer, true, context.effects);
+  }
+}

@@ -1,0 +1,153 @@
+/** The closing replica's side of a hand-over. The test answers for the replicas 1 and 2. */
+import { expect, test } from "vitest";
+import type { Instant, NodeSignal, PeerId } from "../../core/kernel/index.ts";
+import { HandOvers } from "./hand-overs.ts";
+import { LostReplicas } from "./lost-replicas.ts";
+import type { HandOver, HandOverAnswer } from "./messages.ts";
+
+class ClosingReplica {
+  readonly log: string[] = [];
+  readonly custody = {
+    version: 1,
+    wroteAt: 0,
+    successor: undefined,
+    isShared: false,
+    partner: "1",
+  };
+  readonly lost = new LostReplicas();
+  readonly machine: HandOvers;
+  isLoading = false;
+  now = 0 as Instant;
+  #ticket = 0;
+  readonly effects = {
+    post: (peer: PeerId, { ticket }: HandOver) => {
+      this.#ticket = ticket;
+      this.log.push(`ask ${peer}`);
+    },
+    notify: ({ type }: { type: string }) =>
+      this.log.push(`${type === "storeRefused" ? "loss" : "done"} at ${this.now}`),
+    flush() {},
+    expect() {},
+  };
+
+  constructor(listed = [1, 2]) {
+    const succession = {
+      custody: this.custody,
+      isNeeded: () => true,
+      isLoading: () => this.isLoading,
+      fingerprint: () => ({}),
+      ended() {},
+    };
+    const parts = {
+      peers: { has: () => true, nameOf: String },
+      stores: new Map([
+        ["m", { store: { copies: { isEnding: true } }, comparison: { succession } }],
+      ]),
+      replicas: {
+        isComplete: true,
+        of: () => listed,
+        treeOf: () => ({ successors: () => listed }),
+        named() {},
+      },
+      unlisted: { sample: () => [] },
+      lost: this.lost,
+      turn() {},
+    };
+    this.machine = new HandOvers(parts as never, { isUndecided: () => false } as never);
+  }
+
+  begin(silentMs = 2000): this {
+    this.machine.begin(
+      { type: "handOver", id: 1, store: "m", silentMs, copyingMs: 5000 },
+      this as never,
+    );
+    return this;
+  }
+
+  answer(peer: number, state: HandOverAnswer["state"], ticket = this.#ticket): this {
+    this.machine.onAnswer(
+      { type: "handOverAnswer", store: "m", ticket, state },
+      peer as PeerId,
+      this as never,
+    );
+    this.runUntil(this.now);
+    return this;
+  }
+
+  /** Returns all that has happened. */
+  runUntil(end = 10_000): string {
+    while (this.machine.deadline <= end) {
+      this.now = this.machine.deadline;
+      this.machine.timeout(this as never);
+    }
+    return this.log.join(", ");
+  }
+}
+
+test.for<[HandOverAnswer["state"][], string]>([
+  [["complete"], "ask 1, done at 0"],
+  [["full", "complete"], "ask 1, ask 2, done at 0"],
+  [["refused", "refused"], "ask 1, ask 2, done at 0"],
+  [["full", "refused"], "ask 1, ask 2, loss at 0"],
+  [[], "ask 1, ask 2, loss at 2000"],
+  [["refused"], "ask 1, ask 2, loss at 2000"],
+  [["comparing"], "ask 1, ask 2, loss at 5000"],
+  [["searching"], "ask 1, ask 2, loss at 5000"],
+])("with the answers %j: %s", ([answers, expected]) => {
+  const replica = new ClosingReplica().begin();
+  answers.forEach((state, i) => replica.answer(i + 1, state));
+  expect(replica.runUntil()).toBe(expected);
+});
+
+test("a confirmation does not cover later writes", () => {
+  const replica = new ClosingReplica([1]).begin();
+  replica.custody.version++;
+  expect(replica.answer(1, "complete").custody.successor).toBeUndefined();
+  expect(replica.begin().answer(1, "complete", 1).runUntil()).toBe(
+    "ask 1, done at 0, ask 1, loss at 2000",
+  );
+});
+
+test.for(["left", "failed"])(
+  "a hand-over is repeated only if its successor has crashed: %s",
+  (reason) => {
+    const replica = new ClosingReplica().begin().answer(1, "complete");
+    replica.machine.onSignal({ type: "peerDown", peer: 1, reason } as NodeSignal, replica as never);
+    expect(replica.begin().log.slice(2)).toEqual([reason === "left" ? "done at 0" : "ask 1"]);
+  },
+);
+
+test("the question waits for the snapshot, and the replica then has a second to answer", () => {
+  const replica = new ClosingReplica([1]);
+  replica.isLoading = true;
+  expect(replica.begin().runUntil(2999)).toBe("");
+  replica.isLoading = false;
+  expect(replica.runUntil()).toBe("ask 1, loss at 4000");
+});
+
+test.for([
+  [250, true, "done"],
+  [250, false, "loss"],
+  [2000, true, "loss"],
+] as const)(
+  "only a short silence of a partner with all rows is no loss: %i ms, %s",
+  ([ms, isShared, outcome]) => {
+    const replica = new ClosingReplica([1]);
+    replica.custody.isShared = isShared;
+    expect(replica.begin(ms).runUntil()).toBe(`ask 1, ${outcome} at ${ms}`);
+  },
+);
+
+test.for([
+  [29_999, "loss"],
+  [30_000, "done"],
+] as const)(
+  "a write %i ms before the last replica was declared dead ends as %s",
+  ([ms, outcome]) => {
+    const replica = new ClosingReplica([]);
+    replica.custody.wroteAt = -ms;
+    replica.lost.onFailed(replica.now);
+    replica.lost.onReplica("m", "1", false, replica.now);
+    expect(replica.begin().runUntil()).toBe(`${outcome} at 0`);
+  },
+);

@@ -1,0 +1,503 @@
+/**
+ * The hand-over of a closing store: it finds a successor, which is a replica that stays and has everything that this store has.
+ *
+ *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
+ *                           ├─ comparing ─▶ complete ────────▶ done
+ *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
+ *                           └─ refused, full or silent ──────▶ further replicas
+ *
+ * The question goes out in waves, each to three times as many replicas as were asked before. A replica's first answer is its echo, and
+ * the next wave starts when every replica has echoed or is silent. No replica relays the wave, because nodes of 0.3 cannot.
+ *
+ * The question follows this node's changes in the same session, so the usual hand-over takes one round trip. A closing store refuses,
+ * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
+ * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
+ *
+ * A store asks only when it has read and merged its snapshot. Otherwise a replica would take a part for the whole.
+ *
+ * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
+ * members, which name a replica that they know. Until the directory is complete, any member is asked.
+ * @see hand-over-answers.ts
+ * @module
+ */
+import {
+  Deadlines,
+  earlier,
+  later,
+  LazyMap,
+  NEVER,
+  NO_PEER,
+  OUTAGE_MS,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../core/kernel/index.ts";
+import type { Instant, NodeSignal, PeerId, SessionInput } from "../../core/kernel/index.ts";
+import {
+  EACH_MEMBER,
+  MulticastTree,
+  PROBE_TICKET,
+  SILENT_WITHIN_MS,
+  Waves,
+} from "../../core/multicast/index.ts";
+import { isPeerGone } from "./change-sender.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
+import type { HandOverAnswer, HandOverHint } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import type { AntiEntropyCommand, StoreSuccession } from "./store.ts";
+
+type Answer = HandOverAnswer["state"] | "waiting";
+
+interface HandOverState {
+  readonly ticket: number;
+  /** The version of the store's custody that the question covers. */
+  version: number;
+  readonly since: Instant;
+  /** When the wait ends if no replica is copying, and if one is. */
+  silentUntil: Instant;
+  copyingUntil: Instant;
+  /** When further replicas are asked although one is comparing. */
+  stalledAt: Instant;
+  /** Whether the question waits for the store's snapshot. */
+  isDeferred: boolean;
+  /** Whether a wave is in flight. */
+  isAsking: boolean;
+  /** The id in its wave of each replica that was asked. */
+  readonly echoes: Map<PeerId, number>;
+  /** The commands that wait. */
+  readonly ids: number[];
+  /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
+  isOver: boolean;
+  /** A replica that another member has named. */
+  named: string;
+  isDeclaredAgain: boolean;
+  readonly answers: Map<PeerId, Answer>;
+}
+
+interface Question {
+  readonly store: string;
+  readonly ticket: number;
+  readonly replicas: readonly PeerId[];
+}
+
+/** The longest wait for a wave. Five waves reach 256 replicas within the 250 ms of `stop`. */
+const WAVE_MS = 50;
+/**
+ * Replicas that a closing replica asks whether they already have its contents: the partner of its
+ * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
+ * predecessors, and a cluster that shuts down at once does not connect every pair of nodes.
+ */
+const MAX_ASKED = 16;
+/** The longest wait for a member that is not listed as a replica. A dial and a round trip between continents. */
+const UNLISTED_MS = 2 * ROUND_TRIP_MS;
+/**
+ * The latest members count as new for this time. The directory holds a newcomer's declaration back
+ * for up to 2 s.
+ */
+const NEWCOMERS = { count: 4, ms: 3000 } as const;
+/**
+ * A replica may have been cut off for so long when it is declared dead. Longer than that takes with
+ * the preset `lan`.
+ */
+const DETECTION_MS = 30_000;
+
+export class HandOvers {
+  readonly #parts: AntiEntropyParts;
+  readonly #searches: Searches;
+  private readonly states = new LazyMap<string, HandOverState>();
+  private readonly waves: Waves<Question, never, InputContext>;
+  private readonly due = new Deadlines<string>();
+  /** The latest members, which may be too new to be listed; the earliest first. */
+  private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
+  /** Members that have left or failed, and that others may still list; the earliest first. */
+  private readonly gone = new LazyMap<string, Instant>();
+  private tickets = 0;
+
+  constructor(parts: AntiEntropyParts, searches: Searches) {
+    this.#parts = parts;
+    this.#searches = searches;
+    this.waves = new Waves(
+      parts.peers,
+      {
+        treeOf: ({ replicas }) => new MulticastTree(replicas),
+        send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
+        echo: (_origin, ticket, _findings, { now }) => this.#onWaveEnded(ticket, now),
+      },
+      { probeAfterMs: WAVE_MS, probeMs: 0 },
+    );
+  }
+
+  get deadline(): Instant {
+    return earlier(this.due.next, this.waves.deadline);
+  }
+
+  /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
+  begin(
+    { id, store, silentMs, copyingMs }: Extract<AntiEntropyCommand, { type: "handOver" }>,
+    context: InputContext,
+  ): void {
+    const state = this.#stateFor(store, context.now);
+    if (state === undefined)
+      return notifyApplication(context, { type: "storeHandedOver", id, store });
+    state.ids.push(id);
+    this.#run(store, state, silentMs, copyingMs, context);
+  }
+
+  /** For programs of 0.3, which start a hand-over with a mutation. */
+  beginIfRequested(store: string, context: InputContext): void {
+    const succession = this.#successionOf(store);
+    if (succession?.isRequested() !== true) return;
+    const state = this.#stateFor(store, context.now);
+    if (state === undefined) succession.ended(this.#parts.turn(store, context));
+    else this.#run(store, state, OUTAGE_MS, OUTAGE_MS, context);
+  }
+
+  /** The replicas of some stores may be known now. */
+  settled(context: InputContext): void {
+    for (const store of this.states.keys())
+      if (this.#isRunning(store)) this.#advance(store, context);
+  }
+
+  /** Ends the hand-over of a store that is closed, or that stays after all. */
+  review(store: string, context: InputContext): void {
+    const state = this.states.get(store);
+    if (state === undefined || this.#isEnding(store)) return;
+    const custody = this.#successionOf(store)?.custody;
+    if (custody !== undefined) custody.successor = undefined;
+    this.#end(store, state, false, context);
+    this.states.delete(store);
+  }
+
+  onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
+    const handOver = this.states.get(store);
+    if (handOver?.ticket !== ticket) return;
+    this.waves.onEcho(peer, handOver.echoes.get(peer) ?? 0, [], context);
+    this.#answered(store, peer, state, context);
+  }
+
+  onHint({ store, ticket, member }: HandOverHint): void {
+    const state = this.states.get(store);
+    if (state?.ticket !== ticket || this.gone.has(member)) return;
+    state.named ||= member;
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
+    this.#answered(store, peer, isOpen ? undefined : "refused", context);
+  }
+
+  onSignal(signal: NodeSignal, context: InputContext): void {
+    if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
+    const { now } = context;
+    if (signal.type === "peerDown") this.waves.onGone(signal.peer, context);
+    const others = this.joined.filter(([peer]) => peer !== signal.peer);
+    if (signal.type === "peerUp") others.push([signal.peer, now]);
+    else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
+    this.joined = others.slice(-NEWCOMERS.count);
+    const member = this.#parts.peers.nameOf(signal.peer);
+    if (signal.type === "peerDown" && signal.reason === "failed") this.#forgetSuccessor(member);
+    this.gone.delete(member);
+    if (signal.type === "peerDown") this.gone.set(member, now);
+    for (const [one, at] of this.gone) {
+      if (now - at < DETECTION_MS) break;
+      this.gone.delete(one);
+    }
+  }
+
+  onSession(input: SessionInput, context: InputContext): void {
+    this.waves.onSession(input, context);
+    if (input.type !== "sessionDown") return;
+    const { peer, reason } = input;
+    for (const [store, { answers }] of this.states) {
+      if (!answers.has(peer)) continue;
+      // The question or its answer may be lost. It is asked again after a pause.
+      if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
+      else if (this.#isRunning(store)) {
+        answers.delete(peer);
+        this.due.set(store, earlier(this.due.get(store), later(context.now, WAVE_MS)));
+      }
+    }
+  }
+
+  timeout(context: InputContext): void {
+    this.waves.timeout(context);
+    for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
+      this.#advance(store, context);
+    }
+  }
+
+  /** A successor that has crashed has handed nothing over in turn, so the next command asks again. */
+  #forgetSuccessor(member: string): void {
+    for (const store of this.states.keys()) {
+      const custody = this.#successionOf(store)?.custody;
+      if (custody?.successor !== member || this.#isRunning(store)) continue;
+      custody.successor = undefined;
+      this.states.delete(store);
+    }
+  }
+
+  #isEnding(store: string): boolean {
+    return this.#parts.stores.get(store)?.store.copies?.isEnding === true;
+  }
+
+  #successionOf(store: string): StoreSuccession | undefined {
+    return this.#parts.stores.get(store)?.comparison.succession;
+  }
+
+  #isRunning(store: string): boolean {
+    return this.due.get(store) !== NEVER;
+  }
+
+  /** `undefined` if there is nothing to hand over. */
+  #stateFor(store: string, now: Instant): HandOverState | undefined {
+    const succession = this.#successionOf(store);
+    if (!this.#isEnding(store) || succession?.isNeeded() !== true) return undefined;
+    const { version } = succession.custody;
+    const last = this.states.get(store);
+    const running = this.#isRunning(store) ? last : undefined;
+    if (last?.version === version && (last.isOver || last === running)) return running;
+    const state: HandOverState = {
+      ticket: ++this.tickets,
+      version,
+      since: running?.since ?? now,
+      silentUntil: running?.silentUntil ?? NEVER,
+      copyingUntil: running?.copyingUntil ?? NEVER,
+      stalledAt: now,
+      isDeferred: running?.isDeferred ?? false,
+      isAsking: false,
+      echoes: new Map(),
+      ids: running?.ids ?? [],
+      isOver: false,
+      named: "",
+      isDeclaredAgain: last?.isDeclaredAgain ?? false,
+      // With newer contents, all replicas are asked again: one that has refused may have been skipped or have reopened the store.
+      answers: last?.version === version ? last.answers : new Map(),
+    };
+    this.states.set(store, state);
+    return state;
+  }
+
+  #run(
+    store: string,
+    state: HandOverState,
+    silentMs: number,
+    copyingMs: number,
+    context: InputContext,
+  ): void {
+    state.silentUntil = earlier(state.silentUntil, later(context.now, silentMs));
+    state.copyingUntil = earlier(state.copyingUntil, later(context.now, copyingMs));
+    this.#advance(store, context);
+  }
+
+  /** Without an answer, the peer counts as not asked. */
+  #answered(store: string, peer: PeerId, answer: Answer | undefined, context: InputContext): void {
+    const state = this.states.get(store);
+    if (state === undefined) return;
+    if (answer === "complete") {
+      const { custody } = this.#successionOf(store) as StoreSuccession;
+      if (custody.version === state.version) custody.successor = this.#parts.peers.nameOf(peer);
+      return this.#end(store, state, false, context);
+    }
+    if (answer === undefined) state.answers.delete(peer);
+    else state.answers.set(peer, answer);
+    if (answer === "comparing") state.stalledAt = later(context.now, SILENT_WITHIN_MS);
+    if (this.#isRunning(store)) this.#advance(store, context);
+  }
+
+  #advance(store: string, context: InputContext): void {
+    const { now } = context;
+    const state = this.states.get(store) as HandOverState;
+    const { answers } = state;
+    const listed = this.#candidatesOf(store, state, context);
+    const unlisted = this.#unlistedCandidates(store, now);
+    const has = (answer: Answer): boolean => [...answers.values()].includes(answer);
+    if (this.#awaitsSnapshot(store, state, listed.length + unlisted.length > 0, context)) return;
+    if (!state.isAsking && (now >= state.stalledAt || !has("comparing"))) {
+      state.stalledAt = later(now, SILENT_WITHIN_MS);
+      this.#ask(store, state, new Set([...listed, ...unlisted]), context);
+    }
+    // If only the way back is broken, the answer is stuck until the replica gets something new through the relay.
+    const [waiting] = [...answers].find(([, answer]) => answer === "waiting") ?? [];
+    if (waiting !== undefined && context.effects.isRelayed?.(waiting) === true) {
+      context.effects.flush(waiting, PROBE_TICKET);
+    }
+    // Candidates can appear at any time.
+    const reviewAt = later(now, WAVE_MS);
+    const mayAccept = (peer: PeerId): boolean =>
+      answers.get(peer) !== "refused" && answers.get(peer) !== "full";
+    const isCopying = has("comparing") || has("searching");
+    if (isCopying || listed.some(mayAccept) || this.#expectsReplicas(store, state)) {
+      const until = isCopying ? state.copyingUntil : state.silentUntil;
+      if (now < until) return this.due.set(store, earlier(until, reviewAt));
+      const isExcused = !has("searching") && this.#isProbablySlow(store, state, now);
+      return this.#end(store, state, !isExcused, context);
+    }
+    const mayAppear = !this.#knowsAllReplicas(store, state, context) || unlisted.some(mayAccept);
+    const unlistedMs = this.#awaitsNewcomer(state) ? Infinity : mayAppear ? UNLISTED_MS : 0;
+    const until = earlier(state.silentUntil, later(state.since, unlistedMs));
+    if (now < until) return this.due.set(store, earlier(until, reviewAt));
+    const mayBeLost = has("full") || this.#hasLostReplica(store, now);
+    // The rest of the ring is asked by other nodes.
+    for (const peer of this.#parts.replicas.of(store)) answers.set(peer, "refused");
+    this.#end(store, state, mayBeLost, context, mayBeLost);
+  }
+
+  /** Returns false if the replicas can be asked. A store that is known to be alone has nothing to wait for. */
+  #awaitsSnapshot(
+    store: string,
+    state: HandOverState,
+    hasCandidates: boolean,
+    context: InputContext,
+  ): boolean {
+    const { now } = context;
+    const succession = this.#successionOf(store) as StoreSuccession;
+    const wasDeferred = state.isDeferred;
+    state.isDeferred =
+      succession.isLoading() && (hasCandidates || this.#searches.isUndecided(store));
+    if (state.isDeferred && now < state.copyingUntil) {
+      this.due.set(store, earlier(state.copyingUntil, later(now, WAVE_MS)));
+    } else if (state.isDeferred) {
+      this.#end(store, state, !this.#isProbablySlow(store, state, now), context);
+    } else if (wasDeferred && !succession.isNeeded()) {
+      this.#end(store, state, false, context, false);
+      return true;
+    } else if (wasDeferred && state.echoes.size === 0) {
+      // The replicas get their time to answer from now on.
+      const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
+      if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
+      state.version = succession.custody.version;
+    }
+    return state.isDeferred;
+  }
+
+  /**
+   * A process that has just joined may be blocked while it loads its code. It gets all the time if silent replicas do, as in the
+   * shutdown of a node.
+   */
+  #awaitsNewcomer({ answers, since, silentUntil, copyingUntil }: HandOverState): boolean {
+    if (silentUntil < copyingUntil) return false;
+    return this.joined.some(
+      ([peer, at]) => since - at < NEWCOMERS.ms && answers.get(peer) === "waiting",
+    );
+  }
+
+  /** Whether a replica is known to exist, or the store has writes and has not found out yet whether it has replicas. */
+  #expectsReplicas(store: string, { named, version }: HandOverState): boolean {
+    return this.#isUnheardOf(named) || (version > 0 && this.#searches.isUndecided(store));
+  }
+
+  /**
+   * The 250 ms of `stop` are too short to tell a slow replica from a silent one. So that timeout is no failure if the contents are
+   * known to be elsewhere: at the partner of the last comparison, or at the source of an unfinished first copy.
+   */
+  #isProbablySlow(store: string, { since, answers }: HandOverState, now: Instant): boolean {
+    if (now - since >= SILENT_WITHIN_MS) return false;
+    const { custody } = this.#successionOf(store) as StoreSuccession;
+    if (custody.version === 0 && this.#searches.isUndecided(store)) return true;
+    const partner = this.#partnerOf(store);
+    return custody.isShared && partner !== undefined && answers.get(partner) !== "refused";
+  }
+
+  /**
+   * Whether no further replica will be listed. A member with `holdAll` opens a store when it learns of it, so only the answer to a
+   * second declaration names that member.
+   */
+  #knowsAllReplicas(store: string, state: HandOverState, context: InputContext): boolean {
+    const { replicas } = this.#parts;
+    if (this.joined.length === 0) return true;
+    if (!replicas.isSettled(store)) return false;
+    if (state.isDeclaredAgain || !replicas.hasDirectory || replicas.of(store).length > 0)
+      return true;
+    state.isDeclaredAgain = true;
+    replicas.declare(store, true, context);
+    return false;
+  }
+
+  /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
+  #hasLostReplica(store: string, now: Instant): boolean {
+    const at = this.#parts.lost.since(store, now);
+    const wroteAt = this.#successionOf(store)?.custody.wroteAt ?? -Infinity;
+    return at !== undefined && wroteAt > at - DETECTION_MS;
+  }
+
+  /** Whether the news that this member has joined is still on its way. */
+  #isUnheardOf(name: string): boolean {
+    const isMember = this.#parts.replicas.named(name) !== undefined;
+    return name !== "" && !isMember && !this.gone.has(name);
+  }
+
+  /** The partner of the last comparison, if it is still listed. */
+  #partnerOf(store: string): PeerId | undefined {
+    const { peers, replicas } = this.#parts;
+    const name = this.#successionOf(store)?.custody.partner;
+    return replicas.of(store).find((peer) => peers.nameOf(peer) === name);
+  }
+
+  /** The replicas, in the order in which they are asked. Without a directory, any member may be one. */
+  #candidatesOf(store: string, { named }: HandOverState, { rng }: InputContext): PeerId[] {
+    const { replicas, unlisted } = this.#parts;
+    const isShared = this.#successionOf(store)?.custody.isShared === true;
+    const next = replicas.treeOf(store).successors(isShared ? MAX_ASKED - 1 : Infinity);
+    const others = unlisted.sample(unlisted.size, NO_PEER, rng);
+    const all = [this.#partnerOf(store), replicas.named(named), ...next, ...others];
+    return [...new Set(all.filter((peer) => peer !== undefined))];
+  }
+
+  #unlistedCandidates(store: string, now: Instant): PeerId[] {
+    const { members, replicas } = this.#parts;
+    // A script may shut down before the directory has its first answers. The earliest member is its seed.
+    if (!replicas.isComplete) return members().sort((a, b) => a - b);
+    const newcomers = this.joined.filter(([, at]) => now - at < NEWCOMERS.ms);
+    const all = replicas.of(store).length > 0 ? newcomers : this.joined.toReversed();
+    return all.map(([peer]) => peer).filter((peer) => replicas.lists(peer));
+  }
+
+  #ask(store: string, state: HandOverState, candidates: Set<PeerId>, context: InputContext): void {
+    const { ticket, answers } = state;
+    const count = Math.max(1, 3 * answers.size);
+    const replicas = [...candidates].filter((peer) => !answers.has(peer)).slice(0, count);
+    if (replicas.length === 0) return;
+    state.isAsking = true;
+    const source = { peer: NO_PEER, id: ticket, reach: EACH_MEMBER };
+    this.waves.finish(this.waves.begin(source, { store, ticket, replicas }, context), [], context);
+  }
+
+  #send({ store, ticket }: Question, peer: PeerId, id: number, { effects }: InputContext): void {
+    const state = this.states.get(store);
+    if (state?.ticket !== ticket || state.isOver) return;
+    const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
+    state.answers.set(peer, "waiting");
+    state.echoes.set(peer, id);
+    effects.post(peer, { type: "handOver", store, ticket, high, low });
+  }
+
+  #onWaveEnded(ticket: number, now: Instant): void {
+    for (const [store, state] of this.states) {
+      if (state.ticket !== ticket) continue;
+      state.isAsking = false;
+      if (this.#isRunning(store)) this.due.set(store, now);
+    }
+  }
+
+  /** Only the first command reports a loss. */
+  #end(
+    store: string,
+    state: HandOverState,
+    mayBeLost: boolean,
+    context: InputContext,
+    isOver = true,
+  ): void {
+    this.due.delete(store);
+    state.isOver = isOver;
+    if (isOver) state.answers.clear();
+    this.#successionOf(store)?.ended(this.#parts.turn(store, context));
+    const first = mayBeLost ? state.ids.shift() : undefined;
+    for (const id of state.ids.splice(0)) {
+      notifyApplication(context, { type: "storeHandedOver", id, store });
+    }
+    if (first === undefined) return;
+    const error = { code: "ERR_TIMEOUT", message: "no other replica has all of the store" };
+    notifyApplication(context, { type: "storeRefused", id: first, store, ...error });
+  }
+}

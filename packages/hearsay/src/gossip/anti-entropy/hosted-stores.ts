@@ -1,0 +1,109 @@
+/**
+ * The stores of a node by name, and the order of their comparisons.
+ *
+ * This class is a plug-in of `saveState`, because only the user's `make` can recreate a store.
+ * @module
+ */
+import { utf8Size } from "../../core/codec/index.ts";
+import {
+  HearsayError,
+  LazyMap,
+  optionError,
+  restoreState,
+  saveState,
+} from "../../core/kernel/index.ts";
+import type { Saved } from "../../core/kernel/index.ts";
+import type { Comparison, HostedStore, Store, StoreMaker, StoreSpec } from "./store.ts";
+import { MAX_STORE_NAME } from "./wire.ts";
+
+export class StoreRow implements HostedStore {
+  readonly spec: StoreSpec;
+  readonly store: Store;
+  readonly #comparison: Comparison;
+
+  constructor(spec: StoreSpec, { store, comparison }: HostedStore) {
+    this.spec = spec;
+    this.store = store;
+    this.#comparison = comparison;
+  }
+
+  get comparison(): Comparison {
+    return this.#comparison;
+  }
+}
+
+export class HostedStores {
+  readonly #make: StoreMaker;
+  readonly #maxStores: number;
+  /** In the order in which they were opened. */
+  private readonly rows = new LazyMap<string, StoreRow>();
+  /** The place of the one that is compared first in the next round. */
+  private next = 0;
+
+  constructor(make: StoreMaker, maxStores: number) {
+    this.#make = make;
+    this.#maxStores = maxStores;
+  }
+
+  get names(): readonly string[] {
+    return [...this.rows.keys()];
+  }
+
+  get size(): number {
+    return this.rows.size;
+  }
+
+  get(store: string): StoreRow | undefined {
+    return this.rows.get(store);
+  }
+
+  /** @throws HearsayError `ERR_OPTION` if there is none */
+  find(store: string): StoreRow {
+    const row = this.rows.get(store);
+    if (row === undefined) throw optionError("store", "the name of an open store", store);
+    return row;
+  }
+
+  /**
+   * Makes the store, if there is none of this name.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, and what the maker throws
+   */
+  open({ store, kind, options }: StoreSpec): void {
+    if (this.rows.has(store)) return;
+    if (typeof store !== "string" || store === "" || utf8Size(store) > MAX_STORE_NAME) {
+      throw optionError("store", `a name of 1..${MAX_STORE_NAME} bytes`, store);
+    }
+    if (this.rows.size >= this.#maxStores) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `maxStores: ${this.#maxStores} stores are already open: close some of them`,
+      );
+    }
+    const spec: StoreSpec = { store, kind, options };
+    this.rows.set(store, new StoreRow(spec, this.#make(spec)));
+  }
+
+  close(store: string): void {
+    this.rows.get(store)?.store.close?.();
+    this.rows.delete(store);
+  }
+
+  /** The next stores to compare, at most `count`. */
+  takeTurns(count: number): string[] {
+    const { names } = this;
+    const turns = Math.min(count, names.length);
+    const first = this.next;
+    this.next = (first + turns) % Math.max(1, names.length);
+    return Array.from({ length: turns }, (_, i) => names[(first + i) % names.length] as string);
+  }
+
+  save(): Saved {
+    return [Array.from(this.rows.values(), ({ spec }) => spec), saveState(this)];
+  }
+
+  restore(saved: Saved): void {
+    const [specs, state] = saved as [StoreSpec[], Saved];
+    for (const spec of specs) this.open(spec);
+    restoreState(this, state);
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Anti-entropy: replicas find out what differs, and come to the same.
+ * @see docs/protocols/anti-entropy.md
+ * @module
+ */
+export { AntiEntropy } from "./anti-entropy.ts";
+export type { AntiEntropyOptions } from "./anti-entropy.ts";
+export { ByDigest } from "./by-digest.ts";
+export { ANTI_ENTROPY_DEFAULTS, ANTI_ENTROPY_OPTIONS, resolveAntiEntropyConfig } from "./config.ts";
+export type { AntiEntropyConfig } from "./config.ts";
+export { fingerprintOf, sameFingerprint } from "../../core/kernel/index.ts";
+export { converse, turnOf } from "./conversation.ts";
+export type { ConversationOptions } from "./conversation.ts";
+export type { WordCounts } from "./range-comparison.ts";
+export type {
+  AntiEntropyCommand,
+  AntiEntropyEvent,
+  Comparison,
+  DeltaPart,
+  DigestStore,
+  Direction,
+  HostedStore,
+  Store,
+  StoreCopies,
+  StoreMaker,
+  StoreOffering,
+  SearchGap,
+  StoreSearch,
+  StoreSpec,
+  StoreSuccession,
+  StoreSummary,
+  StoreTurn,
+  WantedCopies,
+} from "./store.ts";
+export {
+  ANTI_ENTROPY_CHANNEL,
+  ANTI_ENTROPY_MESSAGES,
+  MAX_IN_FLIGHT_BYTES,
+  MAX_STORE_NAME,
+  isComparisonAt,
+  ROW_RANGES,
+} from "./wire.ts";
+export type {
+  AntiEntropyMessage,
+  Change,
+  ChangeEcho,
+  ChangeWave,
+  Confirmed,
+  Declined,
+  HandOver,
+  News,
+  Offer,
+  Seek,
+  Sought,
+  Summary,
+  HandOverAnswer,
+  HandOverHint,
+  Talk,
+  TalkPart,
+} from "./messages.ts";
+export { RangeBacklog } from "./range-backlog.ts";
+export { RangeComparison } from "./range-comparison.ts";
+export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison.ts";
+export type { RangeStore } from "./range-answer.ts";
+export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
+export type { Fingerprint } from "../../core/kernel/index.ts";
+export { readField, writeField, writeTagged } from "./field-bytes.ts";
+export { HASHER } from "../../core/kernel/index.ts";
+export { RANGE_TAG, versionKey } from "./range-wire.ts";
+export { clockReadingOf, clusterMsOf, ClusterTime, LAST_WALL_MS, wholeMs } from "./cluster-time.ts";

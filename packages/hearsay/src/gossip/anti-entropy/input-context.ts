@@ -1,0 +1,36 @@
+/**
+ * What the machine gets with an input, as one value for its parts.
+ * @module
+ */
+import { DecodeError } from "../../core/kernel/index.ts";
+import type { Instant, Rng, RouteEffects, SessionEffects } from "../../core/kernel/index.ts";
+import type { AntiEntropyEvent } from "./store.ts";
+import type { AntiEntropyMessage } from "./messages.ts";
+
+/** Valid while the machine handles one input. */
+export interface InputContext {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: SessionEffects<AntiEntropyMessage> & RouteEffects;
+}
+
+/** Runs a store or a comparison on bytes of the network. Bytes that it cannot read are counted. */
+export function guarded<T>({ effects }: InputContext, act: () => T): T | undefined {
+  try {
+    return act();
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    effects.drop(error.reason);
+    return undefined;
+  }
+}
+
+export function notifyApplication({ effects }: InputContext, event: AntiEntropyEvent): void {
+  effects.notify(event);
+}
+
+/** A peer mentions a store that is not open here. */
+export function reportUnknown(store: string, context: InputContext): void {
+  context.effects.drop("unknownStore");
+  notifyApplication(context, { type: "storeUnknown", store });
+}

@@ -1,0 +1,340 @@
+/**
+ * Changes that wait for a number of copies, and which peers are asked for them next: listed
+ * replicas, those of other zones first; or, without a directory, any member.
+ *
+ *     offer ──▶ replicas ─── confirmed by enough ──▶ done
+ *                  ├─ declined, or session down ─┐
+ *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
+ *
+ * Only the oldest offer of a store widens in this way. A replica that it finds gets the other offers
+ * too. No peer gets an offer twice, unless its session has ended, or it has opened the store since.
+ * @module
+ */
+import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { EVERY_ZONE, SILENT_WITHIN_MS } from "../../core/multicast/index.ts";
+import type { ChangeSender } from "./change-sender.ts";
+import type { ChangeTree } from "./change-tree.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Offer } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { StoreOffering, WantedCopies } from "./store.ts";
+import { bytesOf } from "./wire.ts";
+
+/** What has become of an offer at one peer. */
+type OfferState =
+  | "waiting"
+  | "confirmed"
+  /** The peer does not have the change, or has shut down. */
+  | "declined"
+  /** The peer has the change, but is about to shut down. */
+  | "ending"
+  /** The offer found no room, or was perhaps lost with its session. The peer can get it again after a pause. */
+  | "postponed";
+
+interface OpenOffer {
+  readonly ticket: number;
+  readonly copies: number;
+  readonly at: Instant;
+  readonly asked: Map<PeerId, OfferState>;
+  /** Whether it was sent to more than its first peers. */
+  hasWidened: boolean;
+}
+
+/** The open offers of one store. */
+interface OfferQueue {
+  readonly store: string;
+  /** By ticket, the oldest first. */
+  readonly offers: Map<number, OpenOffer>;
+  deadline: Instant;
+  /** Unlisted members that have compared the store with this node, the latest last. */
+  readonly heard: Set<PeerId>;
+  /** The unlisted members that were the first to confirm the latest offer. They get the next one at once. */
+  found: readonly PeerId[];
+  /** The usual time of a confirmation. */
+  averageMs: number;
+}
+
+/**
+ * Known replicas that a node without a directory asks for confirmations before it asks other
+ * members. Beyond the limit, the replica that has been silent longest is forgotten.
+ */
+const MAX_HEARD_REPLICAS = 16;
+/**
+ * Peers count as slow after so many times the usual time of a confirmation, within these bounds.
+ * Asking a further peer too early only costs a message.
+ */
+const CONFIRM_TIMEOUT = { times: 4, minMs: 100, maxMs: RESPONSE_MS } as const;
+/** The latest confirmation counts one eighth in the moving average, as in TCP's smoothed round-trip time (RFC 6298). */
+const AVERAGE_WEIGHT = 8;
+
+export class Offers {
+  deadline: Instant = NEVER;
+  readonly #parts: AntiEntropyParts;
+  readonly #sender: ChangeSender;
+  readonly #tree: ChangeTree;
+  /** The stores that can wait for copies. */
+  private readonly stores = new LazyMap<string, OfferQueue>();
+
+  constructor(parts: AntiEntropyParts, sender: ChangeSender, tree: ChangeTree) {
+    this.#parts = parts;
+    this.#sender = sender;
+    this.#tree = tree;
+  }
+
+  opened(store: string): void {
+    const offering = this.#parts.stores.get(store)?.store.copies?.offering;
+    if (offering === undefined || this.stores.has(store)) return;
+    const offers = new Map<number, OpenOffer>();
+    this.stores.set(store, {
+      store,
+      offers,
+      deadline: NEVER,
+      heard: new Set(),
+      found: [],
+      averageMs: 0,
+    });
+  }
+
+  closed(store: string): void {
+    this.stores.delete(store);
+  }
+
+  /** Whether a mutation waits for the answers to an offer with this ticket. */
+  awaits(store: string, ticket: number): boolean {
+    return this.#parts.stores.get(store)?.store.copies?.offering?.awaits(ticket) === true;
+  }
+
+  /** Sends a new offer that its store awaits. Returns the number of peers. */
+  start(offer: Offer, wanted: WantedCopies, isOneOfMany: boolean, context: InputContext): number {
+    const { store, ticket } = offer;
+    const queue = this.stores.get(store) as OfferQueue;
+    const sender = this.#sender;
+    const asked = new Map<PeerId, OfferState>();
+    const listed = this.#tree.start(store, bytesOf(offer.delta), wanted, context);
+    let told = listed.size;
+    for (const [peer, isAsked] of listed) {
+      if (!isAsked) continue;
+      asked.set(peer, "waiting");
+      if (!isOneOfMany) sender.sendDatagramToo(offer, peer, context);
+    }
+    const { copies } = wanted;
+    for (const peer of queue.found.concat(
+      sender.partners.slice(0, Math.max(sender.fanout, copies)),
+    )) {
+      if (asked.has(peer)) continue;
+      const isSent = sender.offer(offer, peer, isOneOfMany, context);
+      asked.set(peer, isSent ? "waiting" : "postponed");
+      if (isSent) told++;
+    }
+    queue.offers.set(ticket, { ticket, copies, at: context.now, asked, hasWidened: false });
+    if (queue.deadline === NEVER) queue.deadline = later(context.now, this.#timeoutMs(queue));
+    if (queue.offers.size === 1) this.#widenIfShort(queue, context);
+    this.deadline = earlier(this.deadline, queue.deadline);
+    return told;
+  }
+
+  /** A peer has answered. The store already knows of a confirmation. */
+  answered(
+    store: string,
+    ticket: number,
+    peer: PeerId,
+    state: OfferState,
+    context: InputContext,
+  ): void {
+    const queue = this.stores.get(store);
+    if (queue === undefined) return;
+    const isConfirmed = state === "confirmed";
+    if (!isConfirmed) forgetReplica(queue, peer);
+    const offer = queue.offers.get(ticket);
+    if (offer === undefined || offer.asked.get(peer) === "confirmed") return;
+    offer.asked.set(peer, state);
+    if (!this.awaits(store, ticket)) {
+      queue.offers.delete(ticket);
+      if (isConfirmed) this.#placed(queue, offer, context.now);
+    }
+    if (isConfirmed && offer.hasWidened) this.#offerTo(queue, peer, [], context);
+    this.#widenIfShort(queue, context);
+  }
+
+  /** An unlisted member compares the store, so it holds it. It may not have held it when it got an offer. */
+  heard(store: string, peer: PeerId, context: InputContext): void {
+    const heard = this.stores.get(store)?.heard;
+    if (heard === undefined) return;
+    heard.delete(peer);
+    heard.add(peer);
+    const [oldest = peer] = heard;
+    if (heard.size > MAX_HEARD_REPLICAS) heard.delete(oldest);
+    this.appeared(store, peer, ["declined", "ending"], context);
+  }
+
+  /** A peer may confirm now. It gets the offers that lack copies, if it has not got them, or if they are in one of the states `again`. */
+  appeared(store: string, peer: PeerId, again: readonly OfferState[], context: InputContext): void {
+    const queue = this.stores.get(store);
+    if (queue !== undefined) this.#offerTo(queue, peer, again, context);
+  }
+
+  /** No answer of this peer will come. */
+  lost(store: string, peer: PeerId, state: "declined" | "postponed", context: InputContext): void {
+    const queue = this.stores.get(store);
+    if (queue === undefined) return;
+    if (state === "declined") forgetReplica(queue, peer);
+    for (const { asked } of queue.offers.values()) {
+      const was = asked.get(peer);
+      if (was === "waiting" || was === "postponed") asked.set(peer, state);
+    }
+    this.#widenIfShort(queue, context);
+  }
+
+  /** The replicas of some stores may be known now. */
+  settled(context: InputContext): void {
+    if (this.deadline === NEVER) return;
+    for (const queue of this.stores.values()) this.#widenIfShort(queue, context);
+  }
+
+  timeout(context: InputContext): void {
+    if (context.now < this.deadline) return;
+    this.deadline = NEVER;
+    for (const queue of this.stores.values()) {
+      if (context.now >= queue.deadline) this.#expire(queue, context);
+      this.deadline = earlier(this.deadline, queue.deadline);
+    }
+  }
+
+  #offeringOf(store: string): StoreOffering {
+    return this.#parts.stores.find(store).store.copies?.offering as StoreOffering;
+  }
+
+  /** The time after which peers count as slow. A replica of this zone must not take the place of one that is only far away. */
+  #timeoutMs({ store, averageMs }: OfferQueue): number {
+    const { replicas } = this.#parts;
+    const [first] = replicas.treeOf(store).branches(EVERY_ZONE);
+    const isNear = first === undefined || replicas.isNear(first.peer);
+    const minMs = isNear ? CONFIRM_TIMEOUT.minMs : SILENT_WITHIN_MS;
+    return Math.min(Math.max(minMs, CONFIRM_TIMEOUT.times * averageMs), CONFIRM_TIMEOUT.maxMs);
+  }
+
+  #placed(own: OfferQueue, offer: OpenOffer, now: Instant): void {
+    const { peers, replicas } = this.#parts;
+    own.found = peersIn(offer, "confirmed").filter(
+      (peer) => peers.has(peer) && !replicas.lists(peer),
+    );
+    if (!offer.hasWidened) own.averageMs += (now - offer.at - own.averageMs) / AVERAGE_WEIGHT;
+  }
+
+  #offerTo(
+    queue: OfferQueue,
+    peer: PeerId,
+    again: readonly OfferState[],
+    context: InputContext,
+  ): void {
+    const { store, offers } = queue;
+    if (offers.size === 0) return;
+    const slowBefore = context.now - this.#timeoutMs(queue);
+    for (const offer of offers.values()) {
+      const state = offer.asked.get(peer);
+      if (state !== undefined && state !== "postponed" && !again.includes(state)) continue;
+      if (!isShort(offer) && offer.at > slowBefore) continue;
+      if (!this.awaits(store, offer.ticket)) continue;
+      this.#ask(store, offer, [peer], offers.size > 1, context);
+      if (offer.asked.get(peer) === "postponed") return;
+    }
+  }
+
+  #expire(queue: OfferQueue, context: InputContext): void {
+    const { store, offers } = queue;
+    const { now } = context;
+    for (const { ticket, asked } of offers.values()) {
+      if (!this.awaits(store, ticket)) offers.delete(ticket);
+      for (const [peer, state] of asked) if (state === "postponed") asked.delete(peer);
+    }
+    const [oldest] = offers.values();
+    const timeoutMs = this.#timeoutMs(queue);
+    queue.deadline = oldest === undefined ? NEVER : later(oldest.at, timeoutMs);
+    if (oldest === undefined || queue.deadline > now) return;
+    queue.deadline = later(now, timeoutMs);
+    for (const peer of peersIn(oldest, "waiting")) {
+      if (this.#parts.replicas.lists(peer)) this.#tree.markUnreliable(peer, now);
+    }
+    // The oldest offer may want more copies than there are members. It must not delay the others.
+    for (const offer of offers.values()) {
+      if (!this.awaits(store, offer.ticket)) continue;
+      if (now - offer.at < timeoutMs || this.#widen(queue, offer, context)) break;
+    }
+  }
+
+  #widenIfShort(queue: OfferQueue, context: InputContext): void {
+    const { store, offers } = queue;
+    for (const offer of offers.values()) {
+      if (this.awaits(store, offer.ticket) && isShort(offer)) this.#widen(queue, offer, context);
+      if (this.awaits(store, offer.ticket)) return;
+      offers.delete(offer.ticket);
+    }
+  }
+
+  /** Sends an offer to further members. Returns whether there were any. */
+  #widen(queue: OfferQueue, offer: OpenOffer, context: InputContext): boolean {
+    const { store } = queue;
+    const { ticket, copies, asked } = offer;
+    const count = Math.max(copies, 1, asked.size);
+    const next = [...this.#candidates(queue)].filter((peer) => !asked.has(peer)).slice(0, count);
+    if (next.length > 0) {
+      offer.hasWidened = true;
+      this.#ask(store, offer, next, false, context);
+      return true;
+    }
+    const states = new Set(asked.values());
+    const isAnswered = !states.has("waiting") && !states.has("postponed");
+    const isOver = isAnswered && this.#parts.replicas.isSettled(store);
+    const ending = peersIn(offer, "ending").length;
+    this.#offeringOf(store).unplaced(ticket, ending, isOver, this.#parts.turn(store, context));
+    return false;
+  }
+
+  /** All members that could hold the store, the likely ones first. */
+  #candidates({ store, heard }: OfferQueue): Set<PeerId> {
+    const { peers } = this.#parts;
+    return new Set([
+      ...this.#tree.candidates(store),
+      ...[...heard].filter((peer) => peers.has(peer)).reverse(),
+      ...this.#sender.partners,
+    ]);
+  }
+
+  /** Sends the present state of the offered change. */
+  #ask(
+    store: string,
+    { ticket, asked }: OpenOffer,
+    peers: readonly PeerId[],
+    isOneOfMany: boolean,
+    context: InputContext,
+  ): void {
+    const { config, replicas } = this.#parts;
+    const delta = this.#offeringOf(store).delta(ticket);
+    const offer: Offer = { type: "offer", store, hops: config.newsHops, delta, ticket };
+    for (const peer of peers) {
+      const isSent = replicas.lists(peer)
+        ? this.#sender.post({ type: "change", store, delta, reach: 0, ticket }, peer, context)
+        : this.#sender.offer(offer, peer, isOneOfMany, context);
+      asked.set(peer, isSent ? "waiting" : "postponed");
+    }
+  }
+}
+
+function forgetReplica(own: OfferQueue, peer: PeerId): void {
+  own.heard.delete(peer);
+  if (own.found.includes(peer)) own.found = own.found.filter((other) => other !== peer);
+}
+
+/** Whether an offer lacks copies even if all peers that have not answered confirm it. */
+function isShort({ copies, asked }: OpenOffer): boolean {
+  let hoped = 0;
+  for (const state of asked.values()) if (state === "waiting" || state === "confirmed") hoped++;
+  return hoped < copies;
+}
+
+function peersIn({ asked }: OpenOffer, wanted: OfferState): PeerId[] {
+  const peers: PeerId[] = [];
+  for (const [peer, state] of asked) if (state === wanted) peers.push(peer);
+  return peers;
+}

@@ -1,0 +1,31 @@
+/**
+ * What `AntiEntropy` shares with the classes that run its changes, searches, summaries and
+ * hand-overs.
+ * @module
+ */
+import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
+import type { AntiEntropyConfig } from "./config.ts";
+import type { HostedStores } from "./hosted-stores.ts";
+import type { InputContext } from "./input-context.ts";
+import type { ListedReplicas } from "./listed-replicas.ts";
+import type { LostReplicas } from "./lost-replicas.ts";
+import type { StoreTurn } from "./store.ts";
+import type { ThrottledSender } from "./throttled-sender.ts";
+
+export interface AntiEntropyParts {
+  /** The name of this node. */
+  readonly name: string;
+  readonly config: AntiEntropyConfig;
+  readonly peers: Peers;
+  readonly replicas: ListedReplicas;
+  readonly lost: LostReplicas;
+  /** The members that may hold any store: all in a machine without a directory, otherwise none. */
+  readonly unlisted: PeerSampler;
+  readonly stores: HostedStores;
+  readonly throttled: ThrottledSender;
+  /** All members, except suspects, with which this node can exchange data. */
+  members(): PeerId[];
+  turn(store: string, context: InputContext): StoreTurn;
+  /** Begins to compare stores with a peer. With `isPosted`, the whole comparison uses the session. */
+  compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted?: boolean): void;
+}

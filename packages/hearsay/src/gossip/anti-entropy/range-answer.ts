@@ -1,0 +1,291 @@
+/**
+ * An answer about ranges as it grows, within its bytes and rows.
+ *
+ * What has no room is put off: the answer then ends with the sum of one range around all of it, and there is always room for
+ * that. The other side compares this range again, so that no difference is passed over, whatever its size.
+ * @module
+ */
+import type { Field } from "../../core/codec/index.ts";
+import { NO_SLOT } from "./fingerprint-tree.ts";
+import type { FingerprintTree, Sum } from "./fingerprint-tree.ts";
+import type { Fingerprint } from "../../core/kernel/index.ts";
+import {
+  RANGE_BYTES,
+  SUM_BYTES,
+  LISTED_VERSION_BYTES,
+  VersionList,
+  versionKey,
+} from "./range-wire.ts";
+import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
+import type { StoreTurn } from "./store.ts";
+
+/** What a comparison by ranges needs of a store: its items in a tree of fingerprints. */
+export interface RangeStore<E> {
+  /** The positions and fingerprints of all items, by slot. */
+  readonly tree: FingerprintTree;
+  /** Items on the wire. */
+  readonly field: Field<readonly E[]>;
+  /** Items in a compact message, never larger than in `field`. @default `field` @internal */
+  readonly compactField?: Field<readonly E[]>;
+  /** The item of a slot. */
+  at(slot: number): E;
+  /** The fingerprint of an item, the same at every node. */
+  versionOf(item: E): Fingerprint;
+  /** Merges newer entries. Returns whether there were any. */
+  takeAll(items: readonly E[], turn: StoreTurn): boolean;
+}
+
+/** Bytes of a message without its contents. Its flags and headers, rounded up. */
+const OVERHEAD_BYTES = 64;
+/**
+ * How often one answer may scan all items: ranges of an honest peer hardly overlap. It bounds the
+ * work for a hostile one.
+ */
+const SCANS = 4;
+/**
+ * Bytes of sums and versions that count as one row. Without that, they would ask for far more rows
+ * than the answer may have, again and again. Two sums cost about as much time as a row.
+ */
+const BYTES_PER_ROW = 32;
+/** Enough for the sums or versions that answer one question. */
+const QUESTION_BYTES = 512;
+
+export class RangeAnswer<E> {
+  readonly #store: RangeStore<E>;
+  readonly #strategy: number;
+  readonly gives: boolean;
+  readonly wants: boolean;
+  readonly #sums: RangeSum[] = [];
+  readonly #have: RangeVersions[] = [];
+  readonly #ask: RangeVersions[] = [];
+  readonly #whole: Range[] = [];
+  readonly #rest: Range[] = [];
+  readonly #entries: E[] = [];
+  /** The range around all that has found no room. */
+  #putOff: Range | undefined;
+  /** Bytes of one item at most: a larger one fits no message, and is left out. */
+  readonly #room: number;
+  #left: number;
+  #rowsLeft: number;
+  /** Items that were looked at to find missing ones. */
+  #scanned = 0;
+
+  constructor(
+    store: RangeStore<E>,
+    strategy: number,
+    gives: boolean,
+    wants: boolean,
+    { maxBytes, maxRows = Infinity }: Pick<StoreTurn, "maxBytes" | "maxRows">,
+  ) {
+    this.#store = store;
+    this.#strategy = strategy;
+    this.gives = gives;
+    this.wants = wants;
+    this.#room = maxBytes - OVERHEAD_BYTES - SUM_BYTES;
+    this.#left = this.#room;
+    this.#rowsLeft = maxRows;
+  }
+
+  /** Whether it asks for anything. */
+  get isOpen(): boolean {
+    const asked = [this.#sums, this.#have, this.#ask, this.#rest];
+    return this.#putOff !== undefined || asked.some((part) => part.length > 0);
+  }
+
+  /** Whether it has put a range off, and has no room for another sum. */
+  get isFull(): boolean {
+    return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
+  }
+
+  /** Whether it has put nothing off, and the answer to a further question is likely to fit. */
+  get hasRoom(): boolean {
+    return this.#putOff === undefined && this.#fits(QUESTION_BYTES);
+  }
+
+  get isEmpty(): boolean {
+    return !this.isOpen && this.#whole.length + this.#entries.length === 0;
+  }
+
+  /** An upper bound of the message's size. */
+  get reservedBytes(): number {
+    return OVERHEAD_BYTES + SUM_BYTES + this.#room - this.#left;
+  }
+
+  sumOf({ from, last }: Range): Sum {
+    return this.#store.tree.sum(from, last + 1);
+  }
+
+  /** Adds the sum of a range, or postpones the range. */
+  sum(range: Range): void {
+    if (this.#take(SUM_BYTES)) this.#sums.push(this.#summed(range));
+    else this.putOff(range);
+  }
+
+  /** Adds the sums of all parts of a range; without room, the sum of the whole. */
+  sums(parts: readonly Range[], whole: Range): void {
+    if (!this.#fits(parts.length * SUM_BYTES)) return this.sum(whole);
+    for (const part of parts) this.sum(part);
+  }
+
+  /** Lists the versions in a range. */
+  list(range: Range): void {
+    const { tree } = this.#store;
+    const { from, last } = range;
+    if (!this.#take(RANGE_BYTES + LISTED_VERSION_BYTES * this.sumOf(range).count))
+      return this.sum(range);
+    const versions = new VersionList();
+    for (const slot of tree.slots(from, last + 1)) {
+      versions.add(tree.highOf(slot), tree.lowOf(slot));
+    }
+    this.#have.push({ from, last, versions: versions.toBytes() });
+  }
+
+  /** Asks for versions in a range. */
+  ask(range: Range, wanted: readonly Fingerprint[]): void {
+    if (wanted.length === 0) return;
+    if (!this.#take(RANGE_BYTES + LISTED_VERSION_BYTES * wanted.length)) return this.sum(range);
+    const versions = new VersionList();
+    for (const { high, low } of wanted) versions.add(high, low);
+    this.#ask.push({ from: range.from, last: range.last, versions: versions.toBytes() });
+  }
+
+  /** Those of some versions that are not in a range here; `undefined` if too much was looked through for this answer. */
+  missing(range: Range, versions: ReadonlyMap<number, Fingerprint>): Fingerprint[] | undefined {
+    const { tree } = this.#store;
+    this.#scanned += this.sumOf(range).count;
+    if (this.#scanned > SCANS * tree.size) return undefined;
+    const found = new Set<number>();
+    const visit = (slot: number): void => {
+      const key = versionKey(tree.highOf(slot), tree.lowOf(slot));
+      if (versions.has(key)) found.add(key);
+    };
+    // A newcomer lists the last few items that it got, in a range of all that is still to come.
+    for (
+      let at = range.from;
+      at <= range.last && found.size < versions.size;
+      at = tree.leafEnd(at)
+    ) {
+      tree.each(at, Math.min(range.last + 1, tree.leafEnd(at)), visit);
+    }
+    return [...versions.values()].filter(({ high, low }) => !found.has(versionKey(high, low)));
+  }
+
+  /**
+   * Adds the items of a range whose versions are requested, leaf by leaf. Returns the position at
+   * which the space has ended, or the one after the range. `sent` lists the versions of the current
+   * leaf that were added, so that a further call continues even if a leaf exceeds a message.
+   */
+  giveWhere(
+    { from, last }: Range,
+    isWanted: (version: number) => boolean,
+    sent: number[] = [],
+  ): number {
+    const { tree } = this.#store;
+    let at = from;
+    while (at <= last) {
+      const end = Math.min(last + 1, tree.leafEnd(at));
+      for (let slot = tree.firstNear(at); slot !== NO_SLOT; slot = tree.nextNear(slot)) {
+        const position = tree.positionOf(slot);
+        if (position < at || position >= end) continue;
+        const version = versionKey(tree.highOf(slot), tree.lowOf(slot));
+        if (!isWanted(version) || sent.includes(version)) continue;
+        const item = this.#store.at(slot);
+        if (!this.#add(item) && this.#store.field.sizeOf([item]) <= this.#room) return at;
+        sent.push(version);
+      }
+      sent.length = 0;
+      at = end;
+    }
+    return at;
+  }
+
+  /** A range is compared again later: the sum of one range around all of these ends the answer. */
+  putOff({ from, last }: Range): void {
+    if (from > last) return;
+    const known = this.#putOff ?? { from, last };
+    this.#putOff = { from: Math.min(known.from, from), last: Math.max(known.last, last) };
+  }
+
+  /** As much of the contents of ranges as there is room for, leaf by leaf; the others follow later. */
+  ship(ranges: readonly Range[]): void {
+    for (const [i, range] of ranges.entries()) {
+      const end = this.#shipRange(range);
+      if (end > range.from) this.#whole.push({ from: range.from, last: end - 1 });
+      if (end > range.last) continue;
+      this.#rest.push({ from: end, last: range.last }, ...ranges.slice(i + 1));
+      return;
+    }
+  }
+
+  /** These ranges follow in later messages. */
+  later(ranges: readonly Range[]): void {
+    this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
+  }
+
+  /** Ends the answer. */
+  toMessage(): RangeMessage<E> {
+    if (this.#putOff !== undefined) this.#sums.push(this.#summed(this.#putOff));
+    const [sums, have, ask] = [this.#sums, this.#have, this.#ask];
+    const [whole, rest, entries] = [this.#whole, this.#rest, this.#entries];
+    const [strategy, gives, wants] = [this.#strategy, this.gives, this.wants];
+    return { strategy, gives, wants, sums, have, ask, whole, rest, entries };
+  }
+
+  #summed(range: Range): RangeSum {
+    const { high, low } = this.sumOf(range);
+    return { from: range.from, last: range.last, high, low };
+  }
+
+  /** Returns up to where there was room. */
+  #shipRange({ from, last }: Range): number {
+    const { tree } = this.#store;
+    let at = from;
+    while (at <= last) {
+      const leafEnd = Math.min(last + 1, tree.leafEnd(at));
+      const end = this.#shipLeaf(at, leafEnd);
+      if (end < leafEnd) return end;
+      at = leafEnd;
+    }
+    return at;
+  }
+
+  /** Adds a whole leaf or nothing. Only an empty message takes a part of a leaf, or the comparison would never advance. */
+  #shipLeaf(from: number, end: number): number {
+    const { tree, field } = this.#store;
+    const slots = tree.slots(from, end);
+    if (slots.length === 0) return end;
+    const leaf = slots.map((slot) => this.#store.at(slot));
+    if (this.#take(field.sizeOf(leaf) + RANGE_BYTES, leaf.length)) {
+      this.#entries.push(...leaf);
+      return end;
+    }
+    if (this.#entries.length > 0) return from;
+    slots.sort((a, b) => tree.positionOf(a) - tree.positionOf(b));
+    for (const slot of slots) {
+      if (this.#add(this.#store.at(slot))) continue;
+      const position = tree.positionOf(slot);
+      // What no message can hold is left out.
+      return this.#entries.length > 0 && position > from ? position : position + 1;
+    }
+    return end;
+  }
+
+  #add(item: E): boolean {
+    // The list's header is counted with each: there is always a little more room than was claimed.
+    if (!this.#take(this.#store.field.sizeOf([item]), 1)) return false;
+    this.#entries.push(item);
+    return true;
+  }
+
+  #fits(bytes: number, rows = bytes / BYTES_PER_ROW): boolean {
+    return bytes <= this.#left && rows <= this.#rowsLeft;
+  }
+
+  /** Claims room. */
+  #take(bytes: number, rows = bytes / BYTES_PER_ROW): boolean {
+    if (!this.#fits(bytes, rows)) return false;
+    this.#left -= bytes;
+    this.#rowsLeft -= rows;
+    return true;
+  }
+}

@@ -1,0 +1,376 @@
+/**
+ * Comparison by ranges of positions: four strategies that differ in what follows when two sums do.
+ *
+ *     full       no sums: all that is there, piece by piece
+ *     checksum   one sum of all; if it differs, as full
+ *     merkle     the sums of the children, down the tree: as many rounds as it has levels
+ *     ranges     the sums of `branching` parts of equal counts; of a part with `listed` entries or fewer, their versions
+ *
+ *     sum ──▶  ◀── sums of parts  …  ◀── versions   entries, ask ──▶   ◀── entries
+ *
+ * Any node answers any of them: the message shows which it is. Parts that do not fit the answer
+ * follow later: their sum is repeated, and the other side continues from there.
+ *
+ * Nodes that read the compact encoding split `ranges` into parts of equal width, whose bounds need
+ * no bytes. They can also keep what does not fit in a `RangeBacklog`, for further messages.
+ * @see Demers et al. 1987, section 1.3; DeCandia et al. 2007 (Dynamo), section 4.7; Meyer 2022,
+ * Range-based set reconciliation
+ * @module
+ */
+import type { Field } from "../../core/codec/index.ts";
+import { DecodeError } from "../../core/kernel/index.ts";
+import { COMPACT_RANGE_TAG, readCompactRanges, writeCompactRanges } from "./compact-range-wire.ts";
+import { readField, writeTagged } from "./field-bytes.ts";
+import { POSITIONS } from "./fingerprint-tree.ts";
+import { RangeAnswer } from "./range-answer.ts";
+import type { RangeStore } from "./range-answer.ts";
+import type { RangeBacklog, RangeQuestion } from "./range-backlog.ts";
+import {
+  ALL_POSITIONS,
+  RANGE_STRATEGIES,
+  RANGE_TAG,
+  LISTED_VERSION_BYTES,
+  rangeMessageField,
+  readVersions,
+  versionKey,
+} from "./range-wire.ts";
+import type { Range, RangeVersions, RangeMessage } from "./range-wire.ts";
+import type { StoreTurn } from "./store.ts";
+
+export type RangeStrategy = (typeof RANGE_STRATEGIES)[number];
+
+/** Options of the comparison by ranges. */
+export interface RangeOptions {
+  /** Children of a node of the Merkle tree, as a power of two: 1..8. */
+  readonly fanOutBits: number;
+  /** Parts into which a range is split: 2..256. */
+  readonly branching: number;
+  /** Entries of a range whose versions are listed instead of summed: 1..4096. */
+  readonly listed: number;
+}
+
+/** What a message holds, counted. */
+export interface WordCounts {
+  /** Sums, and stamps of version vectors. */
+  readonly sums: number;
+  /** Versions that are sent. */
+  readonly listed: number;
+  /** Versions whose entries are requested. */
+  readonly asked: number;
+  readonly entries: number;
+}
+
+/**
+ * Entries of a range that another node may list. For larger ranges, sums are sent. The limit is
+ * four times the greatest value of the option `listed`.
+ */
+const MAX_LISTED = 16_384;
+
+/**
+ * A narrow range usually has one difference, which fewer parts and a shorter list find with fewer
+ * bytes. Wide ranges follow the options, so that small stores need few round trips.
+ */
+const NARROW = { width: POSITIONS / 256, branching: 8, listed: 12 } as const;
+
+/** How a range is divided: by the strategy, or `aligned` for the compact encoding. */
+type Splitting = RangeStrategy | "aligned";
+
+/** The answer to a message. */
+export interface RangeReply {
+  readonly words: Uint8Array | undefined;
+  /** Whether this side lacks nothing any more that the other one had when the comparison began. */
+  readonly isComplete: boolean;
+  /** Whether the other side wants the entries of this side. @internal */
+  readonly gives: boolean;
+  /** Items that the message has brought. */
+  readonly brought: number;
+}
+
+export class RangeComparison<E> {
+  readonly #store: RangeStore<E>;
+  readonly #options: RangeOptions;
+  readonly #field: Field<RangeMessage<E>>;
+
+  constructor(store: RangeStore<E>, options: RangeOptions) {
+    this.#store = store;
+    this.#options = options;
+    this.#field = rangeMessageField(store.field);
+  }
+
+  /** The first message; `gives` and `wants` are those of this side. */
+  begin(strategy: RangeStrategy, gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
+    const answer = this.#answer(strategy, gives, wants, turn);
+    if (strategy !== "full") answer.sum(ALL_POSITIONS);
+    else {
+      // Where a round ends for lack of room, the next is likely to begin elsewhere.
+      const from = this.#store.tree.leafEnd(turn.rng.below(ALL_POSITIONS.last + 1)) - 1;
+      const around = [
+        { from: from + 1, last: ALL_POSITIONS.last },
+        { from: 0, last: from },
+      ].filter((range) => range.from <= range.last);
+      if (gives) answer.ship(around);
+      else answer.later(around);
+    }
+    return writeTagged(RANGE_TAG, this.#field, answer.toMessage());
+  }
+
+  /** The first message of a side that only takes, and already knows that the sums of all entries differ. @internal */
+  beginPull(turn: StoreTurn): Uint8Array {
+    const answer = this.#answer("ranges", false, true, turn);
+    this.#split(ALL_POSITIONS, "ranges", answer);
+    return writeTagged(RANGE_TAG, this.#field, answer.toMessage());
+  }
+
+  /** @throws DecodeError */
+  answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    return this.reply(bytes, turn).words;
+  }
+
+  /**
+   * Without `takes`, this side asks for nothing.
+   * @throws DecodeError
+   */
+  reply(bytes: Uint8Array, turn: StoreTurn, takes = true): RangeReply {
+    return this.#reply(readField(this.#field, bytes), turn, takes, false);
+  }
+
+  /**
+   * Like `reply`, to a peer that reads the compact encoding. The message includes its tag. With a
+   * `backlog`, the questions that find no room stay there for `proceed`.
+   * @throws DecodeError
+   * @internal
+   */
+  replyCompactly(
+    message: Uint8Array,
+    turn: StoreTurn,
+    takes: boolean,
+    backlog?: RangeBacklog,
+  ): RangeReply {
+    if (backlog === undefined) return this.#reply(this.#read(message), turn, takes, true);
+    const brought = this.receive(message, turn, takes, backlog);
+    const answer = this.#answerBacklog(backlog, turn);
+    const words = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
+    const isComplete = answer.wants && !answer.isOpen && backlog.isEmpty;
+    return { words, isComplete, gives: answer.gives, brought };
+  }
+
+  /**
+   * Merges the entries of a message, and adds its questions to the backlog. Returns the number of entries.
+   * @throws DecodeError
+   * @internal
+   */
+  receive(message: Uint8Array, turn: StoreTurn, takes: boolean, backlog: RangeBacklog): number {
+    const heard = this.#read(message);
+    backlog.gives &&= heard.wants;
+    backlog.wants &&= heard.gives && takes;
+    this.#store.takeAll(heard.entries, turn);
+    backlog.add(this.#questionsOf(heard));
+    return heard.entries.length;
+  }
+
+  /** The next message, with the answers to as many questions as fit. @internal */
+  proceed(backlog: RangeBacklog, turn: StoreTurn): Uint8Array {
+    return this.#write(this.#answerBacklog(backlog, turn), true);
+  }
+
+  /** @throws DecodeError */
+  look(bytes: Uint8Array): WordCounts {
+    const { sums, have, ask, entries } = readField(this.#field, bytes);
+    const count = (lists: readonly RangeVersions[]): number =>
+      lists.reduce((sum, { versions }) => sum + (versions?.length ?? 0) / LISTED_VERSION_BYTES, 0);
+    const [listed, asked] = [count(have), count(ask)];
+    return { sums: sums.length, listed, asked, entries: entries.length };
+  }
+
+  /** Reads a message of the strategy `ranges` in either encoding. */
+  #read(message: Uint8Array): RangeMessage<E> {
+    const { field, compactField = field } = this.#store;
+    const bytes = message.subarray(1);
+    if (message[0] === COMPACT_RANGE_TAG) return readCompactRanges(bytes, compactField);
+    const heard = readField(this.#field, bytes);
+    if (RANGE_STRATEGIES[heard.strategy] === "ranges") return heard;
+    throw new DecodeError("malformed", "this strategy has no compact encoding");
+  }
+
+  #write(answer: RangeAnswer<E>, isCompact: boolean): Uint8Array {
+    const { field, compactField = field } = this.#store;
+    return isCompact
+      ? writeCompactRanges(answer.toMessage(), compactField, answer.reservedBytes)
+      : writeTagged(RANGE_TAG, this.#field, answer.toMessage());
+  }
+
+  #reply(heard: RangeMessage<E>, turn: StoreTurn, takes: boolean, isCompact: boolean): RangeReply {
+    const strategy = RANGE_STRATEGIES[heard.strategy] as RangeStrategy;
+    const answer = this.#answer(strategy, heard.wants, heard.gives && takes, turn);
+    this.#store.takeAll(heard.entries, turn);
+    if (heard.wants) this.#returnWhatTheyLack(heard, answer);
+    const ships = strategy === "full" || strategy === "checksum";
+    const shipped: Range[] = [];
+    for (const question of this.#questionsOf(heard)) {
+      if (ships && question.type === "split") shipped.push(question);
+      else {
+        const rest = this.#answerQuestion(question, isCompact ? "aligned" : strategy, answer);
+        if (rest !== undefined) answer.putOff(rest);
+      }
+    }
+    if (ships) this.#shipOrWait([...shipped, ...heard.rest], heard, answer);
+    const words = answer.isEmpty ? undefined : this.#write(answer, isCompact);
+    const isComplete = answer.wants && !answer.isOpen;
+    return { words, isComplete, gives: answer.gives, brought: heard.entries.length };
+  }
+
+  #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {
+    const questions: RangeQuestion[] = [];
+    for (const { from, last, versions } of ask)
+      questions.push({ type: "ask", from, last, versions });
+    for (const { from, last, versions } of have)
+      questions.push({ type: "have", from, last, versions });
+    for (const { from, last, high, low } of sums) {
+      const own = this.#store.tree.sum(from, last + 1);
+      if (versionKey(high, low) === versionKey(own.high, own.low)) continue;
+      questions.push({ type: "split", from, last, versions: undefined });
+    }
+    return questions;
+  }
+
+  #answerBacklog(backlog: RangeBacklog, turn: StoreTurn): RangeAnswer<E> {
+    const answer = this.#answer("ranges", backlog.gives, backlog.wants, turn);
+    for (let question; (question = backlog.take()) !== undefined;) {
+      const rest = this.#answerQuestion(question, "aligned", answer);
+      if (rest !== undefined) backlog.add([rest]);
+      if (rest !== undefined || !answer.hasRoom) break;
+    }
+    return answer;
+  }
+
+  /** Returns the part of the question that has found no room. */
+  #answerQuestion(
+    question: RangeQuestion,
+    splitting: Splitting,
+    answer: RangeAnswer<E>,
+  ): RangeQuestion | undefined {
+    if (question.type === "ask") this.#give(question, answer);
+    else if (question.type !== "split") return this.#compareVersions(question, answer);
+    else if (answer.isFull) return question;
+    else this.#split(question, splitting, answer);
+    return undefined;
+  }
+
+  #answer(
+    strategy: RangeStrategy,
+    gives: boolean,
+    wants: boolean,
+    turn: StoreTurn,
+  ): RangeAnswer<E> {
+    const place = RANGE_STRATEGIES.indexOf(strategy);
+    return new RangeAnswer(this.#store, place, gives, wants, turn);
+  }
+
+  /** Of ranges that were sent completely: entries that are newer here, or missing there. */
+  #returnWhatTheyLack({ whole, entries }: RangeMessage<E>, answer: RangeAnswer<E>): void {
+    if (whole.length === 0) return;
+    const theirs = new Set<number>();
+    for (const entry of entries) {
+      const { high, low } = this.#store.versionOf(entry);
+      theirs.add(versionKey(high, low));
+    }
+    for (const range of whole) {
+      const end = answer.giveWhere(range, (version) => !theirs.has(version));
+      answer.putOff({ from: end, last: range.last });
+    }
+  }
+
+  #give(asked: RangeVersions, answer: RangeAnswer<E>): void {
+    if (answer.sumOf(asked).count > MAX_LISTED) return answer.sum(asked);
+    const missing = readVersions(asked);
+    const end = answer.giveWhere(asked, (version) => missing.delete(version));
+    // What has taken the place of a missing one since it was listed must not be passed over.
+    if (end <= asked.last || missing.size > 0) answer.sum(asked);
+  }
+
+  /** The other side has listed its versions: this one asks for those that it lacks, and gives those that are not in the list. */
+  #compareVersions(listed: RangeQuestion, answer: RangeAnswer<E>): RangeQuestion | undefined {
+    const theirs = readVersions(listed);
+    if (listed.type === "have" && answer.wants && theirs.size > 0) {
+      const missing = answer.missing(listed, theirs);
+      if (missing === undefined) return void answer.sum(listed);
+      // Requests come first: a sent entry may be older than that of the other side, and must not
+      // return.
+      answer.ask(listed, missing);
+    }
+    if (!answer.gives) return undefined;
+    const { last, versions, sent = [] } = listed;
+    const from = answer.giveWhere(listed, (version) => !theirs.has(version), sent);
+    return from > last ? undefined : { type: "rest", from, last, versions, sent };
+  }
+
+  /** Two sums differ; the parts will show where. */
+  #split(range: Range, splitting: Splitting, answer: RangeAnswer<E>): void {
+    const parts = this.#partsOf(range, splitting);
+    if (parts.length === 0) answer.list(range);
+    else answer.sums(parts, range);
+  }
+
+  #partsOf(range: Range, splitting: Splitting): Range[] {
+    if (splitting === "aligned") return this.#alignedParts(range);
+    return splitting === "merkle" ? this.#children(range) : this.#equalParts(range);
+  }
+
+  /** Parts that end at multiples of a power of two; none of a range that is listed. Positions are hashes, so their counts are similar. */
+  #alignedParts({ from, last }: Range): Range[] {
+    const { branching, listed } = last - from < NARROW.width ? NARROW : this.#options;
+    if (from >= last || this.#store.tree.sum(from, last + 1).count <= listed) return [];
+    let width = 1;
+    while (width * branching <= last - from) width *= 2;
+    const parts: Range[] = [];
+    for (let start = from - (from % width); start <= last; start += width) {
+      parts.push({ from: Math.max(from, start), last: Math.min(last, start + width - 1) });
+    }
+    return parts;
+  }
+
+  /** Those of a node in the tree; none of a leaf. */
+  #children({ from, last }: Range): Range[] {
+    const { leafWidth } = this.#store.tree;
+    const width = last + 1 - from;
+    if (width <= leafWidth) return [];
+    const childWidth = Math.max(leafWidth, Math.ceil(width / (1 << this.#options.fanOutBits)));
+    const children: Range[] = [];
+    for (let start = from; start <= last; start += childWidth) {
+      children.push({ from: start, last: Math.min(last, start + childWidth - 1) });
+    }
+    return children;
+  }
+
+  /** Parts of equal counts; none of a range that is listed. */
+  #equalParts(range: Range): Range[] {
+    const { tree } = this.#store;
+    const { branching, listed } = this.#options;
+    const { count } = tree.sum(range.from, range.last + 1);
+    if (count <= listed) return [];
+    const before = tree.rankOf(range.from);
+    const parts: Range[] = [];
+    let from = range.from;
+    for (let i = 1; i <= branching; i++) {
+      const isLast = i === branching;
+      const end = isLast
+        ? range.last + 1
+        : tree.positionOfRank(before + Math.floor((i * count) / branching));
+      if (end <= from) continue;
+      parts.push({ from, last: end - 1 });
+      from = end;
+    }
+    // Keys with the same position cannot be distinguished by it.
+    return parts.length > 1 ? parts : [];
+  }
+
+  /**
+   * Contents go in one direction first: the side that begins sends, and the other says when to
+   * continue.
+   */
+  #shipOrWait(ranges: readonly Range[], heard: RangeMessage<E>, answer: RangeAnswer<E>): void {
+    if (ranges.length === 0) return;
+    if (heard.wants && heard.whole.length === 0) answer.ship(ranges);
+    else answer.later(ranges);
+  }
+}

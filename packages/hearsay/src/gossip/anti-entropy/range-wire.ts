@@ -1,0 +1,153 @@
+/**
+ * Messages about ranges of positions: sums, lists of versions, complete contents.
+ *
+ *     01 · [strategy, gives, wants, sums, [[from, last, versions] …] have, … ask, [[from, last] …] whole, … rest, entries]
+ *
+ *     sums    16 bytes each: from, last, high, low     what the sum of a range is here
+ *     have    versions of 8 bytes each                 what is in a range here
+ *     ask     the same                                 of these the entries are wanted
+ *     whole                                            all that is in the range here is among the entries
+ *     rest                                             ranges whose turn is still to come
+ *
+ * @module
+ */
+import {
+  bool,
+  bytes,
+  int,
+  list,
+  NEVER_EMPTY,
+  Reader,
+  record,
+  uint32,
+} from "../../core/codec/index.ts";
+import type { Field } from "../../core/codec/index.ts";
+import { DecodeError } from "../../core/kernel/index.ts";
+import { POSITIONS } from "./fingerprint-tree.ts";
+import type { Fingerprint } from "../../core/kernel/index.ts";
+import { MAX_BYTES } from "./wire.ts";
+
+export const RANGE_STRATEGIES = ["full", "checksum", "merkle", "ranges"] as const;
+
+/** Positions from `from` to `last`, both included. */
+export interface Range {
+  readonly from: number;
+  readonly last: number;
+}
+
+export interface RangeSum extends Range, Fingerprint {}
+
+export interface RangeVersions extends Range {
+  /** Eight bytes each. */
+  readonly versions: Uint8Array | undefined;
+}
+
+export interface RangeMessage<E> {
+  /** Place in the list of strategies by ranges. */
+  readonly strategy: number;
+  readonly gives: boolean;
+  readonly wants: boolean;
+  readonly sums: readonly RangeSum[];
+  readonly have: readonly RangeVersions[];
+  readonly ask: readonly RangeVersions[];
+  readonly whole: readonly Range[];
+  readonly rest: readonly Range[];
+  readonly entries: readonly E[];
+}
+
+/** First byte of such a message. */
+export const RANGE_TAG = 1;
+export const ALL_POSITIONS: Range = { from: 0, last: POSITIONS - 1 };
+
+/** Four numbers of 32 bits. */
+export const SUM_BYTES = 16;
+export const LISTED_VERSION_BYTES = 8;
+/** Of a range, and of a list's header and bounds. */
+export const RANGE_BYTES = 16;
+/**
+ * Ranges of one kind in a message, as many as a 16-bit array header of msgpack can count. A message
+ * with more is invalid (`tooMany`).
+ */
+const MAX_RANGES = 65_535;
+
+const BOUNDS = { from: uint32(), last: uint32() };
+const RANGES = list(record<Range>(BOUNDS), MAX_RANGES);
+const VERSIONS = list(record<RangeVersions>({ ...BOUNDS, versions: bytes(MAX_BYTES) }), MAX_RANGES);
+
+const RAW = bytes(MAX_BYTES);
+
+/** Sums side by side: the largest part of most messages. */
+const SUMS: Field<readonly RangeSum[]> = {
+  ...NEVER_EMPTY,
+  zero: [],
+  read: (reader) => {
+    const raw = RAW.read(reader) ?? new Uint8Array(0);
+    if (raw.length % SUM_BYTES !== 0) throw new DecodeError("malformed", "incomplete checksum");
+    const view = new DataView(raw.buffer, raw.byteOffset, raw.length);
+    return Array.from({ length: raw.length / SUM_BYTES }, (_, i) => {
+      const at = i * SUM_BYTES;
+      const [from, last] = [view.getUint32(at), view.getUint32(at + 4)];
+      return { from, last, high: view.getUint32(at + 8), low: view.getUint32(at + 12) };
+    });
+  },
+  write: (writer, sums) => {
+    const raw = new Uint8Array(sums.length * SUM_BYTES);
+    const view = new DataView(raw.buffer);
+    for (const [i, { from, last, high, low }] of sums.entries()) {
+      const at = i * SUM_BYTES;
+      view.setUint32(at, from);
+      view.setUint32(at + 4, last);
+      view.setUint32(at + 8, high);
+      view.setUint32(at + 12, low);
+    }
+    RAW.write(writer, raw);
+  },
+  sizeOf: (sums) => RAW.sizeOf(new Uint8Array(sums.length * SUM_BYTES)),
+};
+export function rangeMessageField<E>(entries: Field<readonly E[]>): Field<RangeMessage<E>> {
+  return record<RangeMessage<E>>({
+    strategy: int(0, 3),
+    gives: bool(),
+    wants: bool(),
+    sums: SUMS,
+    have: VERSIONS,
+    ask: VERSIONS,
+    whole: RANGES,
+    rest: RANGES,
+    entries,
+  });
+}
+
+/** A version as one number: the 48 of its 64 bits that the compact encoding keeps. */
+export function versionKey(high: number, low: number): number {
+  return (high & 0xffff) * POSITIONS + low;
+}
+
+export class VersionList {
+  readonly #bytes: number[] = [];
+
+  add(high: number, low: number): void {
+    for (const word of [high, low]) {
+      this.#bytes.push(word >>> 24, (word >>> 16) & 0xff, (word >>> 8) & 0xff, word & 0xff);
+    }
+  }
+
+  toBytes(): Uint8Array {
+    return new Uint8Array(this.#bytes);
+  }
+}
+
+/** Versions of a list, by their keys. @throws DecodeError */
+export function readVersions({ versions }: RangeVersions): Map<number, Fingerprint> {
+  const raw = versions ?? new Uint8Array(0);
+  if (raw.length % LISTED_VERSION_BYTES !== 0)
+    throw new DecodeError("malformed", "incomplete version");
+  const reader = new Reader(raw);
+  const read = new Map<number, Fingerprint>();
+  while (reader.left > 0) {
+    const high = reader.uint32();
+    const low = reader.uint32();
+    read.set(versionKey(high, low), { high, low });
+  }
+  return read;
+}

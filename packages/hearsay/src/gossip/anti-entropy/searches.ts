@@ -1,0 +1,601 @@
+/**
+ * A store that was just opened looks for a replica that has the contents, and compares itself with that one.
+ *
+ *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
+ *                          ├─ searching ─▶ waits for a new answer
+ *                          └─ silent ────▶ the next ancestor
+ *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most writes goes first.
+ *
+ * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree.
+ *
+ * The directory only says whom to ask first: while many nodes join, its waves pass through relays that do not know all members yet. That
+ * no member has the contents is proved by an answer from each, so the root waits until a silent member answers or is declared dead.
+ * A member that has a snapshot of the store opens it before it answers. A snapshot that is unreadable is a gap for all who search.
+ * A newcomer does not learn of suspects, so a member that suspects a replica confirms nothing until the suspicion ends.
+ * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
+ * @see docs/protocols/anti-entropy.md#searches
+ * @module
+ */
+import {
+  Deadlines,
+  HASHER,
+  later,
+  LazyMap,
+  LazySet,
+  NEVER,
+  NO_PEER,
+  RESPONSE_MS,
+} from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
+import { clockReadingOf } from "./cluster-time.ts";
+import { notifyApplication } from "./input-context.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Seek, Sought } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { SearchGap, StoreSearch } from "./store.ts";
+
+/** A replica that is `full` is a source only if no replica is complete. */
+interface Answer {
+  readonly state: Sought["state"] | "full";
+  readonly rows: number;
+}
+
+/** What a node knows in its search for the contents of one store. */
+interface SearchState {
+  /** `loading`: the search has ended without a source, and the store merges its own snapshot in steps. */
+  phase: "opening" | "searching" | "loading";
+  /** When the next try is due; `NEVER` until the replicas are known. */
+  dueAt: Instant;
+  /** Tries since the search began, or since contents last arrived. */
+  tries: number;
+  /** Whether a member was declared dead during the search. */
+  hasLost: boolean;
+  /** Whether a member has answered while it was reading its snapshot. */
+  hasMetSnapshot: boolean;
+  /** Whether a comparison has begun in this try. */
+  hasCompared: boolean;
+  /** Why the contents may be incomplete if no complete replica is found. */
+  doubt: SearchGap | undefined;
+  /** The gap of the replica that this node copies. */
+  sourceGap: SearchGap | undefined;
+  /** The replica with the most writes, if no replica is complete. */
+  chosen: PeerId;
+  /** The most rows that a complete replica has said it has. */
+  mostRows: number;
+  /** The latest answer of each replica. */
+  readonly answers: Map<PeerId, Answer>;
+  /** Questions to each replica since its latest answer. */
+  readonly unanswered: Map<PeerId, number>;
+  /** Replicas that get an answer when the phase changes. */
+  readonly askers: Set<PeerId>;
+  /** At a root: the members whose answer is missing. `undefined` while this node waits for one of its ancestors. */
+  awaited: Set<PeerId> | undefined;
+  /** Those of them that have not been asked in this try, the next one last. */
+  queue: PeerId[];
+  /** Unlisted members that have not been asked in this pass, and the passes that are over. */
+  unlisted: PeerId[];
+  passes: number;
+}
+
+/**
+ * Time between two tries. It grows, so that a node that is too busy to read the answers does not
+ * get more of them. From a round trip between continents to one round.
+ */
+const TRY_MS = { first: 200, longest: RESPONSE_MS } as const;
+/**
+ * In every so many tries, a node asks its parent again, and uses sessions: they find a way round,
+ * and show that a process has ended. So does each try while a stream is stalled. Sessions cost
+ * connections.
+ */
+const THOROUGH_EVERY = 3;
+/**
+ * Questions of a root in its first try, in later ones, and in sessions. Each answer makes room for
+ * one more. The answers fit a socket's buffer.
+ */
+const ASKED = { first: 8, later: 64, posted: 8 } as const;
+/** After so many tries without progress, about a minute, the store reports which members it waits for. */
+const REPORT_AFTER_TRIES = 60;
+/**
+ * Without a directory, members that do not hold a store are silent. A search ends after so many
+ * tries, 3.2 s, and asks at most so many members in one. These tries reach about 200 members.
+ */
+const UNLISTED = { tries: 6, most: 64 } as const;
+/**
+ * Children of a node in the tree of a search. 1,000 replicas make five levels, and none sends the
+ * map to more than four.
+ */
+const CHILDREN = 4;
+/** A store that has inherited a complete copy goes before all other searching stores. */
+const INHERITED_RANK = 1 << 30;
+
+export class Searches {
+  readonly #parts: AntiEntropyParts;
+  private readonly states = new LazyMap<string, SearchState>();
+  private readonly due = new Deadlines<string>();
+  /** Stores of which this node has a snapshot. */
+  private readonly saved = new LazySet<string>();
+  private isListingSaved = false;
+  private busyUntil = 0 as Instant;
+
+  constructor(parts: AntiEntropyParts) {
+    this.#parts = parts;
+  }
+
+  get deadline(): Instant {
+    return this.due.next;
+  }
+
+  has(store: string): boolean {
+    return this.states.has(store);
+  }
+
+  /** Whether the store has not found out yet where the contents are. */
+  isUndecided(store: string): boolean {
+    return this.has(store) && this.states.get(store)?.phase !== "loading";
+  }
+
+  /** Whether this node and the other replicas know each other. The application begins a search when the node knows its members. */
+  knowsReplicas(store: string): boolean {
+    return this.states.get(store)?.phase !== "opening" && this.#parts.replicas.isSettled(store);
+  }
+
+  /**
+   * Whether a comparison could end a search wrongly: here, before all writers send their changes to this node; or at a peer, because the
+   * comparison begins with a part of this node's snapshot and ends after the rest has loaded.
+   */
+  isTooEarly(store: string): boolean {
+    const state = this.states.get(store);
+    if (state?.phase === "loading") return true;
+    return this.#parts.replicas.hasDirectory && state?.dueAt === NEVER;
+  }
+
+  /** `undefined`: the list is being read. */
+  listSaved(stores: readonly string[] | undefined): void {
+    this.isListingSaved = stores === undefined;
+    for (const store of stores ?? []) this.saved.add(store);
+  }
+
+  setSaved(store: string, isSaved: boolean): void {
+    if (isSaved) this.saved.add(store);
+    else this.saved.delete(store);
+  }
+
+  opened(store: string): void {
+    if (!this.has(store) && this.#searchOf(store)?.isOn() === true) {
+      this.states.set(store, newSearchState());
+    }
+  }
+
+  closed(store: string): void {
+    this.states.delete(store);
+    this.due.delete(store);
+  }
+
+  /** The store has loaded its snapshot, unless that `isUnread`. `hasUnreached`: there may be instances that are not members. */
+  begin(
+    store: string,
+    context: InputContext,
+    {
+      hasUnreached,
+      isUnread,
+    }: { readonly hasUnreached?: boolean; readonly isUnread?: boolean } = {},
+  ): void {
+    const state = this.states.get(store);
+    if (state?.phase !== "opening") return;
+    state.phase = "searching";
+    if (isUnread === true) state.doubt ??= "unread";
+    if (hasUnreached === true) state.doubt ??= "unreached";
+    if (this.#parts.lost.isOrphaned(store, context.now)) state.doubt = "lost";
+    this.#answerAskers(store, state, context);
+    this.#start(store, state, context);
+  }
+
+  /** Declarations may be settled now. */
+  settled(context: InputContext): void {
+    for (const [store, state] of this.states) this.#start(store, state, context);
+  }
+
+  /** Ends the search if a comparison, or the application, has ended it for the store. */
+  review(store: string, context: InputContext): void {
+    const state = this.states.get(store);
+    const search = this.#searchOf(store);
+    if (state === undefined || search === undefined) return;
+    if (search.isOn()) return this.#conclude(store, state, search, context);
+    this.#end(store, state, state.sourceGap, context);
+  }
+
+  /** The store may have merged the last part of its snapshot. */
+  loaded(store: string, context: InputContext): void {
+    if (this.states.get(store)?.phase === "loading") this.review(store, context);
+  }
+
+  onSeek(seek: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    const { store, isChosen, gap } = seek;
+    const state = this.states.get(store);
+    state?.askers.add(peer);
+    if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
+      notifyApplication(context, { type: "storeSought", store });
+    }
+    if (isChosen && state?.phase === "searching" && state.dueAt !== NEVER) {
+      return this.#end(store, state, state.doubt ?? inherited(gap), context);
+    }
+    this.#send(peer, this.#answer(store, peer, context), context, isPosted);
+  }
+
+  onSought(
+    { store, gap, rows, state: said }: Sought,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const state = this.states.get(store);
+    if (state?.phase !== "searching" || state.dueAt === NEVER) return;
+    const search = this.#searchOf(store) as StoreSearch;
+    const isFull = said === "complete" && gap === "full" && peer !== state.chosen;
+    const answer: Answer = { state: isFull ? "full" : said, rows };
+    if (isFull || (said !== "complete" && gap === "lost")) state.doubt = "lost";
+    if (said === "searching" && gap === "unread") state.doubt ??= gap;
+    // For a node that comes later, the replica's copy is all that the cluster has.
+    const before = state.answers.get(peer)?.state;
+    const hasWaited = state.hasMetSnapshot || before === "searching" || before === "opening";
+    const sharesGap = state.doubt !== undefined || hasWaited;
+    state.answers.set(peer, answer);
+    state.unanswered.delete(peer);
+    state.hasMetSnapshot ||= isOpeningSnapshot(state, peer);
+    if (answer.state === "complete") {
+      state.mostRows = Math.max(state.mostRows, answer.rows);
+      state.queue = [];
+      state.awaited?.add(peer);
+      if (state.hasCompared && !isPosted) return;
+      state.hasCompared = true;
+      if (sharesGap) state.sourceGap = inherited(gap);
+      search.expect?.(rows);
+      return this.#parts.compare([store], peer, context, isPosted);
+    }
+    const next = state.queue.pop();
+    if (next !== undefined) this.#ask(store, state, next, false, context);
+    if (answer.state !== "opening" && state.awaited?.delete(peer) === true) {
+      this.#conclude(store, state, search, context);
+    }
+  }
+
+  /** A member has opened or closed a store, or has come or gone with it. */
+  onReplica(store: string, peer: PeerId, isOpen: boolean): void {
+    const state = this.states.get(store);
+    if (state === undefined) return;
+    const { answers } = state;
+    const mayHaveHad = !isOpen && answers.get(peer)?.state !== "searching";
+    if (mayHaveHad && !this.#parts.replicas.isMember(peer)) noteLoss(state, peer);
+    if (mayHaveHad) askAgain(state);
+    state.answers.delete(peer);
+    state.unanswered.delete(peer);
+    if (isOpen) return;
+    state.askers.delete(peer);
+    state.queue = state.queue.filter((other) => other !== peer);
+  }
+
+  /** This node is overloaded. */
+  onBusy(until: Instant): void {
+    this.busyUntil = until;
+  }
+
+  /** A member has left, or with `hasFailed` was declared dead. */
+  onGone(peer: PeerId, hasFailed: boolean, context: InputContext): void {
+    for (const [store, state] of this.states) {
+      state.hasLost ||= hasFailed;
+      // It has never said whether it has the contents, and may only be paused or partitioned.
+      const wasAwaited = state.unanswered.has(peer) || state.dueAt === NEVER;
+      if (hasFailed && wasAwaited && !state.answers.has(peer)) state.doubt ??= "lost";
+      if (hasFailed && isOpeningSnapshot(state, peer)) state.doubt = "lost";
+      if (state.awaited?.has(peer) !== true) continue;
+      askAgain(state);
+      this.due.set(store, (state.dueAt = context.now));
+    }
+  }
+
+  /** The process of a member has exited. */
+  onEnded(peer: PeerId, context: InputContext): void {
+    const { replicas } = this.#parts;
+    for (const [store, state] of this.states) {
+      // The directory of a new node cannot say yet whether the member was a replica.
+      const mayBeReplica = !replicas.isComplete || replicas.of(store).includes(peer);
+      if (mayBeReplica || isOpeningSnapshot(state, peer)) noteLoss(state, peer);
+      this.onSought({ ...CLOSED, store }, peer, false, context);
+    }
+  }
+
+  timeout(context: InputContext): void {
+    for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
+      this.#try(store, this.states.get(store) as SearchState, context);
+    }
+  }
+
+  #searchOf(store: string): StoreSearch | undefined {
+    return this.#parts.stores.get(store)?.comparison.search;
+  }
+
+  #start(store: string, state: SearchState, context: InputContext): void {
+    if (state.phase !== "searching" || state.dueAt !== NEVER || !this.knowsReplicas(store)) return;
+    this.#try(store, state, context);
+  }
+
+  #try(store: string, state: SearchState, context: InputContext): void {
+    const { now } = context;
+    const search = this.#searchOf(store) as StoreSearch;
+    state.dueAt = later(now, Math.min(TRY_MS.first * Math.max(1, state.tries), TRY_MS.longest));
+    this.due.set(store, state.dueAt);
+    state.hasCompared = false;
+    if (!search.isOn()) return this.review(store, context);
+    if (search.isFull()) return this.#end(store, state, "full", context);
+    const isReceiving = search.isReceiving(now);
+    if (isReceiving && (now < this.busyUntil || !search.isStalled(now))) {
+      [state.tries, state.awaited] = [0, undefined];
+      return;
+    }
+    const isThorough = ++state.tries % THOROUGH_EVERY === 0 || isReceiving;
+    [state.awaited, state.queue] = [undefined, []];
+    if (state.tries === REPORT_AFTER_TRIES) this.#reportWait(store, state, search, context);
+    if (this.#asksAncestor(store, state, isThorough, context)) return;
+    this.#askAll(store, state, this.#parts.replicas.of(store), context);
+    this.#compareUnlisted(store, state, context);
+    this.#conclude(store, state, search, context);
+  }
+
+  /** Returns false if this node has no ancestor that answers. It then acts as a root. */
+  #asksAncestor(
+    store: string,
+    state: SearchState,
+    isThorough: boolean,
+    context: InputContext,
+  ): boolean {
+    const { name, peers, replicas } = this.#parts;
+    const [near] = replicas.byZone(store);
+    for (const peer of ancestorsOf(store, name, near, (one) => peers.nameOf(one))) {
+      const answer = state.answers.get(peer)?.state;
+      const isSilent = state.unanswered.has(peer);
+      const isSlow = answer === "opening" && state.tries > THOROUGH_EVERY;
+      if (answer === "closed" || answer === "full" || isSlow) continue;
+      if (isThorough || (!isSilent && (answer === undefined || answer === "complete"))) {
+        this.#ask(store, state, peer, isThorough && answer === "complete", context);
+      }
+      if (!isSilent) return true;
+    }
+    return false;
+  }
+
+  /** Asks those of these members that have not confirmed yet that they lack the contents. */
+  #askAll(
+    store: string,
+    state: SearchState,
+    members: readonly PeerId[],
+    context: InputContext,
+  ): void {
+    const { replicas } = this.#parts;
+    const awaited = members.filter((peer) => !lacksContents(state, peer));
+    const isThorough = state.tries % THOROUGH_EVERY === 0 || this.#isReceiving(store, context);
+    const rankOf = (peer: PeerId): number =>
+      2 * (state.unanswered.get(peer) ?? 0) + Number(!replicas.isNear(peer));
+    state.awaited = new Set(awaited);
+    state.queue = awaited.sort((a, b) => rankOf(b) - rankOf(a));
+    const count = state.tries === 1 ? ASKED.first : ASKED.later;
+    for (const [i, peer] of state.queue.splice(-count).toReversed().entries()) {
+      this.#ask(store, state, peer, isThorough && i < ASKED.posted, context);
+    }
+  }
+
+  /** Unlisted members get a comparison instead of a question: each in turn, and more in each try. */
+  #compareUnlisted(store: string, state: SearchState, context: InputContext): void {
+    const { unlisted, compare } = this.#parts;
+    if (state.unlisted.length === 0)
+      state.unlisted = unlisted.sample(unlisted.size, NO_PEER, context.rng);
+    const next = state.unlisted.splice(
+      -Math.min(state.tries * state.tries * state.tries, UNLISTED.most),
+    );
+    if (state.unlisted.length === 0) state.passes++;
+    for (const peer of next) compare([store], peer, context);
+  }
+
+  #ask(
+    store: string,
+    state: SearchState,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const seek: Seek = { type: "seek", store, isChosen: false, gap: "" };
+    state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
+    this.#send(peer, seek, context, isPosted);
+  }
+
+  /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
+  #conclude(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+    const { replicas, unlisted } = this.#parts;
+    if (state.awaited?.size !== 0 || search.isReceiving(context.now)) return;
+    if (!this.knowsReplicas(store) || (state.hasLost && context.now < this.busyUntil)) return;
+    this.#askAll(store, state, replicas.candidates(), context);
+    if (state.awaited.size > 0) return;
+    const { length } = unlisted.sample(unlisted.size, NO_PEER, context.rng);
+    const hasAskedAll = state.tries > UNLISTED.tries && state.passes > 0;
+    if (search.others() < length && !hasAskedAll) return;
+    const rowsOf = (peer: PeerId): number => state.answers.get(peer)?.rows ?? 0;
+    const [richest] = [...state.answers.keys()]
+      .filter((peer) => replicas.isMember(peer))
+      .sort((a, b) => rowsOf(b) - rowsOf(a));
+    if (richest === undefined || rowsOf(richest) <= writesOf(search)) {
+      return this.#end(store, state, gapOf(state, search), context);
+    }
+    state.awaited.add(richest);
+    state.chosen = richest;
+    const seek: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
+    this.#send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
+  }
+
+  #end(
+    store: string,
+    state: SearchState,
+    feared: SearchGap | undefined,
+    context: InputContext,
+  ): void {
+    this.closed(store);
+    this.#parts.lost.setOrphaned(store, false, context.now);
+    const search = this.#searchOf(store) as StoreSearch;
+    const gap = feared === "lost" && search.hasInherited?.() === true ? undefined : feared;
+    const lostRows = gap === "lost" ? Math.max(0, state.mostRows - search.rows()) : 0;
+    if (search.isOn() || gap !== undefined)
+      search.end(this.#parts.turn(store, context), lostRows, gap);
+    if (search.isOn()) {
+      this.states.set(store, { ...newSearchState(), phase: "loading", askers: state.askers });
+    }
+    this.#answerAskers(store, state, context);
+  }
+
+  #reportWait(store: string, state: SearchState, search: StoreSearch, context: InputContext): void {
+    const { peers, replicas, turn } = this.#parts;
+    const asked = [...new Set([...state.unanswered.keys(), ...state.answers.keys()])];
+    const awaited = asked.filter((peer) => replicas.isMember(peer) && !lacksContents(state, peer));
+    const names = awaited.map((peer) => peers.nameOf(peer));
+    if (names.length > 0) search.waits?.(turn(store, context), names);
+  }
+
+  #isReceiving(store: string, { now }: InputContext): boolean {
+    return this.#searchOf(store)?.isReceiving(now) === true;
+  }
+
+  #answerAskers(store: string, { askers }: SearchState, context: InputContext): void {
+    for (const peer of askers) {
+      if (this.#parts.peers.has(peer))
+        this.#send(peer, this.#answer(store, peer, context), context);
+    }
+  }
+
+  #answer(store: string, asker: PeerId, { now }: InputContext): Sought {
+    const answer = this.#ownAnswer(store);
+    if (answer.state === "complete") return answer;
+    if (this.#suspectsReplica(store, asker)) return { ...answer, state: "opening", gap: "lost" };
+    return this.#parts.lost.isOrphaned(store, now) ? { ...answer, gap: "lost" } : answer;
+  }
+
+  #suspectsReplica(store: string, asker: PeerId): boolean {
+    const others = this.#parts.replicas.of(store).filter((peer) => peer !== asker);
+    const alive = new Set(others.length === 0 ? [] : this.#parts.members());
+    return others.some((peer) => !alive.has(peer));
+  }
+
+  #ownAnswer(store: string): Sought {
+    // A snapshot counts as one row until it is read, so that the asker notices if this node exits meanwhile.
+    const unread = Number(this.saved.has(store));
+    if (this.#parts.stores.get(store) === undefined) {
+      const state = unread > 0 || this.isListingSaved ? "opening" : "closed";
+      return { ...CLOSED, store, state, rows: unread };
+    }
+    const search = this.#searchOf(store);
+    const phase = this.states.get(store)?.phase ?? "complete";
+    const state = phase === "loading" ? "opening" : phase;
+    const ended = this.states.get(store)?.doubt === "unread" ? "unread" : (search?.gap?.() ?? "");
+    const gap = search?.isFull() === true ? "full" : ended === "full" ? "" : ended;
+    const rows = Math.max(writesOf(search), state === "opening" ? unread : 0);
+    return { type: "sought", store, state, rows, gap };
+  }
+
+  /** In a datagram, unless the session is asked for or goes round a broken link. */
+  #send(peer: PeerId, body: Seek | Sought, context: InputContext, isPosted = false): void {
+    const { stores, turn } = this.#parts;
+    const { effects } = context;
+    // The cluster time of a node starts with its first store.
+    const clock = stores.get(body.store) && clockReadingOf(turn(body.store, context));
+    const message = { ...body, clock };
+    if (isPosted || effects.isRelayed?.(peer) === true) effects.post(peer, message);
+    else effects.send(peer, message);
+  }
+}
+
+const CLOSED = { type: "sought", state: "closed", rows: 0, gap: "" } as const;
+
+/** Whether the latest answer of a member says that it has no complete copy. */
+function lacksContents({ answers, unanswered }: SearchState, peer: PeerId): boolean {
+  const answer = answers.get(peer)?.state;
+  return (
+    !unanswered.has(peer) && (answer === "searching" || answer === "closed" || answer === "full")
+  );
+}
+
+/** Whether a member, which may not be listed yet, has announced contents that it is still reading. */
+function isOpeningSnapshot({ answers }: SearchState, peer: PeerId): boolean {
+  const answer = answers.get(peer);
+  return answer?.state === "opening" && answer.rows > 0;
+}
+
+/** The rows of a store, and until it has taken up its snapshot, also the writes that are gone from that snapshot. */
+function writesOf(search: StoreSearch | undefined): number {
+  const rank = search?.isOn() === true && search.hasInherited?.() === true ? INHERITED_RANK : 0;
+  return (search?.rows() ?? 0) + (search?.history?.() ?? 0) + rank;
+}
+
+/** The gap of a copy from a replica that has named this gap. */
+function inherited(gap: string): SearchGap | undefined {
+  if (gap === "") return undefined;
+  return gap === "unreached" || gap === "unread" ? gap : "lost";
+}
+
+/** A member that has gone may have transferred the contents to a member that has already answered. */
+function askAgain(state: SearchState): void {
+  [state.awaited, state.queue] = [undefined, []];
+  state.answers.clear();
+}
+
+/** The process of a listed replica is gone. Unless it has answered that it has nothing, its contents may be lost. */
+function noteLoss(state: SearchState, peer: PeerId): void {
+  const answer = state.answers.get(peer);
+  if (answer === undefined || answer.rows > 0) state.doubt = "lost";
+}
+
+/** What a search lacks that ends without a complete replica. */
+function gapOf({ mostRows, doubt }: SearchState, search: StoreSearch): SearchGap | undefined {
+  return mostRows > search.rows() ? "lost" : doubt;
+}
+
+function newSearchState(): SearchState {
+  return {
+    phase: "opening",
+    dueAt: NEVER,
+    tries: 0,
+    hasLost: false,
+    hasMetSnapshot: false,
+    hasCompared: false,
+    doubt: undefined,
+    sourceGap: undefined,
+    chosen: NO_PEER,
+    mostRows: 0,
+    answers: new Map(),
+    unanswered: new Map(),
+    askers: new Set(),
+    awaited: undefined,
+    queue: [],
+    unlisted: [],
+    passes: 0,
+  };
+}
+
+/**
+ * The parent of this node, its grandparent and so on, in a heap of the replicas. Each ancestor ranks before its descendants at every
+ * node, so two nodes that know different replicas never wait for each other. Each store has another order.
+ */
+function ancestorsOf(
+  store: string,
+  self: string,
+  replicas: readonly PeerId[],
+  nameOf: (peer: PeerId) => string,
+): PeerId[] {
+  const rankOf = (name: string): number => HASHER.begin(4).text(store).text(name).high;
+  const own = rankOf(self);
+  const before = replicas
+    .map((peer) => ({ peer, rank: rankOf(nameOf(peer)) }))
+    .filter(({ rank }) => rank < own)
+    .sort((a, b) => a.rank - b.rank || a.peer - b.peer);
+  const ancestors: PeerId[] = [];
+  for (let place = before.length; place > 0;) {
+    place = Math.floor((place - 1) / CHILDREN);
+    ancestors.push(before[place]?.peer as PeerId);
+  }
+  return ancestors;
+}

@@ -1,0 +1,460 @@
+/**
+ * What can be reconciled: the contracts between the machine of anti-entropy and stores of any kind.
+ *
+ *     application ── mutate ──▶ ┌───────┐ ──▶ delta ── news, at once ──▶ some peers ── merge ──▶ their store
+ *                               │ store │
+ *     comparison ◀── reads ──── └───────┘ ◀── merge ── delta ── what was missing, every interval ── one peer
+ *
+ *     begin ──▶ message ──▶ answer ──▶ message ──▶ … ──▶ no answer
+ *
+ * A store is data that merges. A comparison finds the differences of two stores by messages in
+ * turn. Each answer depends only on the message and the store, so nodes keep no state about a
+ * comparison, and one that breaks off costs nothing. Only large comparisons of maps keep state, to
+ * have several messages in flight. Stores and comparisons use bytes, which only they read.
+ *
+ * For a store of your own, implement `DigestStore` with digest, delta and merge, and compare with
+ * `ByDigest`.
+ * @see docs/protocols/anti-entropy.md
+ * @module
+ */
+import type {
+  ChannelSet,
+  Fingerprint,
+  Instant,
+  NodeEvent,
+  PeerId,
+  Rng,
+  Saved,
+} from "../../core/kernel/index.ts";
+import type { ClusterTime } from "./cluster-time.ts";
+
+/** What a store and a comparison are given with each call. Valid during the call. */
+export interface StoreTurn {
+  readonly now: Instant;
+  /**
+   * The wall clock, in ms since 1970, as the application has set it; accurate enough to compare
+   * with other clocks.
+   */
+  readonly wallMs: number;
+  /** @internal Corrects `wallMs`. @default the wall clock is right */
+  readonly time?: ClusterTime | undefined;
+  readonly rng: Rng;
+  /** The maximum size in bytes of the requested message or delta. */
+  readonly maxBytes: number;
+  /**
+   * The maximum number of rows in the requested message.
+   * @default no limit
+   */
+  readonly maxRows?: number;
+  /** @internal Messages of the comparison so far. @default 0 */
+  readonly step?: number;
+  /** Bytes of a message that fits a packet; larger ones need a connection. */
+  readonly packetBytes: number;
+  /** Sends an event to the application, for example about changes. */
+  notify<E extends NodeEvent>(event: E): void;
+  /** Counts something that was not done, under a stable name. */
+  drop(reason: string): void;
+  /**
+   * Pushes a delta to some peers immediately, as after a mutation. Examples are the delta of a
+   * reactivated death certificate, and that of several mutations together. `wanted` is the number
+   * of copies that the mutations wait for. `isOneOfMany` says that many deltas are being sent now.
+   */
+  spread(delta: Uint8Array, wanted?: StoreCopies["wanted"], isOneOfMany?: boolean): void;
+}
+
+/** A replicated store that can merge deltas. */
+export interface Store {
+  /**
+   * Performs a mutation of the application: plain data, so that a recording can repeat it. Returns
+   * the delta for others, or `undefined` if nothing changed.
+   * @throws HearsayError which the application gets; nothing has changed then
+   */
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Merges a delta from another node. Deltas may arrive any number of times and in any order.
+   * Returns whether anything has changed. The store must emit its own change events, and count
+   * refused parts with `turn.drop`.
+   * @throws DecodeError when the bytes are no delta
+   */
+  merge(delta: Uint8Array, turn: StoreTurn): boolean;
+  /** Returns the whole state as plain data. */
+  save(): Saved;
+  /** Restores a saved state into an empty store. */
+  restore(saved: Saved): void;
+  /** The machine has removed the store. */
+  close?(): void;
+  /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
+  tend?(turn: StoreTurn): void;
+  /** Whether `tend` has left work. It is then called again after a millisecond. @internal */
+  readonly isTending?: boolean;
+  /**
+   * Reports activity on a stream that carries a comparison. `isOpen` says that such a stream is
+   * still open, and `hasCome` that a part of a message has arrived on it.
+   */
+  streamed?(isOpen: boolean, hasCome: boolean, now: Instant): void;
+  /** For mutations that wait until other nodes have them. @default none waits */
+  readonly copies?: StoreCopies;
+}
+
+/** The copies that a change waits for. */
+export interface WantedCopies {
+  /** Names the change in the answers. */
+  readonly ticket: number;
+  /** How many other nodes must confirm it. */
+  readonly copies: number;
+  /** Whether it waits for all replicas, too. It needs `StoreOffering.everywhere`. @default false */
+  readonly isForAll?: boolean;
+  /** @deprecated It has no effect: a closing store uses the command `handOver`. */
+  readonly isLast?: boolean;
+}
+
+/**
+ * Mutations that wait for copies on other nodes. A peer that reads offers confirms at once.
+ *
+ *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, holder ──
+ */
+export interface StoreCopies {
+  /** What the last mutation waits for; `undefined` if it does not wait. */
+  readonly wanted: WantedCopies | undefined;
+  /**
+   * Whether this node is about to shut down or to close the store. The node then declines offers.
+   * @default false
+   */
+  readonly isEnding?: boolean;
+  /**
+   * If present, offers are sent in sessions, and are repeated to other members until they are
+   * confirmed.
+   * @default each offer is sent once, like news
+   */
+  readonly offering?: StoreOffering;
+  /**
+   * The name of this node, if it has everything in a delta, or later writes.
+   * @throws DecodeError when the bytes are no delta
+   */
+  confirm(delta: Uint8Array, now: Instant): string | undefined;
+  /** Fewer deltas with the effect of these, which this node has made. @default each is sent by itself @internal */
+  join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
+  /** Another node has confirmed. */
+  confirmed(ticket: number, holder: string, turn: StoreTurn): void;
+}
+
+/** What the machine asks a store while it looks for peers that confirm an offer. */
+export interface StoreOffering {
+  /** Whether a mutation still waits for copies with this ticket. */
+  awaits(ticket: number): boolean;
+  /** The change with this ticket, or the change that has replaced it. */
+  delta(ticket: number): Uint8Array;
+  /**
+   * All members have received the offer, but too few have confirmed it. `ending` is the number of
+   * members that have the change but are about to shut down. `isAnswered` says that all members
+   * have answered. As long as the store waits, members that join or open the store get the offer.
+   */
+  unplaced(ticket: number, ending: number, isAnswered: boolean, turn: StoreTurn): void;
+  /**
+   * Every responsive replica has the change with this ticket. `copies` is their number, and
+   * `unconfirmed` names the other replicas.
+   */
+  everywhere?(
+    ticket: number,
+    turn: StoreTurn,
+    copies?: number,
+    unconfirmed?: readonly string[],
+  ): void;
+}
+
+/** A summary of a store in a few bytes, so that one fingerprint can cover many stores. */
+export interface StoreSummary {
+  /** Equal on two nodes if a comparison would change neither store. */
+  fingerprint(): Fingerprint;
+  /** Whether the store needs a comparison even if the fingerprints are equal. */
+  isDue(): boolean;
+  /** Another node has the same fingerprint, and this wall clock. */
+  agreed(holder: string, wallMs: number, turn: StoreTurn): void;
+}
+
+/**
+ * Why a search has ended with contents that may be incomplete: the store is `full`, a replica was `lost`, the node has `unreached`
+ * seeds or listed instances, or a member's snapshot is `unread`.
+ */
+export type SearchGap = "full" | "lost" | "unreached" | "unread";
+
+/** A store that looks for its contents at other nodes after it was opened. */
+export interface StoreSearch {
+  /** Whether the store is still searching for its contents. */
+  isOn(): boolean;
+  /** Whether the store has received everything that another replica had. */
+  isFound(): boolean;
+  /** Whether contents are being transferred to this node. */
+  isReceiving(now: Instant): boolean;
+  /** Whether the stream that transfers the contents has stalled, so that its link may be broken. */
+  isStalled(now: Instant): boolean;
+  /** Whether the store is full. */
+  isFull(): boolean;
+  /** How much data the store has on its own, including its snapshot. */
+  rows(): number;
+  /**
+   * Further writes that the store's snapshot has seen. They add to the store's rank, so that an old
+   * snapshot does not outrank a newer snapshot with deletions.
+   * @default 0
+   */
+  history?(): number;
+  /** Whether a replica that had ended its own search has handed all its contents to this store. @internal */
+  hasInherited?(): boolean;
+  /** How many nodes have shown in a comparison that they search too, and have nothing more. */
+  others(): number;
+  /**
+   * Ends the search. Without a `gap`, no other member has more. `lostRows`: a replica that has gone had so many rows more. With a
+   * `gap`, it is also called after a comparison has ended the search.
+   */
+  end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
+  /**
+   * Why the contents may be incomplete after the search.
+   * @default none
+   */
+  gap?(): SearchGap | undefined;
+  /** A copy of about this many rows begins. @internal */
+  expect?(rows: number): void;
+  /** The search has waited a minute for these members, and continues. */
+  waits?(turn: StoreTurn, members: readonly string[]): void;
+}
+
+/** Whether a store may have the only copy of some contents. @internal */
+export interface StoreCustody {
+  /** Grows whenever the store becomes responsible for contents, as by a write. */
+  readonly version: number;
+  /** When this node last wrote to the store. */
+  readonly wroteAt: number;
+  /** The name of the replica that the store was last compared with. */
+  readonly partner: string | undefined;
+  /** Whether another replica was seen to have the current version. */
+  readonly isShared: boolean;
+  /** The name of the replica that has confirmed the hand-over of the current version. */
+  successor: string | undefined;
+  /** The store has succeeded a closing replica. */
+  accept(now: Instant): void;
+}
+
+/** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
+export interface StoreSuccession {
+  readonly custody: StoreCustody;
+  /** Whether it has contents to hand over. */
+  isNeeded(): boolean;
+  /** Whether its snapshot is still being read or merged. */
+  isLoading(): boolean;
+  /** Whether a mutation has asked for a hand-over, in place of the command. */
+  isRequested(): boolean;
+  /** Its hand-over has ended. */
+  ended(turn: StoreTurn): void;
+  /** The same at two nodes that have the same contents. */
+  fingerprint(): Fingerprint;
+  /** The first message of a comparison that fetches the contents of a replica. Unlike with `begin`, this node learns of its end. */
+  pull(holder: string, turn: StoreTurn): Uint8Array;
+  /** Whether that end is still to come. */
+  isPulling(holder: string): boolean;
+  /** It is no longer awaited. */
+  endPull(holder: string): void;
+}
+
+/**
+ * How two stores find their differences. A comparison is stateless, because its store keeps all
+ * state.
+ */
+export interface Comparison {
+  /** The first message. */
+  begin(turn: StoreTurn): Uint8Array;
+  /**
+   * The first message to a peer with these capabilities, in place of `begin`; `undefined` to send none now.
+   * @default what `begin` returns, to every peer
+   */
+  beginWith?(peer: ChannelSet, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Merges the contents of the message, and returns the answer, or `undefined` to end the
+   * comparison.
+   * @throws DecodeError when the bytes are no message
+   */
+  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined;
+  /**
+   * Replaces `answer` for a message on a connection, where messages keep their order. Returns up to
+   * `count` answers. The comparison continues even if there are none, and ends with `undefined`.
+   * @throws DecodeError when the bytes are no message
+   * @internal
+   */
+  answerOrdered?(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
+  /** @default the store is compared by itself in each round */
+  readonly summary?: StoreSummary;
+  /** @default the store is complete when it is opened */
+  readonly search?: StoreSearch;
+  /** @default the store ends without a successor, and is none for others @internal */
+  readonly succession?: StoreSuccession;
+}
+
+/**
+ * A store that can describe its contents in few bytes, and find what the owner of another
+ * description lacks: version vectors, contexts of CRDTs, logs.
+ */
+export interface DigestStore extends Store {
+  /**
+   * What this store has seen. Equal stores should give equal bytes: `ByDigest` first compares the checksum of a digest that does
+   * not fit a packet.
+   */
+  digest(turn: StoreTurn): Uint8Array;
+  /**
+   * What a node with this digest lacks, in at most `turn.maxBytes`, and whether there is more;
+   * `undefined` if it lacks nothing.
+   * @throws DecodeError when the bytes are no digest
+   */
+  delta(theirs: Uint8Array, turn: StoreTurn): DeltaPart | undefined;
+  /**
+   * Whether a node with this digest has something that this one lacks.
+   * @throws DecodeError when the bytes are no digest
+   */
+  isBehind(theirs: Uint8Array, turn: StoreTurn): boolean;
+}
+
+/** One part of a delta, for messages of limited size. */
+export interface DeltaPart {
+  readonly bytes: Uint8Array;
+  /** Whether there is more than this: the receiver merges it and asks again. */
+  readonly more: boolean;
+}
+
+/** The direction of differences, seen from the node that begins. */
+export type Direction =
+  /** The node sends its newer entries. */
+  | "push"
+  /** The node receives the peer's newer entries. */
+  | "pull"
+  | "pushPull";
+
+/** A store with its comparison. */
+export interface HostedStore {
+  readonly store: Store;
+  readonly comparison: Comparison;
+}
+
+/**
+ * The description of a store. It is plain data, so that a recording or a saved state can recreate
+ * the store.
+ */
+export interface StoreSpec {
+  /**
+   * The store's name, of at most 64 bytes. Stores with the same name on different nodes are
+   * replicas of each other.
+   */
+  readonly store: string;
+  /** The kind of store, which the creator of the machine defines. */
+  readonly kind: string;
+  /** Options of this kind. */
+  readonly options?: Saved;
+}
+
+/** Makes a store. @throws HearsayError which the application gets */
+export type StoreMaker = (spec: StoreSpec) => HostedStore;
+
+/** What an application asks of the machine. Each is answered by an event with the same `id`, where it has one. */
+export type AntiEntropyCommand =
+  /** Creates a store, unless it already exists. Outcome: `storeOpened` or `storeRefused`. */
+  | ({ readonly type: "open"; readonly id: number } & StoreSpec)
+  /** Removes a store from this node; other nodes keep their replicas. Outcome: `storeClosed`. */
+  | { readonly type: "close"; readonly id: number; readonly store: string }
+  /**
+   * Changes a store and informs some peers at once: `mutated`, or `storeRefused`. `wallMs` is the
+   * wall clock.
+   */
+  | {
+      readonly type: "mutate";
+      readonly id: number;
+      readonly store: string;
+      readonly mutation: Saved;
+      readonly wallMs: number;
+    }
+  /**
+   * Starts comparisons with random peers immediately, in addition to the periodic comparisons.
+   * Outcome: `reconciling`.
+   */
+  | {
+      readonly type: "reconcile";
+      readonly id: number;
+      readonly store: string;
+      /** @default 1 */
+      readonly peers?: number;
+      /**
+       * The peer to compare with.
+       * @default they are chosen at random
+       */
+      readonly peer?: PeerId;
+      /** Only fetches the rows of this replica, in a session: see `StoreSuccession.pull`. @internal */
+      readonly pullFrom?: string;
+    }
+  /**
+   * Starts a store's search for its contents, which continues until the store has them. Outcome:
+   * `reconciling`.
+   */
+  | {
+      readonly type: "search";
+      readonly id: number;
+      readonly store: string;
+      /** Whether there may be instances that this node has not reached. @default false */
+      readonly hasUnreached?: boolean;
+      /** Whether this node has a snapshot of the store that it cannot read. @default false */
+      readonly isUnread?: boolean;
+    }
+  /**
+   * Names the stores of which this node has a snapshot; `undefined` while the list is being read. If another node searches for one
+   * that is not open here, `storeSought` follows, and that search waits until this node opens the store or withdraws its snapshot.
+   */
+  | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
+  /** Adds a store to those of `saved`, or withdraws it. */
+  | { readonly type: "kept"; readonly store: string; readonly isKept: boolean }
+  /**
+   * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
+   * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.
+   */
+  | {
+      readonly type: "handOver";
+      readonly id: number;
+      readonly store: string;
+      readonly silentMs: number;
+      readonly copyingMs: number;
+    }
+  /** Asks all members for the names of their stores. `storeUnknown` names them, and `storesListed` follows. */
+  | { readonly type: "list" }
+  /**
+   * Sets the wall clock, as mutations also do. Send this command periodically, and whenever the
+   * clock was changed. For `busyMs`, searches treat the node as overloaded.
+   */
+  | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
+
+/** Events of the machine for the application. Stores have events of their own for changes. */
+export type AntiEntropyEvent =
+  | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
+  | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
+  | { readonly type: "storeHandedOver"; readonly id: number; readonly store: string }
+  /** The mutation was applied on this node, and pushed to `told` peers. */
+  | {
+      readonly type: "mutated";
+      readonly id: number;
+      readonly store: string;
+      readonly told: number;
+    }
+  | {
+      readonly type: "reconciling";
+      readonly id: number;
+      readonly store: string;
+      /** Peers with which a comparison was started. */
+      readonly peers: number;
+    }
+  /** The directory has the names of the stores of all members that answer. */
+  | { readonly type: "storesListed" }
+  /** A peer mentions or opens a store that is not open here. */
+  | { readonly type: "storeUnknown"; readonly store: string }
+  /** A peer searches for a store of which this node has only a snapshot. */
+  | { readonly type: "storeSought"; readonly store: string }
+  /** An error of the caller: code and message of the error that the store has thrown. Nothing has changed. */
+  | {
+      readonly type: "storeRefused";
+      readonly id: number;
+      readonly store: string;
+      readonly code: string;
+      readonly message: string;
+    };

@@ -1,0 +1,179 @@
+/**
+ * The regular comparison with listed replicas: one fingerprint stands for all stores that two nodes share.
+ *
+ *     one sum ──▶                                the same: over
+ *     ◀── a sum for each bucket of names
+ *     comparisons of the stores in the buckets that differ ──▶
+ *
+ * So stores without changes cost one small packet a round together. Most summaries stay within the zone: a comparison would carry
+ * changes across that are on their way already.
+ *
+ * A _busy_ store gets so many changes that some are always in flight. A comparison would find them
+ * missing and send them again, so a busy store is compared less often.
+ * @module
+ */
+import { DecodeError, HASHER, LazyMap, LazySet } from "../../core/kernel/index.ts";
+import type { PeerId, Rng } from "../../core/kernel/index.ts";
+import type { StoreRow } from "./hosted-stores.ts";
+import { clockReadingOf } from "./cluster-time.ts";
+import type { InputContext } from "./input-context.ts";
+import type { Change, Summary } from "./messages.ts";
+import type { AntiEntropyParts } from "./parts.ts";
+import type { Searches } from "./searches.ts";
+import { ENVELOPE_BYTES } from "./wire.ts";
+
+/**
+ * Summaries that a node sends in one round, which bounds the traffic of an idle node. If its stores
+ * have more groups of replicas, the rounds rotate through the groups.
+ */
+const MAX_SUMMARIES = 4;
+/** Buckets of names in a summary. 1,024 stores need 96. */
+const MAX_BUCKETS = 256;
+/** Bytes of a sum: two lanes. */
+const SUM_BYTES = 10;
+/** Bytes of a summary beside its sums and its envelope. The clocks and headers, rounded up. */
+const HEAD_BYTES = 34;
+/** The first message about a store take as many bytes as so many sums. That is about 90 bytes. */
+const SUMS_PER_COMPARISON = 9;
+/** A store that gets so many bytes of changes in a round is busy. About 500 small writes. */
+const BUSY_BYTES: number = 64 << 10;
+/**
+ * A busy store is compared once in so many rounds. It saves most of the cost, and a lost change
+ * still comes within seconds.
+ */
+const BUSY_ROUNDS = 4;
+
+export class Summaries {
+  readonly #parts: AntiEntropyParts;
+  /** A store that still searches for its contents chooses its partners itself. */
+  readonly #searches: Searches;
+  /** The stores that have had their turn. */
+  private readonly covered = new LazySet<string>();
+  /** By store: the bytes of the changes that have arrived in this round. */
+  private readonly changedBytes = new LazyMap<string, number>();
+  /** For each busy store, the rounds since it was compared. */
+  private busy: Map<string, number> = new LazyMap();
+
+  constructor(parts: AntiEntropyParts, searches: Searches) {
+    this.#parts = parts;
+    this.#searches = searches;
+  }
+
+  round(context: InputContext): void {
+    const { replicas, stores, compare } = this.#parts;
+    const busy = new Map<string, number>();
+    for (const [store, bytes] of this.changedBytes) {
+      if (bytes >= BUSY_BYTES) busy.set(store, (this.busy.get(store) ?? 0) + 1);
+    }
+    this.busy = busy;
+    this.changedBytes.clear();
+    const hasWaited = (store: string): boolean => (busy.get(store) ?? 0) >= BUSY_ROUNDS;
+    let sent = 0;
+    for (const store of stores.names) {
+      if (this.covered.has(store) || replicas.of(store).length === 0) continue;
+      if (this.#searches.has(store) || (busy.has(store) && !hasWaited(store))) continue;
+      if (sent++ === MAX_SUMMARIES) return;
+      const peer = this.#partnerOf(store, context.rng);
+      const shared = this.#sharedWith(peer);
+      for (const { spec } of shared) this.covered.add(spec.store);
+      this.#send(this.#sumsOf(shared, 1), peer, context);
+      const due = shared.filter(({ spec, comparison }) => {
+        return comparison.summary?.isDue() !== false || hasWaited(spec.store);
+      });
+      const chosen = namesOf(this.#some(due, context.rng));
+      for (const name of chosen) if (busy.has(name)) busy.set(name, 0);
+      compare(chosen, peer, context);
+    }
+    this.covered.clear();
+  }
+
+  onChange({ store, delta }: Change): void {
+    if (this.#parts.stores.get(store) === undefined) return;
+    this.changedBytes.set(store, (this.changedBytes.get(store) ?? 0) + (delta?.length ?? 0));
+  }
+
+  /** @throws DecodeError */
+  onSummary(summary: Summary, peer: PeerId, context: InputContext): void {
+    const { wallMs, sums } = summary;
+    const { config, peers, throttled, turn, compare } = this.#parts;
+    const buckets = sums.length / 2;
+    if (buckets < 1 || !Number.isInteger(buckets))
+      throw new DecodeError("malformed", "incomplete checksum");
+    const { time, wallMs: ownMs } = turn("", context);
+    time?.heard(peers.nameOf(peer), summary, ownMs, context.now);
+    if (!throttled.mayAnswer(context.effects)) return;
+    const shared = this.#sharedWith(peer);
+    const own = this.#sumsOf(shared, buckets);
+    const [equal, different]: [StoreRow[], StoreRow[]] = [[], []];
+    for (const row of shared) {
+      const at = 2 * bucketOf(row, buckets);
+      (own[at] === sums[at] && own[at + 1] === sums[at + 1] ? equal : different).push(row);
+    }
+    for (const { spec, comparison } of this.#some(equal, context.rng)) {
+      comparison.summary?.agreed(peers.nameOf(peer), wallMs, turn(spec.store, context));
+    }
+    if (buckets > 1 || different.length <= 2) {
+      const calm = different.filter(({ spec }) => !this.busy.has(spec.store));
+      return compare(namesOf(this.#some(calm, context.rng)), peer, context);
+    }
+    // With this many, the sums take as many bytes as the comparisons of one bucket.
+    const best = Math.ceil(Math.sqrt(SUMS_PER_COMPARISON * shared.length));
+    const most = Math.floor((config.packetBytes - ENVELOPE_BYTES - HEAD_BYTES) / SUM_BYTES);
+    this.#send(this.#sumsOf(shared, Math.min(best, most, MAX_BUCKETS)), peer, context);
+  }
+
+  /** About one replica of each zone asks another zone in a round. */
+  #partnerOf(store: string, rng: Rng): PeerId {
+    const [near, far] = this.#parts.replicas.byZone(store);
+    const group = far.length > 0 && rng.below(near.length + 1) === 0 ? far : near;
+    return group[rng.below(group.length)] as PeerId;
+  }
+
+  #sharedWith(peer: PeerId): StoreRow[] {
+    const { replicas, stores } = this.#parts;
+    const names = stores.names.filter(
+      (one) => replicas.of(one).includes(peer) && !this.#searches.has(one),
+    );
+    return names.map((name) => stores.find(name));
+  }
+
+  #sumsOf(rows: readonly StoreRow[], buckets: number): number[] {
+    const sums = Array.from({ length: 2 * buckets }, () => 0);
+    for (const row of rows) {
+      const { high, low } = row.comparison.summary?.fingerprint() ?? { high: 0, low: 0 };
+      const at = 2 * bucketOf(row, buckets);
+      const named = HASHER.begin(1).text(row.spec.store).word(high).word(low);
+      sums[at] = ((sums[at] as number) + named.high) >>> 0;
+      sums[at + 1] = ((sums[at + 1] as number) + named.low) >>> 0;
+    }
+    return sums;
+  }
+
+  #send(sums: readonly number[], peer: PeerId, context: InputContext): void {
+    const { throttled, turn } = this.#parts;
+    throttled.send(
+      { type: "summary", ...clockReadingOf(turn("", context)), sums },
+      peer,
+      context.effects,
+    );
+  }
+
+  /** As many as a round may have, from a place chosen at random. */
+  #some(rows: readonly StoreRow[], rng: Rng): readonly StoreRow[] {
+    const { storesPerRound } = this.#parts.config;
+    if (rows.length <= storesPerRound) return rows;
+    const first = rng.below(rows.length);
+    return Array.from(
+      { length: storesPerRound },
+      (_, i) => rows[(first + i) % rows.length] as StoreRow,
+    );
+  }
+}
+
+function namesOf(rows: readonly StoreRow[]): string[] {
+  return rows.map(({ spec }) => spec.store);
+}
+
+function bucketOf({ spec }: StoreRow, buckets: number): number {
+  return buckets === 1 ? 0 : HASHER.begin(2).text(spec.store).high % buckets;
+}

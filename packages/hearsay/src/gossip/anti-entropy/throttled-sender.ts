@@ -1,0 +1,374 @@
+/**
+ * Sends messages within the budget of a round: in a datagram if they fit, otherwise on a connection.
+ *
+ *     messages of several stores ──▶ │ a b c │ d e │ ──▶ packets          f, which is larger ──▶ a stream of its own
+ *
+ * A comparison on a stream stays there. A side that ends the comparison also ends the stream:
+ *
+ *     dialed     ── dial, message ──▶   ◀── answer ──   ── message ──▶   ◀── end     end ──▶
+ *     accepted                                                           has no answer
+ *
+ * A node opens no second stream for the same store and peer while the first is in use, because both
+ * would carry the same data and delay each other.
+ *
+ * Many messages can arrive on a connection at once. One input handles only a _step_ of them, so that
+ * the host can run other work. The next step follows when a stream is writable, or after 1 ms.
+ *
+ * Only a session can route around a broken link, so comparisons use the session while it is relayed.
+ * @module
+ */
+import { NO_BYTES, StreamReader } from "../../core/codec/index.ts";
+import type { Reader } from "../../core/codec/index.ts";
+import { DecodeError, earlier, later, LazyMap, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import type {
+  Address,
+  ExchangeId,
+  ExchangeInput,
+  Instant,
+  PeerId,
+  Peers,
+} from "../../core/kernel/index.ts";
+import type { AntiEntropyConfig } from "./config.ts";
+import type { InputContext } from "./input-context.ts";
+import type { AntiEntropyMessage, Talk, TalkPart } from "./messages.ts";
+import {
+  ENVELOPE_BYTES,
+  MAX_IN_FLIGHT_BYTES,
+  MAX_TALKS,
+  readFrame,
+  sizeOfMessage,
+  storeOfFrame,
+  streamFrame,
+  TALK_PART,
+} from "./wire.ts";
+
+type Effects = InputContext["effects"];
+
+/** Handles what arrives on connections. */
+export interface ComparisonHandler {
+  /** Returns up to `count` answers, or `undefined` to end the comparison. `poster` is `NO_PEER` on a stream. */
+  answer(
+    part: TalkPart,
+    count: number,
+    poster: PeerId,
+    context: InputContext,
+  ): TalkPart[] | undefined;
+  /** See `Store.streamed`. */
+  streamed(store: string, isOpen: boolean, hasCome: boolean, now: Instant): void;
+}
+
+interface Stream {
+  readonly reader: StreamReader;
+  isFinished: boolean;
+  /** Whether the peer has ended its side. */
+  hasEnded: boolean;
+  /** Whether received messages may be waiting for a step. */
+  isWaiting: boolean;
+  /** The store that is compared, once the first bytes have arrived. */
+  store: string | undefined;
+  /** The address that this node dialed. */
+  readonly to: Address | undefined;
+  /** Messages that were read. */
+  messages: number;
+}
+
+/** Comparisons have their own flow in a session, so that large messages do not delay changes. */
+const COMPARISON_FLOW = 2;
+/** Bytes of a frame around its message. */
+const FRAME_BYTES = 4;
+/**
+ * Bytes of a stream that are received at once, in addition to the bytes in flight and two messages. With more, the stream
+ * is closed (`tooLarge`). The limit is 16 times what Node.js reads at once.
+ */
+const MAX_CHUNK_BYTES = 1 << 20;
+
+/**
+ * Bytes of comparisons from sessions that wait to be processed. Further messages make the node
+ * process the oldest immediately, which slows the senders down.
+ */
+const MAX_QUEUED_COMPARISON_BYTES = 16 << 20;
+/**
+ * A step ends when it has read and written this many bytes for each row of `maxWordsRows`. That is
+ * one message of small rows on a stream, and about two in sessions, whose steps wait for a timer.
+ */
+const STEP_BYTES_PER_ROW = { stream: 16, sessions: 48 } as const;
+/** With two answers to each message, the bytes in flight double in each round trip, as in TCP's slow start. */
+const ANSWERS_PER_MESSAGE = 2;
+
+export class ThrottledSender {
+  /** When the next step is due. */
+  deadline: Instant = NEVER;
+  readonly #handler: ComparisonHandler;
+  readonly #config: AntiEntropyConfig;
+  readonly #peers: Peers;
+  readonly #maxFrame: number;
+  readonly #readFrame: (reader: Reader) => AntiEntropyMessage;
+  /** What this round has used of its budget. */
+  private answers = 0;
+  private bytes = 0;
+  private readonly streams = new LazyMap<ExchangeId, Stream>();
+  private readonly open = { dialed: 0, accepted: 0 };
+  private lastDialed = 0;
+  /** Messages from sessions that wait for a step, the oldest first. */
+  private readonly queue: { readonly part: TalkPart; readonly peer: PeerId }[] = [];
+  private queuedBytes = 0;
+  /** The work of the sessions' current step. Each message is an input of its own, so only a timeout starts a new step. */
+  private sessionStepBytes = 0;
+
+  constructor(config: AntiEntropyConfig, peers: Peers, handler: ComparisonHandler) {
+    this.#handler = handler;
+    this.#config = config;
+    this.#peers = peers;
+    this.#maxFrame = config.maxWordsBytes + FRAME_BYTES;
+    this.#readFrame = (reader) => readFrame(reader, config.maxWordsBytes);
+  }
+
+  /** A new round has a new budget. Messages that have waited for it continue. */
+  renew(context: InputContext): void {
+    this.answers = this.bytes = 0;
+    this.step(context);
+  }
+
+  /** Does one step for the sessions, and one for the stream that has waited longest. */
+  step(context: InputContext): void {
+    this.deadline = NEVER;
+    this.sessionStepBytes = 0;
+    this.#readQueue(context);
+    const [next, ...others] = Array.from(this.streams).filter(([, { isWaiting }]) => isWaiting);
+    if (next === undefined) return;
+    const [exchange, stream] = next;
+    this.streams.delete(exchange);
+    this.streams.set(exchange, stream);
+    this.onStream({ type: "writable", exchange }, context);
+    if (others.length > 0) this.#stepSoon(context);
+  }
+
+  /** Comparisons have arrived in a session. */
+  onPosted({ parts }: Talk, peer: PeerId, context: InputContext): void {
+    for (const part of parts) {
+      this.queue.push({ part, peer });
+      this.queuedBytes += TALK_PART.sizeOf(part);
+    }
+    this.#readQueue(context);
+  }
+
+  /** Whether one more answer may be computed in this round. */
+  mayAnswer(effects: Effects): boolean {
+    const isAllowed = this.answers < this.#config.maxAnswers;
+    if (isAllowed) this.answers++;
+    else effects.drop("tooManyAnswers");
+    return isAllowed;
+  }
+
+  /** Sends the messages of several stores in as few packets as possible, or in the session. */
+  sendParts(parts: readonly TalkPart[], peer: PeerId, isPosted: boolean, effects: Effects): void {
+    const room = this.#config.packetBytes - ENVELOPE_BYTES;
+    let packet: TalkPart[] = [];
+    let left = room;
+    const flush = (): void => {
+      if (packet.length > 0) this.send({ type: "talk", parts: packet }, peer, effects);
+      packet = [];
+      left = room;
+    };
+    for (const part of parts) {
+      const size = TALK_PART.sizeOf(part);
+      if (isPosted) this.post({ type: "talk", parts: [part] }, peer, effects, COMPARISON_FLOW);
+      else if (size > room) this.send({ type: "talk", parts: [part] }, peer, effects);
+      else {
+        if (size > left || packet.length >= MAX_TALKS) flush();
+        packet.push(part);
+        left -= size;
+      }
+    }
+    flush();
+  }
+
+  /** Sends a datagram, or opens a stream for a large comparison. Returns whether it was sent. */
+  send(message: AntiEntropyMessage, peer: PeerId, effects: Effects): boolean {
+    const isComparison = message.type === "talk" || message.type === "summary";
+    if (isComparison && effects.isRelayed?.(peer) === true) {
+      return this.post(message, peer, effects, COMPARISON_FLOW);
+    }
+    const size = sizeOfMessage(message);
+    if (!this.#spend(size, effects)) return false;
+    if (message.type === "talk" && size > this.#config.packetBytes) {
+      return this.#dial(peer, message, effects);
+    }
+    effects.send(peer, message);
+    return true;
+  }
+
+  /** Sends a message in the session with the peer. Returns whether it was sent. */
+  post(message: AntiEntropyMessage, peer: PeerId, effects: Effects, flow?: number): boolean {
+    if (!this.#spend(sizeOfMessage(message), effects)) return false;
+    effects.post(peer, message, flow);
+    return true;
+  }
+
+  /** If the round has no room for an answer, a stream waits for the next round. */
+  onStream(input: ExchangeInput, context: InputContext): void {
+    const { exchange, type } = input;
+    const { effects, now } = context;
+    if (type === "accepted") {
+      if (this.open.accepted < this.#config.maxStreams) return this.#remember(exchange);
+      effects.drop("tooManyTalks");
+      return effects.abort(exchange);
+    }
+    const stream = this.streams.get(exchange);
+    if (stream === undefined || (type === "writable" && !stream.isWaiting)) return;
+    stream.hasEnded ||= type === "ended";
+    if (type === "failed") this.#forget(exchange);
+    else this.#read(exchange, stream, type === "chunk" ? input.bytes : NO_BYTES, context);
+    if (stream.store === undefined) return;
+    // On a busy node, a large message takes long to arrive, so its store learns that the sender is alive.
+    const continues = this.streams.has(exchange) && stream.messages > 0 && !stream.isFinished;
+    const isOpen = this.#hasStream(stream.store);
+    this.#handler.streamed(stream.store, isOpen, type === "chunk" && continues, now);
+  }
+
+  /** Whether this node has dialed a stream for the store to the peer, which is still in use. */
+  isComparing(store: string, peer: PeerId): boolean {
+    const to = this.#peers.addressOf(peer);
+    for (const stream of this.streams.values()) {
+      if (stream.store === store && stream.to === to && !stream.isFinished) return true;
+    }
+    return false;
+  }
+
+  /** Whether there is a stream for the store on which this node can still answer. */
+  #hasStream(store: string): boolean {
+    for (const one of this.streams.values())
+      if (one.store === store && !one.isFinished) return true;
+    return false;
+  }
+
+  /** Takes the bytes of a message from the budget. Returns false if it may not be sent now. */
+  #spend(size: number, effects: Effects): boolean {
+    const isTooLarge = size > this.#config.maxWordsBytes;
+    const isAllowed = !isTooLarge && this.bytes + size <= this.#config.maxRoundBytes;
+    if (isAllowed) this.bytes += size;
+    else effects.drop(isTooLarge ? "tooLarge" : "overBudget");
+    return isAllowed;
+  }
+
+  /** How many answers of the greatest size the budget allows for one message. It always allows the first of a round. */
+  #allowedAnswers(): number {
+    const { maxRoundBytes, maxWordsBytes } = this.#config;
+    const fitting = Math.floor((maxRoundBytes - this.bytes) / maxWordsBytes);
+    return Math.min(ANSWERS_PER_MESSAGE, Math.max(fitting, Number(this.bytes === 0)));
+  }
+
+  /** Without a budget, the next round does the step. */
+  #stepSoon({ now }: InputContext): void {
+    if (this.#allowedAnswers() > 0) this.deadline = earlier(this.deadline, later(now, 1));
+  }
+
+  #readQueue(context: InputContext): void {
+    const stepBytes = STEP_BYTES_PER_ROW.sessions * this.#config.maxWordsRows;
+    for (let next; (next = this.queue[0]) !== undefined;) {
+      const count = this.#allowedAnswers();
+      const mustWait = count === 0 || this.sessionStepBytes >= stepBytes;
+      if (mustWait && this.queuedBytes <= MAX_QUEUED_COMPARISON_BYTES) break;
+      const { part, peer } = next;
+      const [size, before] = [TALK_PART.sizeOf(part), this.bytes];
+      this.queue.shift();
+      this.queuedBytes -= size;
+      const answers = this.#handler.answer(part, Math.max(1, count), peer, context) ?? [];
+      if (this.#peers.has(peer)) this.sendParts(answers, peer, true, context.effects);
+      this.sessionStepBytes += size + this.bytes - before;
+    }
+    if (this.sessionStepBytes >= stepBytes) this.#stepSoon(context);
+  }
+
+  #dial(peer: PeerId, message: Talk, effects: Effects): boolean {
+    const store = message.parts[0]?.store;
+    const isUnderWay = store !== undefined && this.isComparing(store, peer);
+    if (isUnderWay || this.open.dialed >= this.#config.maxStreams) {
+      effects.drop(isUnderWay ? "talkUnderWay" : "tooManyTalks");
+      return false;
+    }
+    const id = ++this.lastDialed as ExchangeId;
+    const to = this.#peers.addressOf(peer);
+    this.#remember(id, store, to);
+    effects.dial(id, to);
+    effects.write(id, streamFrame(message));
+    return true;
+  }
+
+  /** Adds received bytes, and does one step. */
+  #read(id: ExchangeId, stream: Stream, bytes: Uint8Array, context: InputContext): void {
+    const { effects } = context;
+    const { reader } = stream;
+    const stepBytes = STEP_BYTES_PER_ROW.stream * this.#config.maxWordsRows;
+    try {
+      reader.push(bytes);
+      stream.store ??= reader.peek(storeOfFrame);
+      const [unread, spent] = [reader.available, this.bytes];
+      stream.isWaiting = false;
+      while (reader.available > 0) {
+        const work = unread - reader.available + this.bytes - spent;
+        stream.isWaiting = work >= stepBytes || this.#allowedAnswers() === 0;
+        if (stream.isWaiting) {
+          const awaitsWritable = this.bytes > spent && !stream.isFinished;
+          return awaitsWritable ? undefined : this.#stepSoon(context);
+        }
+        const message = reader.tryRead(this.#readFrame, this.#maxFrame);
+        if (message === undefined) break;
+        stream.messages++;
+        if (!this.#answerOn(id, stream, message, context)) this.#finish(id, effects);
+      }
+      if (!stream.hasEnded) return;
+      this.#finish(id, effects);
+      this.#forget(id);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      effects.drop(error.reason);
+      effects.abort(id);
+      this.#forget(id);
+    }
+  }
+
+  /** Returns whether the comparison continues. */
+  #answerOn(
+    id: ExchangeId,
+    stream: Stream,
+    message: AntiEntropyMessage,
+    context: InputContext,
+  ): boolean {
+    const { effects } = context;
+    if (message.type !== "talk") {
+      effects.drop("unasked");
+      return false;
+    }
+    const count = this.#allowedAnswers();
+    let continues = false;
+    for (const part of message.parts) {
+      const answers = this.#handler.answer(part, count, NO_PEER, context);
+      continues ||= answers !== undefined;
+      for (const answer of answers ?? []) {
+        const reply: Talk = { type: "talk", parts: [answer] };
+        if (stream.isFinished || !this.#spend(sizeOfMessage(reply), effects)) return false;
+        effects.write(id, streamFrame(reply));
+      }
+    }
+    return continues;
+  }
+
+  #remember(id: ExchangeId, store?: string, to?: Address): void {
+    const reader = new StreamReader(MAX_IN_FLIGHT_BYTES + 2 * this.#maxFrame + MAX_CHUNK_BYTES);
+    const state = { isFinished: false, hasEnded: false, isWaiting: false };
+    this.streams.set(id, { reader, store, to, messages: 0, ...state });
+    this.open[id > 0 ? "dialed" : "accepted"]++;
+  }
+
+  #finish(id: ExchangeId, effects: Effects): void {
+    const stream = this.streams.get(id);
+    if (stream === undefined || stream.isFinished) return;
+    stream.isFinished = true;
+    effects.finish(id);
+  }
+
+  #forget(id: ExchangeId): void {
+    if (this.streams.delete(id)) this.open[id > 0 ? "dialed" : "accepted"]--;
+  }
+}

@@ -1,0 +1,354 @@
+/**
+ * Anti-entropy on the wire: in datagrams what fits one. Changes go in sessions, larger comparisons over a stream.
+ *
+ *     08 65 01 [[[store, step, words], …]]      talk      comparisons, one of each store
+ *     08 65 02 [store, hops, delta]             news      a change, sent at once; to be passed on so often
+ *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
+ *     08 65 04 [store, ticket, holder]          confirmed
+ *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
+ *
+ * Between nodes with a directory:
+ *
+ *     08 65 06 [store, delta, reach, ticket]    change      for the replicas within `reach`; with a ticket, answered like an offer
+ *     08 65 07 [store, delta, reach, id]        changeWave  the same; answered when all these replicas have it
+ *     08 65 08 [id, holders, refusals, answers, [silent, …]]    changeEcho
+ *     08 65 09 [store, is chosen, gap]          seek        does the receiver have the contents?
+ *     08 65 0a [store, state, rows, gap]        sought
+ *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
+ *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
+ *     08 65 0d [store, ticket, state]           handOverAnswer
+ *     08 65 0e [store, ticket, member]          handOverHint
+ *
+ *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
+ *
+ * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-wire.ts, research/, and wire.ts of `replication`.
+ * @module
+ */
+import {
+  bool,
+  bytes,
+  channelMessage,
+  int,
+  list,
+  optional,
+  NO_BYTES,
+  readArrayHeader,
+  record,
+  text,
+  uint32,
+  writeArrayHeader,
+} from "../../core/codec/index.ts";
+import type { Field, Reader, WireMessage } from "../../core/codec/index.ts";
+import { DecodeError, registeredChannel, Slab } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import { WHOLE_RING } from "../../core/multicast/index.ts";
+import type {
+  AntiEntropyMessage,
+  Change,
+  ChangeEcho,
+  ChangeWave,
+  Confirmed,
+  Declined,
+  HandOver,
+  News,
+  Offer,
+  Seek,
+  Sought,
+  Summary,
+  HandOverAnswer,
+  HandOverHint,
+  Talk,
+  TalkPart,
+} from "./messages.ts";
+import type { ClockReading } from "./cluster-time.ts";
+
+export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
+
+/** The capability to read offers and compare maps row by row. Nodes of 0.3 look for it. */
+export const ROW_RANGES: Channel = registeredChannel("rowRanges");
+
+/**
+ * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message
+ * (`tooLarge`). Each change repeats it.
+ */
+export const MAX_STORE_NAME = 64;
+/**
+ * Bytes of the name of a node that confirms a write. Longer ones are invalid (`tooLarge`). The
+ * limit is far above the longest name.
+ */
+const MAX_CONFIRMER_BYTES = 1024;
+/**
+ * Comparisons in one packet. Further comparisons go in another packet. A packet with more is
+ * invalid (`tooMany`).
+ */
+export const MAX_TALKS = 256;
+/**
+ * Bytes of one store in a message. More are invalid (`tooLarge`). The option `maxWordsBytes` sets
+ * how much a node reads. The limit is the greatest value of that option.
+ */
+export const MAX_BYTES: number = 16 << 20;
+/**
+ * Unacknowledged bytes that one side of a comparison has sent. Further messages wait. The limit
+ * equals the window of a session, and allows 13 MB/s at a round trip of 80 ms.
+ * @internal
+ */
+export const MAX_IN_FLIGHT_BYTES: number = 1 << 20;
+/**
+ * Lanes of the checksums in a summary. A summary with more is invalid (`tooMany`). The limit is
+ * four times what `MAX_BUCKETS` needs.
+ */
+const MAX_SUMMARY_LANES = 2048;
+/**
+ * Unresponsive replicas that one acknowledgement of a write names. If there are more, the writer
+ * asks each replica directly.
+ */
+export const MAX_SILENT_NAMES = 256;
+/** The ticket of a change that is not to be answered. */
+export const NO_TICKET = 0;
+/** Bytes of a message around its stores' own. Prefix and headers, rounded up. */
+export const ENVELOPE_BYTES = 16;
+
+const NAME = text(MAX_STORE_NAME);
+/** @internal */
+export const TALK_PART: Field<TalkPart> = record<TalkPart>({
+  store: NAME,
+  step: int(0, 65_535),
+  words: bytes(MAX_BYTES),
+});
+
+export const TALK: WireMessage<Talk> = channelMessage<Talk>(ANTI_ENTROPY_CHANNEL, 1, "talk", {
+  parts: list(TALK_PART, MAX_TALKS),
+});
+
+export const NEWS: WireMessage<News> = channelMessage<News>(ANTI_ENTROPY_CHANNEL, 2, "news", {
+  store: NAME,
+  hops: int(0, 64),
+  delta: bytes(MAX_BYTES),
+});
+
+const TICKET = int(0, Number.MAX_SAFE_INTEGER);
+
+export const OFFER: WireMessage<Offer> = channelMessage<Offer>(ANTI_ENTROPY_CHANNEL, 3, "offer", {
+  store: NAME,
+  hops: int(0, 64),
+  delta: bytes(MAX_BYTES),
+  ticket: TICKET,
+});
+
+const HOLDER = text(MAX_CONFIRMER_BYTES);
+
+export const CONFIRMED: WireMessage<Confirmed> = channelMessage<Confirmed>(
+  ANTI_ENTROPY_CHANNEL,
+  4,
+  "confirmed",
+  { store: NAME, ticket: TICKET, holder: HOLDER },
+  // By hand, like `change`: a program waits for both, and all messages share the slower code of tables.
+  (table) => ({
+    read(reader) {
+      if (!readsHead(reader, 3)) return table.read(reader);
+      const store = NAME.read(reader);
+      return { type: "confirmed", store, ticket: TICKET.read(reader), holder: HOLDER.read(reader) };
+    },
+    write(writer, { store, ticket, holder }) {
+      writeArrayHeader(writer, 3);
+      NAME.write(writer, store);
+      TICKET.write(writer, ticket);
+      HOLDER.write(writer, holder);
+    },
+    sizeOf: ({ store, ticket, holder }) =>
+      1 + NAME.sizeOf(store) + TICKET.sizeOf(ticket) + HOLDER.sizeOf(holder),
+  }),
+);
+
+const DECLINED: WireMessage<Declined> = channelMessage<Declined>(
+  ANTI_ENTROPY_CHANNEL,
+  5,
+  "declined",
+  { store: NAME, ticket: TICKET, isEnding: bool() },
+);
+
+const COUNT = int(0, Number.MAX_SAFE_INTEGER);
+const DELTA = bytes(MAX_BYTES, /* @__PURE__ */ new Slab());
+const REACH = int(0, WHOLE_RING);
+const SPREAD = { store: NAME, delta: DELTA, reach: REACH };
+
+const CHANGE = channelMessage<Change>(
+  ANTI_ENTROPY_CHANNEL,
+  6,
+  "change",
+  { ...SPREAD, ticket: TICKET },
+  (table) => ({
+    read(reader) {
+      if (!readsHead(reader, 4)) return table.read(reader);
+      const store = NAME.read(reader);
+      const delta = DELTA.read(reader);
+      return {
+        type: "change",
+        store,
+        delta,
+        reach: REACH.read(reader),
+        ticket: TICKET.read(reader),
+      };
+    },
+    write(writer, { store, delta, reach, ticket }) {
+      writeArrayHeader(writer, 4);
+      NAME.write(writer, store);
+      DELTA.write(writer, delta);
+      REACH.write(writer, reach);
+      TICKET.write(writer, ticket);
+    },
+    sizeOf: ({ store, delta, reach, ticket }) =>
+      1 + NAME.sizeOf(store) + DELTA.sizeOf(delta) + REACH.sizeOf(reach) + TICKET.sizeOf(ticket),
+  }),
+);
+
+/** Reads the short header of a record, if it has so many fields. */
+function readsHead(reader: Reader, fields: number): boolean {
+  const isSo = reader.at < reader.end && reader.bytes[reader.at] === 0x90 + fields;
+  if (isSo) reader.at++;
+  return isSo;
+}
+
+const CLOCK = optional(
+  record<ClockReading>({ wallMs: COUNT, ageMs: optional(COUNT), ownMs: optional(COUNT) }, 1),
+);
+
+/** By kind − 1. */
+const TYPES = [
+  TALK,
+  NEWS,
+  OFFER,
+  CONFIRMED,
+  DECLINED,
+  CHANGE,
+  channelMessage<ChangeWave>(ANTI_ENTROPY_CHANNEL, 7, "changeWave", { ...SPREAD, id: COUNT }),
+  channelMessage<ChangeEcho>(ANTI_ENTROPY_CHANNEL, 8, "changeEcho", {
+    id: COUNT,
+    holders: uint32(),
+    refusals: uint32(),
+    answers: uint32(),
+    silent: list(HOLDER, MAX_SILENT_NAMES),
+  }),
+  channelMessage<Seek>(
+    ANTI_ENTROPY_CHANNEL,
+    9,
+    "seek",
+    {
+      store: NAME,
+      isChosen: bool(),
+      gap: text(16),
+      clock: CLOCK,
+    },
+    undefined,
+    1,
+  ),
+  channelMessage<Sought>(
+    ANTI_ENTROPY_CHANNEL,
+    10,
+    "sought",
+    {
+      store: NAME,
+      state: text(16),
+      rows: COUNT,
+      gap: text(16),
+      clock: CLOCK,
+    },
+    undefined,
+    1,
+  ),
+  channelMessage<Summary>(
+    ANTI_ENTROPY_CHANNEL,
+    11,
+    "summary",
+    {
+      wallMs: COUNT,
+      sums: list(uint32(), MAX_SUMMARY_LANES),
+      ageMs: optional(COUNT),
+      ownMs: optional(COUNT),
+    },
+    undefined,
+    2,
+  ),
+  channelMessage<HandOver>(ANTI_ENTROPY_CHANNEL, 12, "handOver", {
+    store: NAME,
+    ticket: TICKET,
+    high: uint32(),
+    low: uint32(),
+  }),
+  channelMessage<HandOverAnswer>(ANTI_ENTROPY_CHANNEL, 13, "handOverAnswer", {
+    store: NAME,
+    ticket: TICKET,
+    state: text(16),
+  }),
+  channelMessage<HandOverHint>(ANTI_ENTROPY_CHANNEL, 14, "handOverHint", {
+    store: NAME,
+    ticket: TICKET,
+    member: HOLDER,
+  }),
+] as const;
+
+/** The messages of anti-entropy. */
+export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
+
+const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set(
+  ["talk", "seek", "sought", "summary"].map(
+    (name) => 1 + TYPES.findIndex(({ type }) => type === name),
+  ),
+);
+
+/** Whether the message at this place of a packet searches or compares. @internal */
+export function isComparisonAt(packet: Uint8Array, at: number): boolean {
+  const { prefix } = TALK;
+  return (
+    packet[at + 1] === prefix[1] && packet[at] === prefix[0] && COMPARISON_KINDS.has(packet[at + 2])
+  );
+}
+
+export function sizeOfMessage(message: AntiEntropyMessage): number {
+  return typeOf(message).sizeOf(message);
+}
+
+const LENGTH_BYTES = 4;
+const PREFIX_BYTES = 3;
+
+/** A message as it stands on a stream. */
+export function streamFrame(message: AntiEntropyMessage): Uint8Array {
+  const type = typeOf(message);
+  const length = type.sizeOf(message);
+  const frame = new Uint8Array(LENGTH_BYTES + length);
+  new DataView(frame.buffer).setUint32(0, length);
+  type.encodeInto(message, frame, LENGTH_BYTES);
+  return frame;
+}
+
+/** Reads a frame of at most `maxBytes`. @throws DecodeError */
+export function readFrame(reader: Reader, maxBytes: number): AntiEntropyMessage {
+  const length = reader.uint32();
+  if (length > maxBytes)
+    throw new DecodeError("tooLarge", `the message is too large: ${length} bytes`);
+  const body = reader.view(length);
+  const kind = body[PREFIX_BYTES - 1];
+  const type = TYPES[(kind ?? 0) - 1];
+  if (type !== undefined) return type.decode(body, PREFIX_BYTES, length);
+  throw new DecodeError("unknownType", `unexpected message kind ${kind ?? "none"} on a stream`);
+}
+
+/** The store that a frame with a `talk` is about, as soon as its first bytes are there. @throws DecodeError */
+export function storeOfFrame(reader: Reader): string | undefined {
+  reader.skip(LENGTH_BYTES);
+  if (reader.view(PREFIX_BYTES)[PREFIX_BYTES - 1] !== TALK.prefix[PREFIX_BYTES - 1])
+    return undefined;
+  // The message, its parts, and the first part.
+  for (let depth = 0; depth < 3; depth++) readArrayHeader(reader, MAX_TALKS);
+  return NAME.read(reader);
+}
+
+function typeOf(message: AntiEntropyMessage): WireMessage<AntiEntropyMessage> {
+  const type = TYPES.find((one) => one.type === message.type);
+  return type as WireMessage<AntiEntropyMessage>;
+}
+
+/** What a field of bytes holds: a peer may have written nil. */
+export function bytesOf(field: Uint8Array | undefined): Uint8Array {
+  return field ?? NO_BYTES;
+}

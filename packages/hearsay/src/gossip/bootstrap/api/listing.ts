@@ -1,0 +1,99 @@
+/**
+ * One lookup at a discovery provider. It results in a list of addresses, or in an error with a
+ * remedy.
+ * @module
+ */
+import { ANSWER_MS } from "../protocol/index.ts";
+import { cutText, describeThrown, HearsayError } from "../../../core/kernel/index.ts";
+import type { Address, Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
+import type { Resolver } from "../../../runtime/host/clock.ts";
+import { isHostPort } from "../../../runtime/options/discovery-options.ts";
+
+export interface Listing {
+  readonly addresses: readonly Address[];
+  /** See `Discovery.overdue`. */
+  readonly overdue: readonly Address[];
+  /** About entries that are no `host[:port]`. */
+  readonly malformed: HearsayError | undefined;
+  /** About names without an address, which may be instances that have not started. */
+  readonly unresolved: HearsayError | undefined;
+}
+
+/** Entries in one answer of a discovery provider. A longer answer counts as a failure. */
+const MAX_LISTED = 16_384;
+const EXPECTED = "an array of strings such as 10.0.0.7:7946";
+
+/** @throws HearsayError `ERR_DISCOVERY` */
+export async function askProvider(
+  provider: Discovery,
+  query: DiscoveryQuery,
+  resolver: Resolver,
+  defaultPort: number,
+): Promise<Listing> {
+  const entries = await entriesOf(provider, () => provider.find(query));
+  const overdueEntries = await entriesOf(provider, () => provider.overdue?.() ?? []);
+  const [wrong] = [...entries, ...overdueEntries]
+    .filter((one) => !isHostPort(one))
+    .map(describeValue);
+  let unresolved: HearsayError | undefined;
+  const resolve = async (all: readonly unknown[]): Promise<Address[]> => {
+    if (query.signal.aborted) return [];
+    const lookups = Array.from(new Set(all.filter(isHostPort)), async (entry) => {
+      try {
+        return await resolver.resolve(entry, defaultPort);
+      } catch (cause) {
+        unresolved ??= providerFailed(provider, cause);
+        return [];
+      }
+    });
+    return [...new Set((await Promise.all(lookups)).flat())];
+  };
+  const addresses = await resolve(entries);
+  const overdue = await resolve(overdueEntries);
+  const malformed =
+    wrong === undefined ? undefined : malformedError(provider, `the entry ${wrong}`);
+  return { addresses, overdue, malformed, unresolved };
+}
+
+async function entriesOf(provider: Discovery, ask: () => unknown): Promise<unknown[]> {
+  let answer: unknown;
+  try {
+    answer = await ask();
+  } catch (cause) {
+    throw providerFailed(provider, cause);
+  }
+  if (!Array.isArray(answer)) throw malformedError(provider, describeValue(answer));
+  if (answer.length <= MAX_LISTED) return Array.from(answer as unknown[]);
+  throw malformedError(provider, `more than ${MAX_LISTED} entries`);
+}
+
+function providerFailed({ name }: Discovery, cause: unknown): HearsayError {
+  const message = `discovery by ${name} has failed: ${cutText(describeThrown(cause).message, 1000)}. The node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { cause });
+}
+
+export function withdrawalFailed({ name }: Discovery, cause: unknown): HearsayError {
+  const message = `discovery by ${name} has not removed this node's entry: ${cutText(describeThrown(cause).message, 1000)}. Other nodes may wait for this address until the entry expires`;
+  return new HearsayError("ERR_DISCOVERY", message, { cause });
+}
+
+export function providerHangs({ name }: Discovery): HearsayError {
+  const expected = `an answer within ${ANSWER_MS} ms`;
+  const message = `discovery by ${name}: expected ${expected}, got none. Check that this machine reaches it; the node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected });
+}
+
+export function providerListsNothing({ name }: Discovery): HearsayError {
+  const message = `discovery by ${name} lists nothing, not even this instance, so each instance is a cluster of its own. Check its spelling, and that it lists instances that are not ready yet`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected: "the address of this instance" });
+}
+
+function malformedError({ name }: Discovery, received: string): HearsayError {
+  const message = `discovery by ${name}: expected ${EXPECTED}, got ${received}. Correct the provider; the node keeps its members, and asks again`;
+  return new HearsayError("ERR_DISCOVERY", message, { expected: EXPECTED, received });
+}
+
+function describeValue(value: unknown): string {
+  if (typeof value === "string") return JSON.stringify(cutText(value, 100));
+  return value === null || value === undefined ? `${value}` : `of the type ${typeof value}`;
+}

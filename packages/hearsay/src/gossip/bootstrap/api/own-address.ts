@@ -1,0 +1,206 @@
+/**
+ * Chooses the address that a node advertises on a host with several networks, before the node starts.
+ *
+ *     1  an address of this host that discovery or the seeds list
+ *     2  the source address of the routes to most listed instances
+ *     3  the host's likeliest address
+ *
+ * On a host that has only loopback yet, a node that needs other hosts first waits for an address.
+ * @see docs/internals/discovery.md#choosing-the-address
+ * @module
+ */
+import { ANSWER_MS } from "../protocol/index.ts";
+import { resolveCompositionConfig } from "../../../core/composition/index.ts";
+import { addressHost, HearsayError, later, SECOND_MS } from "../../../core/kernel/index.ts";
+import type { AbortSignalLike, Address } from "../../../core/kernel/index.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import type { HostNetworks } from "../../../runtime/host/networks.ts";
+import { isLoopbackAddress } from "../../../runtime/discovery/address-guard.ts";
+import type { AddressTroubles } from "../../../runtime/discovery/address-guard.ts";
+import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
+import { ListedInstances } from "./listed-instances.ts";
+
+type Options = Pick<
+  CheckedNodeOptions,
+  | "name"
+  | "cluster"
+  | "bind"
+  | "advertise"
+  | "transport"
+  | "discovery"
+  | "seeds"
+  | "composition"
+  | "aloneAfterMs"
+  | "logger"
+>;
+
+/** Replaces these options of the node. @internal */
+export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {
+  /** If the address is a guess: reports a later list that contradicts it. */
+  readonly checkList?: (listed: readonly Address[]) => void;
+}
+
+/**
+ * How long `start()` waits for the host's first address, or for a discovery provider's first entry on
+ * a host with several networks. CoreDNS caches a negative answer for 30 s.
+ */
+const MAX_ADDRESS_WAIT_MS = 30 * SECOND_MS;
+/** Discovered addresses whose routes a starting node looks up. */
+const MAX_ROUTED = 32;
+
+/**
+ * `undefined`, without a wait, if the node has no choice or no source of evidence.
+ * @param signal aborts when the node stops
+ * @internal
+ */
+export function chooseOwnAddress(
+  options: Options,
+  ports: Ports,
+  troubles: AddressTroubles,
+  signal: AbortSignalLike,
+): Promise<OwnAddress> | undefined {
+  const { advertise, bind, discovery, seeds, transport } = options;
+  if (advertise !== undefined && ports.choice?.isAddressGuessed !== true) return undefined;
+  if (transport !== undefined || (discovery === undefined && seeds.length === 0)) return undefined;
+  const evidence = new ListedInstances(options, ports, troubles, signal);
+  const search = (): Promise<OwnAddress> | undefined => {
+    const networks = ports.networks?.(bind.host, advertise);
+    return networks && new AddressSearch(options, ports, troubles, networks, evidence).run();
+  };
+  const loopback = advertise === undefined ? loopbackFallback(options, ports) : undefined;
+  if (loopback === undefined) return search();
+  return awaitNetwork(options, ports, troubles, evidence, loopback).then(
+    () => search() ?? { advertise, composition: options.composition },
+  );
+}
+
+/** The loopback address that a node with a wildcard would advertise, if its host has no other address. */
+function loopbackFallback({ bind }: Options, ports: Ports): Address | undefined {
+  if (ports.ownHosts === undefined || !["0.0.0.0", "::"].includes(bind.host)) return undefined;
+  const address = ports.advertisable((bind.host === "::" ? "[::]:0" : "0.0.0.0:0") as Address);
+  return isLoopbackAddress(address) ? address : undefined;
+}
+
+/** A cluster on an offline machine does not wait: its list is empty, or names only this host. */
+async function awaitNetwork(
+  options: Options,
+  ports: Ports,
+  troubles: AddressTroubles,
+  evidence: ListedInstances,
+  loopback: Address,
+): Promise<void> {
+  const waitMs = Math.min(options.aloneAfterMs, MAX_ADDRESS_WAIT_MS);
+  const endsAt = later(ports.clock.now(), waitMs);
+  const isOwn = (address: Address): boolean =>
+    isLoopbackAddress(address) || ports.ownHosts?.()?.includes(addressHost(address)) === true;
+  const message = `this host has only a loopback address, which other hosts cannot reach. start() waits up to ${waitMs} ms for the network. To run on this host alone, set \`bind\` or HEARSAY_BIND to 127.0.0.1`;
+  const error = new HearsayError("ERR_ADDRESS_UNAVAILABLE", message);
+  while (ports.clock.now() < endsAt && loopbackFallback(options, ports) !== undefined) {
+    const listed = await evidence.lookUp(loopback);
+    // A host can resolve its own name to loopback, so one such entry among others proves nothing.
+    if (listed.isWhole && listed.addresses.every(isOwn)) return;
+    troubles.reportThrottled("no address", () => error);
+    troubles.warnIfUnheard(() => error, error.code);
+    await evidence.pause();
+  }
+}
+
+class AddressSearch {
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #troubles: AddressTroubles;
+  readonly #networks: HostNetworks;
+  readonly #evidence: ListedInstances;
+
+  constructor(
+    options: Options,
+    ports: Ports,
+    troubles: AddressTroubles,
+    networks: HostNetworks,
+    evidence: ListedInstances,
+  ) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#troubles = troubles;
+    this.#networks = networks;
+    this.#evidence = evidence;
+  }
+
+  async run(): Promise<OwnAddress> {
+    const { addresses } = this.#networks;
+    const listed = await this.#awaitList();
+    const own = this.#ownAmong(listed);
+    const routed = await this.#mostRouted(own.length > 0 ? own : addresses, listed);
+    const advertise = routed ?? own[0] ?? addresses[0];
+    const evidence = own.length > 0 ? "listed" : routed === undefined ? "none" : "route";
+    const details = { host: addressHost(advertise), evidence, hosts: addresses.map(addressHost) };
+    this.#options.logger.info(
+      details,
+      "chose the address to advertise; set `advertise` to override it",
+    );
+    const checkList = (fresh: readonly Address[]): void => this.#checkList(advertise, fresh);
+    const composition = this.#fittingComposition(advertise);
+    return { advertise, composition, ...(own.length === 0 && { checkList }) };
+  }
+
+  /** Only a provider that lists every instance without registration is certain to list this node sooner or later. */
+  async #awaitList(): Promise<readonly Address[]> {
+    const { discovery, aloneAfterMs } = this.#options;
+    const { clock } = this.#ports;
+    const { addresses, isAmbiguous } = this.#networks;
+    const mayWait = isAmbiguous && discovery?.listsAll === true && discovery.isRegistry !== true;
+    const waitMs = mayWait ? Math.min(aloneAfterMs, MAX_ADDRESS_WAIT_MS) : 0;
+    const startedAt = clock.now();
+    for (;;) {
+      const { addresses: listed } = await this.#evidence.lookUp(addresses[0]);
+      const waitedMs = clock.now() - startedAt;
+      if (listed.length > 0 || waitedMs >= waitMs) return listed;
+      if (waitedMs >= ANSWER_MS) {
+        const message = `start() waits up to ${waitMs} ms for discovery by ${discovery?.name} to list an instance, because this host has several addresses (${addresses.map(addressHost).join(", ")}). It then advertises the first. Check that discovery lists instances that are not ready yet, or set \`advertise\` or HEARSAY_ADVERTISE`;
+        this.#report("waits", new HearsayError("ERR_DISCOVERY", message));
+      }
+      await this.#evidence.pause();
+    }
+  }
+
+  #ownAmong(listed: readonly Address[]): Address[] {
+    const hosts = new Set(listed.map(addressHost));
+    return this.#networks.addresses.filter((address) => hosts.has(addressHost(address)));
+  }
+
+  /** The candidate that reaches most listed addresses. An instance with both families is listed twice, so the likelier family wins. */
+  async #mostRouted(
+    candidates: readonly Address[],
+    listed: readonly Address[],
+  ): Promise<Address | undefined> {
+    const peers = listed.slice(0, MAX_ROUTED);
+    const sources = await Promise.all(peers.map((peer) => this.#networks.sourceFor(peer)));
+    const routes = (address: Address): number => sources.filter((one) => one === address).length;
+    const used = candidates.filter((address) => routes(address) > 0);
+    return used
+      .filter((address) => address.startsWith("[") === used[0]?.startsWith("["))
+      .toSorted((a, b) => routes(b) - routes(a))[0];
+  }
+
+  /** The default packet size was fitted to the guessed interface. A size above the default is the program's own decision. */
+  #fittingComposition(address: Address): Options["composition"] {
+    const { composition, advertise } = this.#options;
+    if (address === advertise) return composition;
+    const { packetBytes } = resolveCompositionConfig(composition);
+    const fitting = this.#networks.maxPacketBytes(address) ?? packetBytes;
+    const isKept = fitting >= packetBytes || packetBytes > resolveCompositionConfig().packetBytes;
+    return isKept ? composition : { ...composition, packetBytes: fitting };
+  }
+
+  #checkList(advertised: Address, listed: readonly Address[]): void {
+    const own = this.#ownAmong(listed);
+    if (own[0] === undefined || own.includes(advertised)) return;
+    const [received, expected] = [addressHost(advertised), addressHost(own[0])];
+    const message = `this node advertises ${received}, but discovery by ${this.#options.discovery?.name} now lists this host as ${expected}, so other instances may not reach the node. Restart the node, or set \`advertise\` or HEARSAY_ADVERTISE`;
+    this.#report("address", new HearsayError("ERR_DISCOVERY", message, { expected, received }));
+  }
+
+  #report(key: string, error: HearsayError): void {
+    this.#troubles.reportThrottled(`discovery ${key}`, () => error);
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * Joins the seeds at the start, and tries again until one answers. Whenever membership asks for the
+ * seeds later, their names are resolved again.
+ *
+ *     start ──▶ joining ──one has answered──▶ joined ──"seeds wanted"──▶ resolved ──▶ ask
+ *                │  ▲                           ▲                                     │
+ *                └──┘ none: after a while       └─────────────────────────────────────┘
+ * @module
+ */
+import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
+import { HearsayError, later, shortenedValue } from "../../../core/kernel/index.ts";
+import type { Membership } from "../../swim/index.ts";
+import { DEFAULT_PORT } from "../../../node/options/node-options.ts";
+import type { Clock, Logger, Resolver } from "../../../runtime/host/clock.ts";
+
+/** The result of `node.join`. */
+export interface JoinResult {
+  /** The addresses that answered. */
+  readonly contacted: readonly Address[];
+  readonly failed: readonly {
+    readonly address: string;
+    readonly reason: string;
+    readonly detail?: string;
+  }[];
+}
+
+/** Where a node finds others: its seeds, or its `discovery`. */
+export interface SeedSource {
+  /** What it has not been able to join yet, for a diagnosis. */
+  readonly failed: JoinResult["failed"];
+  /** A ring waits for a newer list of the instances. */
+  listWanted?(): void;
+  /** Returns at once. */
+  start(): void;
+  /** Membership needs the addresses of the seeds, to find lost or unknown members. */
+  wanted(): unknown;
+  /** Joins the instances that have just started, until one of them is ready. Resolves with what has timed out. */
+  findSuccessor?(departed: readonly Address[]): Promise<string[]>;
+  /** Ends the search for a successor, which otherwise waits for a starting instance without a limit. */
+  endSearch?(): void;
+  /** The program has joined a member. */
+  joinedByHand?(): void;
+  /** Stops, and removes the registration of this node. */
+  withdraw?(): Promise<void>;
+  stop(): void;
+}
+
+export interface SeedsOptions {
+  readonly seeds: readonly string[];
+  readonly retryMs: number;
+  readonly clock: Clock;
+  readonly resolver: Resolver;
+  readonly logger: Logger;
+  /** Called if no seed has answered. All are tried again after `retryMs`. */
+  readonly unanswered: (failed: JoinResult["failed"], retryMs: number) => void;
+  /** Called if the only seed is this node itself, so there is no other node to wait for. */
+  readonly isFirst: () => void;
+  /** Our own address: a seed list that is the same on all nodes holds it, too. */
+  readonly self: Address;
+  readonly join: (addresses: readonly Address[]) => Promise<JoinResult>;
+  /** Whether this node knows another living member. */
+  readonly hasOthers: () => boolean;
+  /** Gives membership the present addresses of the seeds. */
+  readonly ask: (addresses: readonly Address[]) => void;
+  readonly rng: Pick<Rng, "unit">;
+}
+
+// 32 times `seedRetryMs` spares absent seeds, and still finds one that returns.
+/** How many times the delay between two attempts to reach a seed doubles. */
+const MAX_DOUBLINGS = 5;
+
+// Nodes that start together are up by then, and a person still watches.
+/** Nodes that start together miss each other at first. A node that has not joined after this time warns, also without a listener. */
+export const QUIET_START_MS = 3000;
+
+export class Seeds implements SeedSource {
+  failed: JoinResult["failed"] = [];
+  readonly #options: SeedsOptions;
+  #cancel: (() => void) | undefined;
+  #stopped = false;
+  /** A lookup or the first join is running; `wanted` then returns at once. */
+  #busy = false;
+  #tries = 0;
+
+  constructor(options: SeedsOptions) {
+    this.#options = options;
+  }
+
+  start(): void {
+    if (this.#options.seeds.length > 0) void this.#try();
+  }
+
+  async wanted(): Promise<void> {
+    if (this.#busy || this.#stopped) return;
+    this.#busy = true;
+    const { seeds, resolver, logger, ask } = this.#options;
+    const { addresses, unresolved } = await resolveAll(seeds, resolver);
+    this.#busy = false;
+    if (this.#stopped) return;
+    if (unresolved.length > 0) logger.debug({ unresolved }, "not all seeds could be resolved");
+    ask(addresses);
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancel?.();
+  }
+
+  async #try(): Promise<void> {
+    const { logger, self, seeds, join } = this.#options;
+    this.#busy = true;
+    const { addresses, unresolved } = await resolveAll(seeds, this.#options.resolver);
+    const others = addresses.filter((address) => address !== self);
+    if (this.#stopped) return;
+    if (others.length === 0 && addresses.length > 0 && unresolved.length === 0) {
+      this.#busy = false;
+      this.failed = [];
+      logger.info({ seeds }, "the only seed is this node: waiting to be joined");
+      return this.#options.isFirst();
+    }
+    if (this.#tries === 0)
+      this.failed = others.map((address) => ({ address, reason: "no answer yet" }));
+    const result = await join(others).catch(() => undefined);
+    if (this.#stopped) return;
+    const failed = [...unresolved, ...(result?.failed ?? [])];
+    if (result !== undefined && result.contacted.length > 0) {
+      this.failed = [];
+      const hasOthers = this.#options.hasOthers();
+      this.#busy = !hasOthers && failed.length > 0;
+      if (hasOthers) return;
+      // A node can have more addresses than the one that it announces. Then it has reached itself.
+      if (!this.#busy) return this.#options.isFirst();
+    }
+    this.#tries++;
+    this.failed = failed;
+    const waitMs = seedDelayMs(this.#options.retryMs, this.#tries, this.#options.rng);
+    this.#options.unanswered(failed, waitMs);
+    const at: Instant = later(this.#options.clock.now(), waitMs);
+    this.#cancel = this.#options.clock.wake(at, () => void this.#try());
+  }
+}
+
+// The count comes first, because `livingPeers` decodes the tags of all members.
+/** Whether another member is alive or suspect. @internal */
+export function knowsOthers(membership: Membership): boolean {
+  return membership.aliveCount > 1 || membership.livingPeers().length > 0;
+}
+
+/** Lists each seed with its result, and what to do. */
+export function noSeedAnswered(
+  failed: JoinResult["failed"],
+  retryMs: number,
+  seed = "seed",
+): HearsayError {
+  const reasons = failed.map(describeFailure).join("; ");
+  const seconds = Math.ceil(retryMs / 1000);
+  const cure = `The node keeps retrying, next in ${seconds} s. This is expected while an instance starts, or after it has crashed. If this persists, check the addresses, the firewall, the label, and the secret or keys`;
+  return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${cure}`, {
+    expected: "an address of a running member",
+    received: failed.map(({ address }) => address),
+  });
+}
+
+/** `10.0.0.7:7946: refused`. */
+export function describeFailure({ address, reason, detail }: JoinResult["failed"][number]): string {
+  return `${shortenedValue(address)}: ${reason}${detail === undefined ? "" : `, ${detail}`}`;
+}
+
+/** Doubles with each attempt. The jitter keeps nodes that restart together from retrying together. */
+export function seedDelayMs(retryMs: number, tries: number, rng: Pick<Rng, "unit">): number {
+  const backoff = 1 << Math.min(tries - 1, MAX_DOUBLINGS);
+  return Math.ceil(retryMs * backoff * (0.5 + rng.unit() / 2));
+}
+
+/** Resolves all seeds concurrently. The results keep the order of the seeds. */
+export async function resolveAll(
+  texts: readonly string[],
+  resolver: Resolver,
+): Promise<{ addresses: Address[]; unresolved: { address: string; reason: string }[] }> {
+  const addresses = new Set<Address>();
+  const unresolved: { address: string; reason: string }[] = [];
+  const results = await Promise.allSettled(
+    Array.from(texts, async (text) => resolver.resolve(text, DEFAULT_PORT)),
+  );
+  for (const [i, result] of results.entries()) {
+    if (result.status === "fulfilled") for (const address of result.value) addresses.add(address);
+    else unresolved.push({ address: texts[i] as string, reason: (result.reason as Error).message });
+  }
+  return { addresses: [...addresses], unresolved };
+}

@@ -1,0 +1,103 @@
+/**
+ * Effects that give an inner machine's events to a wrapper, and pass all else through.
+ *
+ *     inner machine ── notify ──▶ stage: `onEvent` ──▶ application, now, later or never
+ *                   ── all else ─────────────────────▶ node
+ *
+ * @module
+ */
+import type {
+  Address,
+  ExchangeId,
+  Message,
+  NodeEvent,
+  NodeSignal,
+  PeerId,
+  RouteEffects,
+  StreamPart,
+  TenantEffects,
+} from "../../core/kernel/index.ts";
+
+export class InterceptedEffects<M extends Message> implements TenantEffects<M> {
+  readonly #onEvent: (event: NodeEvent) => void;
+  /** Set for the current input. */
+  #effects: (TenantEffects<M> & RouteEffects) | undefined;
+
+  constructor(onEvent: (event: NodeEvent) => void) {
+    this.#onEvent = onEvent;
+  }
+
+  /** Reuses this object for the next input. */
+  to(effects: TenantEffects<M>): this {
+    this.#effects = effects;
+    return this;
+  }
+
+  send(peer: PeerId, message: M, second?: M): void {
+    this.#effects?.send(peer, message, second);
+  }
+
+  sendTo(address: Address, message: M, more?: "alone" | M): void {
+    this.#effects?.sendTo(address, message, more);
+  }
+
+  gossip(peer: PeerId): void {
+    this.#effects?.gossip(peer);
+  }
+
+  offer(message: M, transmits: number, key: string): void {
+    this.#effects?.offer(message, transmits, key);
+  }
+
+  dial(exchange: ExchangeId, to: Address): void {
+    this.#effects?.dial(exchange, to);
+  }
+
+  write(exchange: ExchangeId, bytes: Uint8Array): void {
+    this.#effects?.write(exchange, bytes);
+  }
+
+  writePart(exchange: ExchangeId, part: StreamPart): void {
+    this.#effects?.writePart(exchange, part);
+  }
+
+  finish(exchange: ExchangeId): void {
+    this.#effects?.finish(exchange);
+  }
+
+  abort(exchange: ExchangeId): void {
+    this.#effects?.abort(exchange);
+  }
+
+  link(peer: PeerId): void {
+    this.#effects?.link(peer);
+  }
+
+  sendLinked(peer: PeerId, message: M): void {
+    this.#effects?.sendLinked(peer, message);
+  }
+
+  awaitLink(peer: PeerId): void {
+    this.#effects?.awaitLink(peer);
+  }
+
+  unlink(peer: PeerId): void {
+    this.#effects?.unlink(peer);
+  }
+
+  isReceiving(peer?: PeerId): boolean {
+    return this.#effects?.isReceiving?.(peer) === true;
+  }
+
+  signal(signal: NodeSignal): void {
+    this.#effects?.signal(signal);
+  }
+
+  notify(event: NodeEvent): void {
+    this.#onEvent(event);
+  }
+
+  drop(reason: string): void {
+    this.#effects?.drop(reason);
+  }
+}

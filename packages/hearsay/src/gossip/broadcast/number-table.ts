@@ -1,0 +1,74 @@
+/**
+ * Data about an origin's publications, by number.
+ *
+ * Numbers follow each other, so a number gives the index in an array, which is faster than a `Map`
+ * for thousands of messages a second. If numbers are far apart, as with a faulty sender, a `Map`
+ * takes over.
+ * @module
+ */
+import { stateClass } from "../../core/kernel/index.ts";
+interface Numbered {
+  readonly number: number;
+}
+
+/** A small power of two. */
+const MIN_SLOTS = 64;
+/** With more slots for each entry, a `Map` takes over. It bounds the wasted memory. */
+const SPARSE_SLOTS = 8;
+
+export class NumberTable<T extends Numbered> {
+  static {
+    stateClass("NumberTable", this);
+  }
+
+  /** Its length is a power of two. */
+  private slots: (T | undefined)[] = [];
+  private sparse: Map<number, T> | undefined;
+  size = 0;
+
+  get(number: number): T | undefined {
+    if (this.sparse !== undefined) return this.sparse.get(number);
+    const entry = this.slots[number & (this.slots.length - 1)];
+    return entry?.number === number ? entry : undefined;
+  }
+
+  set(entry: T): void {
+    const { number } = entry;
+    if (this.get(number) === undefined) this.size++;
+    while (this.sparse === undefined && this.isTaken(number)) this.grow();
+    if (this.sparse === undefined) this.slots[number & (this.slots.length - 1)] = entry;
+    else this.sparse.set(number, entry);
+  }
+
+  delete(number: number): void {
+    if (this.get(number) === undefined) return;
+    this.size--;
+    if (this.sparse === undefined) {
+      this.slots[number & (this.slots.length - 1)] = undefined;
+    } else this.sparse.delete(number);
+  }
+
+  /** All, in no order. */
+  values(): T[] {
+    if (this.sparse !== undefined) return [...this.sparse.values()];
+    return this.slots.filter((entry) => entry !== undefined);
+  }
+
+  private isTaken(number: number): boolean {
+    if (this.slots.length === 0) return true;
+    const entry = this.slots[number & (this.slots.length - 1)];
+    return entry !== undefined && entry.number !== number;
+  }
+
+  private grow(): void {
+    const all = this.values();
+    const slots = Math.max(MIN_SLOTS, 2 * this.slots.length);
+    if (slots > Math.max(MIN_SLOTS, SPARSE_SLOTS * (this.size + 1))) {
+      this.sparse = new Map(all.map((entry) => [entry.number, entry]));
+      this.slots = [];
+      return;
+    }
+    this.slots = Array.from({ length: slots }, () => undefined);
+    for (const entry of all) this.slots[entry.number & (slots - 1)] = entry;
+  }
+}

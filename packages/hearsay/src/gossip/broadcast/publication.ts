@@ -1,0 +1,165 @@
+/**
+ * Terms that all broadcast protocols share.
+ *
+ *     command  publish { topic, payload }      ──▶  machine of one node
+ *     event    delivered { topic, … payload }  ◀──  machine of every node that it reaches, its own too
+ *
+ * A publication is named by its origin, the origin's boot time and a number that counts from 1. So
+ * duplicates are recognised by name, and gaps in the numbers show what is missing.
+ * @module
+ */
+import { bytes, int, optional, text, uint16, uint32, traceField } from "../../core/codec/index.ts";
+import type { Field, RecordTable, Traced } from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES, option, Slab } from "../../core/kernel/index.ts";
+import type { Command, Instant, NodeEvent, OptionRow } from "../../core/kernel/index.ts";
+
+/** Identifies one publication on all nodes. */
+export interface PublicationId {
+  /** Name of the node that has published it. */
+  readonly origin: string;
+  /** The origin's boot, in seconds since 1970: a restarted origin counts from 1 again. */
+  readonly epoch: number;
+  /** Counts the origin's publications from 1. */
+  readonly number: number;
+}
+
+export interface Publication extends PublicationId {
+  readonly topic: string;
+  readonly payload: Uint8Array | undefined;
+}
+
+/** A publication of a gossip node, or a message that carries one. @internal */
+export interface Stamped {
+  /** The time of publication on the cluster clock. Nodes of 0.5 neither set nor relay it. */
+  readonly stamp?: number | undefined;
+}
+
+/** A publication that was fetched after its initial broadcast. */
+export interface FetchedPublication extends Publication {
+  /** Its approximate age. @default unknown */
+  readonly ageMs?: number | undefined;
+}
+
+/** Sends bytes to all nodes; `delivered` reports their arrival at each. */
+export interface PublishCommand extends Command, Traced {
+  readonly type: "publish";
+  readonly topic: string;
+  readonly payload: Uint8Array;
+  /**
+   * Milliseconds that nodes wait for the publication after its announcement.
+   * @default their own option
+   */
+  readonly askAfterMs?: number | undefined;
+}
+
+/** A publication has arrived. The event is emitted once for each publication. */
+export interface Delivered extends NodeEvent, Traced {
+  readonly type: "delivered";
+  readonly topic: string;
+  readonly origin: string;
+  readonly epoch: number;
+  readonly number: number;
+  /** May be part of a larger buffer. */
+  readonly payload: Uint8Array;
+  /** Links that it has crossed; 0 at its origin. */
+  readonly hops: number;
+  /** The approximate age of a publication that was fetched after its initial broadcast. */
+  readonly ageMs?: number;
+}
+
+// Each message carries the name.
+/** Bytes of a topic's name. Longer ones are refused, or invalid in a message (`tooLarge`). */
+export const MAX_TOPIC_BYTES = 128;
+/**
+ * Bytes of a message on a topic, as much as a frame of a link holds. Larger ones are refused, or
+ * invalid if received (`tooLarge`).
+ */
+export const MAX_PAYLOAD_BYTES: number = 1 << 20;
+/** Counted hops. No useful overlay has more. The field on the wire has 16 bits. */
+export const MAX_HOPS = 65_535;
+
+export const PUBLICATION_ID_FIELDS: RecordTable<PublicationId> = {
+  origin: text(MAX_NAME_BYTES),
+  epoch: uint32(),
+  number: uint32(),
+};
+
+/** One slab for all stored payloads: they are freed in about the order in which they came. */
+export const PAYLOADS: Slab = /* @__PURE__ */ new Slab();
+
+export const PUBLICATION_FIELDS: RecordTable<Publication & { readonly hops: number }> = {
+  ...PUBLICATION_ID_FIELDS,
+  topic: text(MAX_TOPIC_BYTES),
+  hops: uint16(),
+  payload: bytes(MAX_PAYLOAD_BYTES, PAYLOADS),
+};
+
+/** The trace is last, so that it can be omitted. @internal */
+export const TRACED_PUBLICATION_FIELDS: RecordTable<
+  Publication & Traced & { readonly hops: number }
+> = {
+  ...PUBLICATION_FIELDS,
+  trace: traceField(),
+};
+
+/** The greatest stamp. It leaves 12 bits of a safe integer to order publishers with equal stamps. */
+export const GREATEST_STAMP = 0x1ff_ffff_fffe;
+
+export const STAMP: Field<number | undefined> = optional(int(1, GREATEST_STAMP));
+
+/** A publication's key in a `Map`. The number is first, because keys differ there. */
+export function keyOf({ origin, epoch, number }: PublicationId): string {
+  return `${number} ${epoch} ${origin}`;
+}
+
+const NO_PAYLOAD = new Uint8Array(0);
+
+export function delivered(
+  publication: FetchedPublication & Traced & Stamped,
+  hops: number,
+): Delivered & Stamped {
+  const { topic, origin, epoch, number, payload = NO_PAYLOAD, ageMs, stamp } = publication;
+  const event: Delivered & Stamped =
+    stamp === undefined
+      ? { type: "delivered", topic, origin, epoch, number, payload, hops }
+      : { type: "delivered", topic, origin, epoch, number, payload, hops, stamp };
+  return withTraceOf(publication, ageMs === undefined ? event : { ageMs, ...event });
+}
+
+/** Without a trace, `target` keeps its shape, and takes no more memory. @internal */
+export function withTraceOf<T extends object>({ trace }: Traced, target: T): T & Traced {
+  return trace === undefined ? target : { trace, ...target };
+}
+
+/** A payload above this size can take longer to cross a slow link than a peer waits for it. */
+const LARGE_BYTES: number = 16 << 10;
+
+export function isLargePayload(payload: Uint8Array | undefined): boolean {
+  return payload !== undefined && payload.length > LARGE_BYTES;
+}
+
+/** What a stored publication costs in memory beside its payload. An estimate. */
+const OVERHEAD_BYTES = 200;
+
+/** What a stored publication counts toward a limit of bytes. */
+export function storedSizeOf(payload: Uint8Array | undefined): number {
+  return OVERHEAD_BYTES + (payload?.length ?? 0);
+}
+
+/**
+ * Rounded down: a message that was published after a topic was opened must not seem older. The field on
+ * the wire has 32 bits, which a message in a quiet log exceeds after 49 days.
+ */
+export function ageSince(publishedAt: Instant, now: Instant): number {
+  return Math.min(0xffff_ffff, Math.max(0, Math.floor(now - publishedAt)));
+}
+
+/** An option that counts up to what a counter on the wire can hold, or has no limit. */
+export function countOrInfinity(byDefault: number): OptionRow<number> {
+  const { expected, parse } = option.integer<number>(1, 1_000_000, byDefault);
+  return option.parsed<number>(
+    `${expected}, or Infinity`,
+    (name, value) => (value === Infinity ? value : parse(name, value)),
+    byDefault,
+  );
+}

@@ -1,0 +1,24 @@
+/**
+ * Origins that are unique to one run of a node.
+ *
+ * A restarted node numbers its publications from 1 again, so they look like duplicates unless its
+ * epoch is higher. A clock cannot guarantee that, and only membership can correct an epoch.
+ * @module
+ */
+import type { Rng } from "../../core/kernel/index.ts";
+
+const RUN_DIGITS = 8;
+
+/**
+ * Returns a `name` for a broadcast protocol that no earlier run of the node has used, so that any
+ * `epoch` will do. The result is 9 bytes longer than `name`.
+ */
+export function originOfRun(name: string, rng: Rng): string {
+  const digits = Array.from({ length: RUN_DIGITS }, () => rng.below(36).toString(36));
+  return `${name}#${digits.join("")}`;
+}
+
+/** Returns the name that was passed to `originOfRun`. */
+export function nameOfOrigin(origin: string): string {
+  return origin.at(-RUN_DIGITS - 1) === "#" ? origin.slice(0, -RUN_DIGITS - 1) : origin;
+}

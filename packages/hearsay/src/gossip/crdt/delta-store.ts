@@ -1,0 +1,405 @@
+/**
+ * What all types share: the dots seen, the limits, deltas made and merged, saving.
+ *
+ *     mutation ──▶ delta ─┐
+ *     network  ──▶ delta ─┴─▶ refuse what must not be ──▶ join (the type's own) ──▶ seen ∪= context
+ *
+ * A mutation is a delta that is merged locally first: there is one way into the state.
+ * @module
+ */
+import { utf8Size } from "../../core/codec/index.ts";
+import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import { NO_DELTA } from "./delta-crdt.ts";
+import type {
+  Delta,
+  DeltaCrdt,
+  MergeOutcome,
+  RefusalReason,
+  Refusals,
+  Row,
+  RowObserver,
+} from "./delta-crdt.ts";
+import { DotSet } from "./dots.ts";
+import type { DotRuns } from "./dots.ts";
+import type { RowTimes } from "./hlc.ts";
+import { MAX_LEAP, resolveCrdtLimits } from "./limits.ts";
+import type { CrdtLimits } from "./limits.ts";
+
+/** Options of every replicated type. */
+export interface CrdtOptions {
+  /**
+   * The name of this replica's mutations: unique in the cluster. A node that has lost its state
+   * takes a new one.
+   */
+  readonly replica: string;
+  /** Limits that differ from the defaults. */
+  readonly limits?: Partial<CrdtLimits>;
+  /** @default rows are not reported */
+  readonly observer?: RowObserver | undefined;
+}
+
+/** The result of merging rows without a context. */
+export interface RowsOutcome<V> {
+  /** Keys whose rows have changed, each once. */
+  readonly changed: readonly string[];
+  readonly refused: readonly Row<V>[];
+  /** How many rows were merged although the clock of their writer was too far ahead. */
+  readonly ahead: number;
+}
+
+/** The properties that only some rows have. */
+export type RowRest = Pick<Row<unknown>, "arrived" | "expires">;
+
+/**
+ * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the
+ * limit refuses what a replica writes itself, and two that reach it at the same time still come to
+ * the same.
+ */
+export const MERGE_ROOM = 2;
+
+const NOT_MERGED: MergeOutcome = { changed: [], refused: 1 };
+const NO_DOTS = new DotSet();
+/** Bytes of the headers of a replica in a context, at most. Three headers of msgpack. */
+const HEADER_BYTES = 9;
+
+/** Bytes of a whole number on the wire. */
+function integerSize(value: number): number {
+  if (value < 0x80) return 1;
+  if (value < 0x1_0000) return 3;
+  return value < 0x1_0000_0000 ? 5 : 9;
+}
+
+export abstract class DeltaStore<V> implements DeltaCrdt<V> {
+  readonly replica: string;
+  /** @internal The name in the dots of this replica's next writes. No other replica may use it. */
+  writer: string;
+  readonly limits: CrdtLimits;
+  protected seen: DotSet = new DotSet();
+  protected readonly observer: RowObserver | undefined;
+  protected floor = 0;
+  /** Replaced when something is refused. */
+  #refusals: Refusals = {
+    tooManyEntries: 0,
+    tooManyReplicas: 0,
+    tooManyRuns: 0,
+    clockAhead: 0,
+    leap: 0,
+    illFormed: 0,
+  };
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor({ replica, limits, observer }: CrdtOptions) {
+    this.observer = observer;
+    this.limits = resolveCrdtLimits(limits);
+    this.replica = replica;
+    this.writer = replica;
+    this.checkKey("replica", replica);
+    if (replica === "") throw optionError("replica", "a name", replica);
+  }
+
+  /** Refused rows, with reasons. */
+  get refusals(): Refusals {
+    return this.#refusals;
+  }
+
+  /** @internal The greatest `order` that was forgotten. */
+  get forgottenOrder(): number {
+    return this.floor;
+  }
+
+  /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the state changes. */
+  *scan(): IterableIterator<readonly Row<V>[]> {
+    for (const row of this.rows()) yield [row];
+  }
+
+  context(): DotRuns {
+    return this.seen.toRuns();
+  }
+
+  merge(delta: Delta<V>, wallMs = 0): MergeOutcome {
+    const claimed = DotSet.from(delta.context);
+    const reason = this.#refusal(claimed) ?? this.floorRefusal(delta.floor, wallMs);
+    if (reason !== undefined) {
+      this.#refuse(reason);
+      return NOT_MERGED;
+    }
+    const fresh: Row<V>[] = [];
+    const refused: Row<V>[] = [];
+    const unseen = delta.rows.filter(({ replica, number }) => !this.seen.has(replica, number));
+    const present = unseen.filter((row) => !this.isAhead(row, wallMs));
+    if (present.length < unseen.length) {
+      this.#refuse("clockAhead", unseen.length - present.length);
+      refused.push(...unseen.filter((row) => !present.includes(row)));
+    }
+    this.#sift(present, fresh, refused);
+    const told = refused.length === 0 ? claimed : this.toldWithout(refused, claimed, fresh);
+    const changed = this.join(fresh, told, delta.rows);
+    this.seen.addAll(told);
+    this.floor = Math.max(this.floor, delta.floor);
+    return { changed, refused: refused.length };
+  }
+
+  delta(
+    since: DotRuns = [],
+    maxRows: number = this.limits.maxDeltaRows,
+    hasRoom: (row: Row<V>) => boolean = () => true,
+  ): Delta<V> {
+    const theirs = DotSet.from(since);
+    if (theirs.covers(this.seen)) return NO_DELTA;
+    const rows: Row<V>[] = [];
+    for (const row of this.rows()) {
+      if (theirs.has(row.replica, row.number)) continue;
+      if (rows.length === maxRows || (rows.length > 0 && !hasRoom(row))) {
+        return { context: this.toldOfSome(rows).toRuns(), rows, floor: this.floor };
+      }
+      rows.push(row);
+    }
+    return { context: this.told(theirs).toRuns(), rows, floor: this.floor };
+  }
+
+  prune(_stable: DotRuns): number {
+    return 0;
+  }
+
+  save(): Delta<V> {
+    return { context: this.seen.toRuns(), rows: [...this.rows()], floor: this.floor };
+  }
+
+  /** It checks no row: the state comes from `save`. */
+  restore(saved: Delta<V>): void {
+    if (this.seen.replicas > 0) {
+      throw new HearsayError("ERR_STATE", "restore: expected a value that was not changed yet");
+    }
+    const seen = DotSet.from(saved.context);
+    this.join(saved.rows, seen, saved.rows);
+    this.seen.addAll(seen);
+    this.floor = saved.floor;
+  }
+
+  /**
+   * Another replica has seen these writes, and all of its rows among them are here: what has no row is deleted. Of the replicas
+   * that wrote last, so many are remembered as the limit allows.
+   */
+  noteSeen(context: DotRuns): void {
+    this.seen.addAll(DotSet.from(context));
+    this.#boundSeen();
+  }
+
+  /** Whether a write was seen here. */
+  hasSeen(replica: string, number: number): boolean {
+    return this.seen.has(replica, number);
+  }
+
+  /**
+   * Keeps the memory of seen writes within its limits. It forgets some, and never closes a gap: a write in it
+   * may still come, and would count as deleted.
+   */
+  tidySeen(): void {
+    const { seen, limits } = this;
+    if (seen.runCount <= limits.maxRuns) return;
+    seen.dropRuns(limits.maxRuns);
+    seen.addDots([...this.rows()].filter(({ replica }) => seen.highest(replica) > 0));
+  }
+
+  /** The seen writes, in at most so many bytes: those of the latest writers. */
+  seenWithin(maxBytes: number): DotRuns {
+    const kept: (readonly [string, readonly number[]])[] = [];
+    let left = maxBytes;
+    for (const [replica, runs] of this.seen.inOrder().toReversed()) {
+      left -= utf8Size(replica) + HEADER_BYTES;
+      for (let i = 0; i < runs.length; i += 2) {
+        const [before, first, last] = [runs[i - 1] ?? 0, runs[i] ?? 0, runs[i + 1] ?? 0];
+        left -= integerSize(first - before) + integerSize(last - first);
+      }
+      if (left < 0) break;
+      kept.push([replica, runs]);
+    }
+    return kept.toReversed();
+  }
+
+  /**
+   * Merges single rows, for types whose rows contain all that a merge needs. Rows from the future
+   * are merged, too: if each replica refused them by its own clock, two replicas would differ for
+   * as long as their clocks do.
+   */
+  protected takeRows(rows: readonly Row<V>[], wallMs: number, context: DotRuns): RowsOutcome<V> {
+    const fresh: Row<V>[] = [];
+    const refused: Row<V>[] = [];
+    let ahead = 0;
+    const dated = rows.map((row) => {
+      if (!this.isAhead(row, wallMs)) return row;
+      ahead++;
+      return { ...row, arrived: row.arrived ?? wallMs };
+    });
+    this.#sift(dated, fresh, refused);
+    const changed = this.join(fresh, NO_DOTS, rows);
+    this.seen.addDots(fresh);
+    for (const { replica } of fresh) this.seen.renew(replica);
+    if (refused.length === 0) this.seen.addRuns(context);
+    this.#boundSeen();
+    return { changed, refused, ahead };
+  }
+
+  #refuse(reason: RefusalReason, rows = 1): void {
+    this.#refusals = { ...this.#refusals, [reason]: this.#refusals[reason] + rows };
+  }
+
+  #boundSeen(): void {
+    this.seen.dropOldest(this.limits.maxReplicas, this.writer);
+  }
+
+  #sift(rows: readonly Row<V>[], fresh: Row<V>[], refused: Row<V>[]): void {
+    const most = MERGE_ROOM * this.limits.maxEntries;
+    const room = { values: most - this.valueCount, deletions: most - this.deletionCount };
+    // With room for all rows, their keys need no lookup.
+    const isTight = rows.length > Math.min(room.values, room.deletions);
+    for (const row of rows) {
+      const kind = this.isDeletion(row) ? "deletions" : "values";
+      const isNew = isTight && !(kind === "values" ? this.hasValue(row.key) : this.holds(row.key));
+      const refusal = isNew && room[kind] <= 0 ? "tooManyEntries" : this.refusal(row);
+      if (refusal === undefined) {
+        fresh.push(row);
+        if (isNew) room[kind]--;
+      } else {
+        this.#refuse(refusal);
+        refused.push(row);
+      }
+    }
+  }
+
+  /** All rows of a key: of deleted ones that are remembered, too. */
+  abstract rowsAt(key: string): readonly Row<V>[];
+
+  /** Whether it has twice as many keys as it may have, and takes no further ones of others. */
+  get isFull(): boolean {
+    return this.valueCount >= MERGE_ROOM * this.limits.maxEntries;
+  }
+
+  /** Keys in use, deleted ones that are still remembered included. */
+  protected abstract get entryCount(): number;
+  /** Deleted keys that are still remembered. */
+  protected get deletionCount(): number {
+    return 0;
+  }
+  protected isDeletion(row: Row<V>): boolean {
+    return row.value === undefined;
+  }
+  protected hasValue(key: string): boolean {
+    return this.holds(key);
+  }
+  private get valueCount(): number {
+    return this.entryCount - this.deletionCount;
+  }
+  protected abstract rows(): Iterable<Row<V>>;
+  protected abstract holds(key: string): boolean;
+  /**
+   * Takes up the rows that are new, and what `told` says of the others. Returns the keys that have changed.
+   * `listed` are all rows of the delta, also those that were seen already.
+   */
+  protected abstract join(
+    fresh: readonly Row<V>[],
+    told: DotSet,
+    listed: readonly Row<V>[],
+  ): string[];
+
+  /** The context of a complete delta for a replica that has seen `theirs`. */
+  protected told(theirs: DotSet): DotSet {
+    return this.seen.minus(theirs);
+  }
+
+  /** The context of a delta with only some of the rows. */
+  protected toldOfSome(rows: readonly Row<V>[]): DotSet {
+    return DotSet.of(rows);
+  }
+
+  /**
+   * The part of a delta's context that counts if some of its rows are refused. Rows that a refused
+   * one has replaced must stay, because it comes again.
+   */
+  protected toldWithout(
+    _refused: readonly Row<V>[],
+    _claimed: DotSet,
+    fresh: readonly Row<V>[],
+  ): DotSet {
+    return DotSet.of(fresh);
+  }
+
+  /** Why a row is not taken, beyond the limits that all types have. */
+  protected abstract refusal(row: Row<V>): RefusalReason | undefined;
+
+  /** Whether the clock of a row's writer is further ahead than clocks may differ. */
+  protected isAhead(_row: Row<V>, _wallMs: number): boolean {
+    return false;
+  }
+
+  protected floorRefusal(_floor: number, _wallMs: number): RefusalReason | undefined {
+    return undefined;
+  }
+
+  /**
+   * A mutation of this replica, made and merged. `superseded` are the dots that it replaces; the
+   * set is consumed.
+   */
+  protected mutate(
+    key: string,
+    order: number,
+    value: V | undefined,
+    superseded: DotSet,
+    leavesRow = true,
+    times?: RowTimes,
+  ): Delta<V> {
+    const { writer: replica, floor } = this;
+    const row = this.rowToWrite(key, order, value, leavesRow, times);
+    const rows = leavesRow ? [row] : [];
+    const told = superseded;
+    told.add(replica, row.number);
+    this.join(rows, told, rows);
+    this.seen.add(replica, row.number);
+    return { context: told.toRuns(), rows, floor };
+  }
+
+  /** The row of a mutation. @throws HearsayError `ERR_QUEUE_FULL` if there is no room for its key */
+  protected rowToWrite(
+    key: string,
+    order: number,
+    value: V | undefined,
+    leavesRow: boolean,
+    rest: RowRest | undefined,
+  ): Row<V> {
+    const replica = this.writer;
+    const written: Row<V> = { key, replica, number: this.seen.highest(replica) + 1, order, value };
+    const addsKey = leavesRow && !this.isDeletion(written) && !this.hasValue(key);
+    if (addsKey && this.valueCount >= this.limits.maxEntries) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `limits.maxEntries: it is ${this.limits.maxEntries}, and there are ${this.valueCount} entries: no room for ${JSON.stringify(key)}. Delete keys, or raise the limit`,
+        { option: "limits.maxEntries" },
+      );
+    }
+    return rest === undefined ? written : Object.assign(written, rest);
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  protected checkKey(name: string, key: unknown): void {
+    const { maxKeyBytes } = this.limits;
+    if (typeof key !== "string" || utf8Size(key) > maxKeyBytes) {
+      throw optionError(name, `a string of at most ${maxKeyBytes} bytes`, key);
+    }
+  }
+
+  #refusal(claimed: DotSet): RefusalReason | undefined {
+    const { maxReplicas, maxRuns } = this.limits;
+    let replicas = this.seen.replicas;
+    for (const [replica, runs] of claimed.toRuns()) {
+      const known = this.seen.highest(replica);
+      if (known === 0) replicas++;
+      if ((runs.at(-1) ?? 0) > known + MAX_LEAP) return "leap";
+    }
+    if (replicas > maxReplicas) return "tooManyReplicas";
+    if (this.seen.runCount + claimed.runCount <= maxRuns) return undefined;
+    // Claims that lie side by side, or within what was seen, take no room.
+    const united = DotSet.from(this.seen.toRuns());
+    united.addAll(claimed);
+    return united.runCount > maxRuns ? "tooManyRuns" : undefined;
+  }
+}

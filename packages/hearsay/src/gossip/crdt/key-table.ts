@@ -1,0 +1,410 @@
+/**
+ * A hash table from strings to bytes that has no JavaScript object per key, so the garbage collector has nothing to trace or move.
+ *
+ *     key ──hash──▶ bucket ──chain──▶ slot ──▶ record in the `KeyArena`
+ *                                      ├─ previous, next: the order of insertion
+ *                                      └─ the owner's `NumberColumn`s
+ *
+ * A key keeps its slot, a positive integer, until it is deleted. The table grows by linear hashing (Litwin 1980): each new slot splits
+ * two buckets, so no insertion rehashes the table. Iteration behaves like that of a `Map`.
+ * @see docs/protocols/maps.md#packed-rows
+ * @module
+ */
+import { stateClass } from "../../core/kernel/index.ts";
+import { commonLengthAt, hasValueAt, KeyArena } from "./key-arena.ts";
+import { keyAt, keyLengthAt, valueAt, valueLengthAt } from "./key-arena.ts";
+import type { Chunk } from "./key-arena.ts";
+import { KeyRanges, LEAF_KEYS } from "./key-ranges.ts";
+import { NumberColumn } from "./number-column.ts";
+import { ValueCache } from "./value-cache.ts";
+
+// The fields of a slot.
+const HASH = 0;
+const CHAIN = 1;
+const CHUNK = 2;
+const OFFSET = 3;
+const PREVIOUS = 4;
+const NEXT = 5;
+const TAG = 6;
+const FIELDS = 7;
+/** With short chains, a missing key rarely costs a second cache miss. */
+const BUCKETS_PER_SLOT = 2;
+
+/** A smaller table stays in the processor's cache. */
+const CACHED_KEYS = 4096;
+/** Sorting a found key into the order of insertion costs as much as skipping this many keys. */
+const SCAN_FACTOR = 16;
+
+const PAGE_BITS = 10;
+const PAGE_MASK = (1 << PAGE_BITS) - 1;
+/** Larger values keep their own array: its overhead is then less than the garbage that compaction tolerates. @internal */
+export const PACKED_VALUE_BYTES = 1024;
+
+/** What only reads use. It is not state: a replay makes no reads. */
+interface ReadAids {
+  readonly cache: ValueCache;
+  ranges: KeyRanges | undefined;
+}
+
+/** @internal */
+export class KeyTable {
+  static {
+    stateClass("KeyTable", this);
+  }
+
+  size = 0;
+  /** Keeps outsiders from choosing keys that collide. It may change only while the table is empty. */
+  seed: number;
+  /** Slot 0 means "none", and is the head of the circular list of all keys. */
+  private readonly pages: Int32Array[] = [new Int32Array(2 * FIELDS)];
+  /** Slots in use or free. */
+  private slotCount = 1;
+  /** The first slot of each bucket. */
+  private buckets: (Int32Array | undefined)[] = [new Int32Array(2)];
+  private bucketCount = 1;
+  /** Free slots are linked by `CHAIN`. */
+  private firstFree = 0;
+  /** Each insertion has the next serial number, by which an iterator finds its place after deletions. */
+  private readonly serials = new NumberColumn();
+  private lastSerial = 0;
+  private readonly arena = new KeyArena();
+  private readonly largeValues = new Map<number, Uint8Array>();
+  /** Not enumerable, so that `saveState` skips it. */
+  declare private aids: ReadAids | undefined;
+
+  constructor(seed = 0) {
+    this.seed = seed | 0;
+  }
+
+  /** Gives an empty table the buckets for this many keys, so that inserting them splits none. */
+  reserve(keys: number): void {
+    const wanted = BUCKETS_PER_SLOT * keys;
+    if (this.size > 0 || wanted <= Math.max(this.bucketCount, PAGE_MASK)) return;
+    // The pages are allocated when they are used, because 2,000 allocations would block the event loop.
+    this.buckets = Array.from({ length: (wanted >>> PAGE_BITS) + 1 }, () => undefined);
+    this.bucketCount = wanted;
+  }
+
+  /** The slot of a key, or 0. */
+  find(key: string): number {
+    return this.findHashed(key, this.hashOf(key));
+  }
+
+  hashOf(key: string): number {
+    return seededHash(key, this.seed);
+  }
+
+  /**
+   * Makes the lookups of these keys faster. A lookup in a large table waits for memory twice, but in these short loops the processor
+   * waits for many keys at once.
+   */
+  prefetch(rows: readonly { readonly key: string }[]): void {
+    if (this.size < CACHED_KEYS) return;
+    const places = rows.map(({ key }) => this.bucketOf(this.hashOf(key)));
+    for (let i = 0; i < places.length; i++) places[i] = this.firstOf(places[i] as number);
+    // The compiler would remove a read whose result is not stored.
+    for (let i = 0; i < places.length; i++) places[i] = this.field(places[i] as number, HASH);
+  }
+
+  /** Copies the key and a small value into the table, and returns the key's slot. */
+  set(key: string, value: Uint8Array | undefined): number {
+    const hash = this.hashOf(key);
+    return this.setFound(key, value, hash, this.findHashed(key, hash));
+  }
+
+  /** As `set`, with the results of `hashOf` and `findHashed`. */
+  setFound(key: string, value: Uint8Array | undefined, hash: number, known: number): number {
+    const slot = known === 0 ? this.insert(hash) : known;
+    if (known !== 0) {
+      if (value !== undefined && !this.hasValueAt(slot)) this.moveToEnd(slot);
+      this.release(slot);
+    }
+    const isLarge = value !== undefined && value.length > PACKED_VALUE_BYTES;
+    if (isLarge) this.largeValues.set(slot, ownArray(value));
+    this.place(slot, this.arena.append(slot, key, isLarge ? undefined : value));
+    if (known === 0) this.addToRanges(slot, key);
+    else this.aids?.cache.delete(key);
+    this.compact();
+    return slot;
+  }
+
+  /** Returns the slot that the key had, or 0. */
+  delete(key: string): number {
+    const slot = this.find(key);
+    if (slot === 0) return 0;
+    this.release(slot);
+    this.unchain(slot);
+    this.unlink(slot);
+    this.setField(slot, CHAIN, this.firstFree);
+    this.firstFree = slot;
+    this.serials.set(slot, undefined);
+    this.size--;
+    const { aids } = this;
+    aids?.cache.delete(key);
+    aids?.ranges?.delete(slot, key);
+    this.compact();
+    return slot;
+  }
+
+  /** A key, or its first `length` characters. */
+  keyAt(slot: number, length?: number): string {
+    return keyAt(this.bytesOf(slot), this.field(slot, OFFSET), length);
+  }
+
+  hasValueAt(slot: number): boolean {
+    return hasValueAt(this.bytesOf(slot), this.field(slot, OFFSET)) || this.largeValues.has(slot);
+  }
+
+  /** The length of the value, if there is one. */
+  lengthAt(slot: number): number | undefined {
+    const packed = valueLengthAt(this.bytesOf(slot), this.field(slot, OFFSET));
+    return packed ?? this.largeValues.get(slot)?.length;
+  }
+
+  /** The bytes never change. They may be a view that keeps other records alive. */
+  valueAt(slot: number): Uint8Array | undefined {
+    return valueAt(this.bytesOf(slot), this.field(slot, OFFSET)) ?? this.largeValues.get(slot);
+  }
+
+  /** As `valueAt`, for the application's reads, which are cached. */
+  read(key: string): Uint8Array | undefined {
+    const { cache } = this.aids ?? this.createAids();
+    const cached = cache.get(key);
+    if (cached !== undefined) return cached;
+    const slot = this.find(key);
+    const value = slot === 0 ? undefined : this.valueAt(slot);
+    return value === undefined || value.length > PACKED_VALUE_BYTES
+      ? value
+      : cache.offer(key, value);
+  }
+
+  /** An integer of 32 bits that the owner keeps with a key; 0 for a new key. */
+  tagAt(slot: number): number {
+    return this.field(slot, TAG);
+  }
+
+  setTag(slot: number, tag: number): void {
+    this.setField(slot, TAG, tag);
+  }
+
+  /** The keys with a prefix that have a value. */
+  *keys(prefix: string): IterableIterator<string> {
+    for (const slot of this.slots(prefix)) if (this.hasValueAt(slot)) yield this.keyAt(slot);
+  }
+
+  /** The slots of the keys with a prefix, in the order of insertion, including keys that are inserted meanwhile. */
+  *slots(prefix = ""): IterableIterator<number> {
+    const found = this.search(prefix);
+    let visited = found === undefined ? 0 : this.lastSerial;
+    for (const slot of found ?? []) if (this.serialOf(slot) <= visited) yield slot;
+    // The last visited slot that still had its key afterwards.
+    let anchor = this.lastUpTo(visited);
+    let anchorSerial = this.serialOf(anchor);
+    for (;;) {
+      if (this.serialOf(anchor) !== anchorSerial) {
+        anchor = this.lastUpTo(visited);
+        anchorSerial = this.serialOf(anchor);
+      }
+      const slot = this.field(anchor, NEXT);
+      if (slot === 0) return;
+      visited = this.serialOf(slot);
+      if (prefix === "" || this.hasPrefix(slot, prefix)) yield slot;
+      if (this.serialOf(slot) === visited) {
+        anchor = slot;
+        anchorSerial = visited;
+      }
+    }
+  }
+
+  hasPrefix(slot: number, prefix: string): boolean {
+    return commonLengthAt(this.bytesOf(slot), this.field(slot, OFFSET), prefix) === prefix.length;
+  }
+
+  /** The slots of the keys with a prefix, in the order of insertion. `undefined` if visiting all keys is cheaper. */
+  private search(prefix: string): number[] | undefined {
+    if (prefix === "" || this.size < LEAF_KEYS) return undefined;
+    const most = LEAF_KEYS + this.size / SCAN_FACTOR;
+    const near = (this.aids?.ranges ?? this.createRanges()).near(prefix, most);
+    return near
+      ?.filter((slot) => this.hasPrefix(slot, prefix))
+      .sort((a, b) => this.serialOf(a) - this.serialOf(b));
+  }
+
+  private addToRanges(slot: number, key: string): void {
+    const ranges = this.aids?.ranges;
+    if (ranges !== undefined) ranges.add(slot, key);
+    else if (this.size >= LEAF_KEYS) this.createRanges();
+  }
+
+  /** Called when the table outgrows one leaf, and after `restoreState`. */
+  private createRanges(): KeyRanges {
+    const ranges = new KeyRanges(this);
+    for (const slot of this.slots()) ranges.add(slot, this.keyAt(slot));
+    return ((this.aids ?? this.createAids()).ranges = ranges);
+  }
+
+  private createAids(): ReadAids {
+    const value: ReadAids = { cache: new ValueCache(), ranges: undefined };
+    Object.defineProperty(this, "aids", { value });
+    return value;
+  }
+
+  /** `Infinity` for a free slot, and for slot 0. */
+  private serialOf(slot: number): number {
+    return this.serials.get(slot) ?? Infinity;
+  }
+
+  /** The last slot whose serial number is at most this one, or 0. */
+  private lastUpTo(serial: number): number {
+    if (this.serialOf(this.field(0, NEXT)) > serial) return 0;
+    let slot = this.field(0, PREVIOUS);
+    while (this.serialOf(slot) > serial) slot = this.field(slot, PREVIOUS);
+    return slot;
+  }
+
+  findHashed(key: string, hash: number): number {
+    let slot = this.firstOf(this.bucketOf(hash));
+    for (; slot !== 0; slot = this.field(slot, CHAIN)) {
+      if (this.field(slot, HASH) !== hash) continue;
+      const bytes = this.bytesOf(slot);
+      const start = this.field(slot, OFFSET);
+      if (keyLengthAt(bytes, start) !== key.length) continue;
+      if (commonLengthAt(bytes, start, key) === key.length) break;
+    }
+    return slot;
+  }
+
+  private bucketOf(hash: number): number {
+    const mask = -1 >>> Math.clz32(this.bucketCount);
+    const bucket = hash & mask;
+    return bucket < this.bucketCount ? bucket : bucket & (mask >>> 1);
+  }
+
+  private insert(hash: number): number {
+    let slot = this.firstFree;
+    if (slot === 0) slot = this.addSlot();
+    else this.firstFree = this.field(slot, CHAIN);
+    this.setField(slot, HASH, hash);
+    this.setField(slot, TAG, 0);
+    this.chain(slot);
+    this.link(slot);
+    this.size++;
+    return slot;
+  }
+
+  /** For the application, a key without a value is deleted, and setting it again is an insertion. */
+  private moveToEnd(slot: number): void {
+    this.unlink(slot);
+    this.link(slot);
+  }
+
+  private unlink(slot: number): void {
+    const [previous, next] = [this.field(slot, PREVIOUS), this.field(slot, NEXT)];
+    this.setField(previous, NEXT, next);
+    this.setField(next, PREVIOUS, previous);
+  }
+
+  private link(slot: number): void {
+    const last = this.field(0, PREVIOUS);
+    this.setField(slot, PREVIOUS, last);
+    this.setField(slot, NEXT, 0);
+    this.setField(last, NEXT, slot);
+    this.setField(0, PREVIOUS, slot);
+    this.serials.set(slot, ++this.lastSerial);
+  }
+
+  private addSlot(): number {
+    makeRoom(this.pages, this.slotCount, FIELDS);
+    while (this.bucketCount < BUCKETS_PER_SLOT * this.slotCount) this.addBucket();
+    return this.slotCount++;
+  }
+
+  /** The new bucket takes half of the keys of an older bucket. */
+  private addBucket(): void {
+    makeRoom(this.buckets, this.bucketCount, 1);
+    const older = this.bucketOf(this.bucketCount);
+    this.bucketCount++;
+    let next = this.firstOf(older);
+    this.setFirst(older, 0);
+    while (next !== 0) {
+      const moved = next;
+      next = this.field(moved, CHAIN);
+      this.chain(moved);
+    }
+  }
+
+  private chain(slot: number): void {
+    const bucket = this.bucketOf(this.field(slot, HASH));
+    this.setField(slot, CHAIN, this.firstOf(bucket));
+    this.setFirst(bucket, slot);
+  }
+
+  private unchain(slot: number): void {
+    const bucket = this.bucketOf(this.field(slot, HASH));
+    let before = this.firstOf(bucket);
+    if (before === slot) return this.setFirst(bucket, this.field(slot, CHAIN));
+    while (this.field(before, CHAIN) !== slot) before = this.field(before, CHAIN);
+    this.setField(before, CHAIN, this.field(slot, CHAIN));
+  }
+
+  private firstOf(bucket: number): number {
+    return this.buckets[bucket >>> PAGE_BITS]?.[bucket & PAGE_MASK] ?? 0;
+  }
+
+  private setFirst(bucket: number, slot: number): void {
+    const page = (this.buckets[bucket >>> PAGE_BITS] ??= new Int32Array(PAGE_MASK + 1));
+    page[bucket & PAGE_MASK] = slot;
+  }
+
+  private place(slot: number, start: number): void {
+    this.setField(slot, CHUNK, this.arena.current);
+    this.setField(slot, OFFSET, start);
+  }
+
+  private release(slot: number): void {
+    this.arena.release(this.field(slot, CHUNK), this.field(slot, OFFSET));
+    if (this.largeValues.size > 0) this.largeValues.delete(slot);
+  }
+
+  /** One chunk for each write frees far more than a write adds. */
+  private compact(): void {
+    if (this.arena.needsCompaction) this.arena.compact((slot, start) => this.place(slot, start));
+  }
+
+  private bytesOf(slot: number): Uint8Array {
+    return (this.arena.chunks[this.field(slot, CHUNK)] as Chunk).bytes;
+  }
+
+  private field(slot: number, field: number): number {
+    const page = this.pages[slot >>> PAGE_BITS] as Int32Array;
+    return page[(slot & PAGE_MASK) * FIELDS + field] as number;
+  }
+
+  private setField(slot: number, field: number, value: number): void {
+    (this.pages[slot >>> PAGE_BITS] as Int32Array)[(slot & PAGE_MASK) * FIELDS + field] = value;
+  }
+}
+
+/** Makes room for the next entry. The first page starts small, because most maps are small. */
+function makeRoom(pages: (Int32Array | undefined)[], entry: number, fields: number): void {
+  const page = pages[entry >>> PAGE_BITS];
+  if (page !== undefined && page.length > (entry & PAGE_MASK) * fields) return;
+  const larger = new Int32Array(Math.min(PAGE_MASK + 1, 2 * entry) * fields);
+  if (page !== undefined) larger.set(page);
+  pages[entry >>> PAGE_BITS] = larger;
+}
+
+/** A view would keep its whole buffer alive. */
+function ownArray(value: Uint8Array): Uint8Array {
+  return value.length === value.buffer.byteLength ? value : new Uint8Array(value);
+}
+
+/** Also makes a seed from a string that outsiders do not know. @internal */
+export function seededHash(text: string, seed = 0): number {
+  let hash = seed;
+  for (let i = 0; i < text.length; i++) {
+    hash = Math.imul(hash ^ text.charCodeAt(i), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  return hash;
+}

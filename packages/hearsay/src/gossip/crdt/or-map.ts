@@ -1,0 +1,364 @@
+/**
+ * The observed-remove map: concurrent writes of a key all stay, and a write replaces only values
+ * that its writer had seen.
+ *
+ *     ann  sets x = 1                     a1        after ―
+ *     bob  has seen it, deletes x         b1  gone  after a1            takes away a1
+ *     cee  has seen a1, sets x = 2        c1        after a1            takes away a1, knows nothing of b1: stays
+ *     dot  has seen both, sets x = 3      d1        after a1 b1 c1      takes away both
+ *
+ * Each write lists what its writer had seen of that key, as the greatest number of each replica: a
+ * dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). It replaces exactly
+ * that. So a delta needs no information about other keys, is as large as its rows, and may come in
+ * any order. A deletion is a row without a value, until all replicas have seen it.
+ *
+ * Here the clock only orders several values of a key. It also protects against liars: a writer that
+ * had seen a write has a later stamp, so a row never replaces rows with later stamps, whatever it
+ * claims to have seen.
+ * @see docs/protocols/crdts.md
+ * @module
+ */
+import { HearsayError } from "../../core/kernel/index.ts";
+import { NO_DELTA } from "./delta-crdt.ts";
+import type { Delta, MergeOutcome, RefusalReason, Row } from "./delta-crdt.ts";
+import { DeltaStore } from "./delta-store.ts";
+import type { RowsOutcome } from "./delta-store.ts";
+import { DotSet } from "./dots.ts";
+import type { DotRuns } from "./dots.ts";
+import { LAST_STAMP, latestStamp, middleAge, stampOf, timesOf } from "./hlc.ts";
+import type { HybridClock } from "./hlc.ts";
+import { MAX_LEAP } from "./limits.ts";
+import type { LWWOptions } from "./lww-map.ts";
+import { allReplaced, isAscending, recentlyReplaced } from "./replaced-writes.ts";
+import type { ReplacedWrite } from "./replaced-writes.ts";
+import { SiblingTable } from "./sibling-table.ts";
+import {
+  isGone,
+  isKnown,
+  isSameDot,
+  latestFirst,
+  MAX_AFTER,
+  MAX_SIBLINGS,
+  mayLeaveOut,
+  takesAway,
+} from "./siblings.ts";
+import type { Sibling, SiblingRow } from "./siblings.ts";
+import { ValueGuard } from "./values.ts";
+
+export class ORMap<V> extends DeltaStore<Sibling<V>> {
+  readonly clock: HybridClock;
+  readonly #guard: ValueGuard<V>;
+  readonly #table: SiblingTable<V>;
+  /** Rows of each key in the delta that is being merged. */
+  readonly #arriving = new Map<string, number>();
+
+  constructor(options: LWWOptions<V>) {
+    super(options);
+    this.clock = options.clock;
+    this.#table = new SiblingTable(this.replica, options.observer);
+    this.#guard = new ValueGuard(options.value, this.limits.maxValueBytes);
+  }
+
+  /** Keys that have a value. */
+  get size(): number {
+    return this.#table.rows.size - this.#table.deleted;
+  }
+
+  /** Deleted keys that are still remembered. */
+  get tombstones(): number {
+    return this.#table.deleted;
+  }
+
+  /** The number of keys with metadata that can eventually be removed. */
+  get forgettable(): number {
+    return this.#table.prunable.size;
+  }
+
+  /** Whether the key has a value. */
+  has(key: string): boolean {
+    return !isGone(this.siblings(key));
+  }
+
+  /** The concurrent values of a key, latest first and in the same order on all replicas. */
+  values(key: string): V[] {
+    return this.siblings(key).flatMap(({ value }) => {
+      return value?.value === undefined ? [] : [value.value];
+    });
+  }
+
+  /** All keys. */
+  *keys(): IterableIterator<string> {
+    for (const [key, siblings] of this.#table.rows) if (!isGone(siblings)) yield key;
+  }
+
+  /** @internal */
+  *keysWith(prefix: string): IterableIterator<string> {
+    const keys = this.#table.index();
+    for (const slot of keys.slots(prefix)) {
+      const key = keys.keyAt(slot);
+      if (this.has(key)) yield key;
+    }
+  }
+
+  /** @internal */
+  override scan(): IterableIterator<readonly SiblingRow<V>[]> {
+    return this.#table.rows.values();
+  }
+
+  /** Keys with more than one value. */
+  contested(): IterableIterator<string> {
+    return this.#table.contested.values();
+  }
+
+  /** All writes of a key with their dots, including tombstones. */
+  siblings(key: string): readonly SiblingRow<V>[] {
+    return this.#table.siblings(key);
+  }
+
+  /**
+   * Replaces all values of the key that this replica has seen. Give `forgottenMs` only if you check
+   * rows with `wasDeleted`: writes from before that time are then not all named.
+   * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
+   */
+  set(
+    key: string,
+    value: V,
+    wallMs: number,
+    expires?: number,
+    forgottenMs?: number,
+  ): Delta<Sibling<V>> {
+    this.checkKey("key", key);
+    this.#guard.check(value);
+    return this.#write(key, value, wallMs, forgottenMs, expires);
+  }
+
+  /**
+   * Removes the known values of a key; concurrent ones stay.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`
+   */
+  delete(key: string, wallMs: number, forgottenMs?: number): Delta<Sibling<V>> {
+    this.checkKey("key", key);
+    return this.has(key) ? this.#write(key, undefined, wallMs, forgottenMs) : NO_DELTA;
+  }
+
+  /**
+   * The row that a write would make; without a value, a deletion. Nothing changes. Give it a replica and a number of your own,
+   * and merge it.
+   * @throws HearsayError as `set` does
+   */
+  draft(
+    key: string,
+    value: V | undefined,
+    wallMs: number,
+    expires?: number,
+    forgottenMs?: number,
+  ): Row<Sibling<V>> {
+    this.checkKey("key", key);
+    if (value !== undefined) this.#guard.check(value);
+    const after = this.#replaced(key, wallMs, forgottenMs);
+    const { order, arrived } = this.clock.peekAfter(this.siblings(key)[0]?.order ?? 0, wallMs);
+    return this.rowToWrite(key, order, { after, value }, true, timesOf(arrived, expires));
+  }
+
+  /**
+   * `wallMs` is the local wall clock. A row that is further ahead than the allowed clock skew is
+   * refused until the clock has caught up.
+   */
+  override merge(delta: Delta<Sibling<V>>, wallMs: number): MergeOutcome {
+    this.#arriving.clear();
+    return super.merge(delta, wallMs);
+  }
+
+  /** Merges individual rows. Each row names the earlier values that it removes. */
+  mergeRows(
+    rows: readonly SiblingRow<V>[],
+    wallMs: number,
+    context: DotRuns = [],
+  ): RowsOutcome<Sibling<V>> {
+    this.#arriving.clear();
+    return this.takeRows(rows, wallMs, context);
+  }
+
+  rowsAt(key: string): readonly SiblingRow<V>[] {
+    return this.siblings(key);
+  }
+
+  /** Whether this replica has the row, or a row that has replaced it. */
+  covers(row: SiblingRow<V>): boolean {
+    return this.siblings(row.key).some((other) => isSameDot(other, row) || takesAway(other, row));
+  }
+
+  /** Whether a row would remove a value of this replica. */
+  replaces(row: SiblingRow<V>): boolean {
+    return this.siblings(row.key).some((other) => !this.isDeletion(other) && takesAway(row, other));
+  }
+
+  /** The rows that a row would remove. */
+  replacedBy(row: SiblingRow<V>): readonly SiblingRow<V>[] {
+    return this.siblings(row.key).filter((other) => takesAway(row, other));
+  }
+
+  /** @internal */
+  get tombstoneKeys(): Set<string> {
+    return this.#table.prunable;
+  }
+
+  /**
+   * Forgets deletions, and what writers had seen, from before this time. It examines `keys`, or all
+   * keys, and returns the number of forgotten deletions.
+   */
+  forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number {
+    if (this.#table.prunable.size === 0 || beforeMs <= this.#table.oldestMs) return 0;
+    return this.#table.forgetWhere((row) => this.clock.ageOf(row, nowMs) < beforeMs, keys);
+  }
+
+  /** The approximate median time of the tombstones. */
+  middleDeletionMs(nowMs: number): number {
+    return middleAge(this.#table.prunable, (key) => {
+      const row = this.siblings(key).find((one) => this.isDeletion(one));
+      return row && this.clock.ageOf(row, nowMs);
+    });
+  }
+
+  /** Whether a row is a deletion from before this time, which all replicas have forgotten. */
+  isForgotten(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
+    return row.value?.value === undefined && this.clock.ageOf(row, nowMs) < beforeMs;
+  }
+
+  /** Turns an expired row into a deletion. Returns whether the row had a value. */
+  expire(row: SiblingRow<V>): boolean {
+    if (this.isDeletion(row)) return false;
+    const gone = this.asExpired(row);
+    this.#table.put(
+      row.key,
+      this.siblings(row.key).map((one) => (one === row ? gone : one)),
+    );
+    return true;
+  }
+
+  /** Returns the row as it is after its value has expired. */
+  asExpired(row: SiblingRow<V>): SiblingRow<V> {
+    return { ...row, value: { after: row.value?.after ?? [], value: undefined } };
+  }
+
+  /** Whether a row was deleted here, and the deletion is forgotten: it was seen, is gone, and is too old to be named by a later write. */
+  wasDeleted(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
+    const isRecent = this.clock.isRecent(row.order, beforeMs, nowMs);
+    if (isRecent && !this.siblings(row.key).some((other) => mayLeaveOut(other, row))) return false;
+    return !this.covers(row) && this.seen.has(row.replica, row.number);
+  }
+
+  /**
+   * Deletes a row for which `wasDeleted` is true. The deletion removes only this row, and is
+   * remembered as if it were made at `nowMs`.
+   */
+  deleteAgain(row: SiblingRow<V>, nowMs: number): void {
+    const { key, order, replica, number } = row;
+    const value = { after: [{ replica, number }], value: undefined };
+    this.mutate(key, order + 1, value, DotSet.of([row]), true, { arrived: nowMs });
+  }
+
+  override restore(saved: Delta<Sibling<V>>): void {
+    super.restore(saved);
+    this.clock.restore(latestStamp(saved.rows));
+  }
+
+  /** Rows with the stamp `before` or a later one stay. */
+  override prune(stable: DotRuns, before: number = Infinity): number {
+    if (this.#table.prunable.size === 0 || before <= stampOf(this.#table.oldestMs)) return 0;
+    const dots = DotSet.from(stable);
+    return this.#table.forgetWhere(({ order, replica, number }) => {
+      return order < before && dots.has(replica, number);
+    });
+  }
+
+  protected get entryCount(): number {
+    return this.#table.rows.size;
+  }
+
+  protected override get deletionCount(): number {
+    return this.#table.deleted;
+  }
+
+  protected override isDeletion({ value }: SiblingRow<V>): boolean {
+    return value?.value === undefined;
+  }
+
+  protected override hasValue(key: string): boolean {
+    return this.has(key);
+  }
+
+  protected *rows(): Iterable<SiblingRow<V>> {
+    for (const siblings of this.#table.rows.values()) yield* siblings;
+  }
+
+  protected holds(key: string): boolean {
+    return this.#table.rows.has(key);
+  }
+
+  protected override isAhead({ order }: SiblingRow<V>, wallMs: number): boolean {
+    return !this.clock.observe(order, wallMs);
+  }
+
+  protected override refusal(row: SiblingRow<V>): RefusalReason | undefined {
+    const { key, order, value } = row;
+    if (value === undefined || !isAscending(value.after)) return "illFormed";
+    if (order > LAST_STAMP) return "leap";
+    if (value.after.some((dot) => dot.number > this.seen.highest(dot.replica) + MAX_LEAP)) {
+      return "leap";
+    }
+    const beside = this.siblings(key).filter((other) => !takesAway(row, other)).length;
+    const arriving = this.#arriving.get(key) ?? 0;
+    if (beside + arriving >= MAX_SIBLINGS) return "tooManyEntries";
+    this.#arriving.set(key, arriving + 1);
+    return undefined;
+  }
+
+  /** This type forgets nothing that others have to know. */
+  protected override floorRefusal(floor: number): RefusalReason | undefined {
+    return floor === 0 ? undefined : "illFormed";
+  }
+
+  protected join(fresh: readonly SiblingRow<V>[]): string[] {
+    const changed = new Set<string>();
+    for (const row of fresh) {
+      const siblings = this.siblings(row.key);
+      if (siblings.some((other) => takesAway(other, row) || isKnown(other, row))) continue;
+      const left = siblings.filter((other) => !takesAway(row, other) && !isSameDot(row, other));
+      this.#table.put(row.key, [...left, row].sort(latestFirst));
+      changed.add(row.key);
+    }
+    return [...changed];
+  }
+
+  #write(
+    key: string,
+    value: V | undefined,
+    wallMs: number,
+    forgottenMs: number | undefined,
+    expires?: number,
+  ): Delta<Sibling<V>> {
+    const siblings = this.siblings(key);
+    const after = this.#replaced(key, wallMs, forgottenMs);
+    // Siblings begin with the latest.
+    const { order, arrived } = this.clock.tickAfter(siblings[0]?.order ?? 0, wallMs);
+    const times = timesOf(arrived, expires);
+    return this.mutate(key, order, { after, value }, DotSet.of(siblings), true, times);
+  }
+
+  /** The writes that the next one of a key names. */
+  #replaced(key: string, wallMs: number, forgottenMs: number | undefined): ReplacedWrite[] {
+    const siblings = this.siblings(key);
+    const isRecent = (ms: number): boolean =>
+      this.clock.isRecent(stampOf(ms), forgottenMs ?? 0, wallMs);
+    const after =
+      forgottenMs === undefined ? allReplaced(siblings) : recentlyReplaced(siblings, isRecent);
+    if (after.length > MAX_AFTER) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `${MAX_AFTER} replicas have written key ${JSON.stringify(key)}, and not all replicas have seen those writes`,
+      );
+    }
+    return after;
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The concurrent writes of one key of an `ORMap`: their form on the wire, and which one replaces which.
+ * @module
+ */
+import { int, list, optional, record, text } from "../../core/codec/index.ts";
+import { addsExpiry } from "./delta-crdt.ts";
+import type { Row } from "./delta-crdt.ts";
+import type { Dot } from "./dots.ts";
+import { LAST_STAMP, stampMs } from "./hlc.ts";
+import { MAX_RECENT_AFTER, numberOf } from "./replaced-writes.ts";
+import type { ReplacedWrite } from "./replaced-writes.ts";
+import type { ValueField } from "./values.ts";
+
+/** One write of a key. */
+export interface Sibling<V> {
+  /**
+   * The writes of the key that the writer had seen: the greatest sequence number of each replica,
+   * sorted by replica.
+   */
+  readonly after: readonly ReplacedWrite[];
+  /** `undefined` says that the key is deleted. */
+  readonly value: V | undefined;
+}
+
+export type SiblingRow<V> = Row<Sibling<V>>;
+
+/**
+ * Concurrent values of one key of an `ORMap`. More are refused (`tooManyEntries`) until a node that
+ * has seen them sets the key. Each write is compared with all of them.
+ */
+export const MAX_SIBLINGS = 256;
+/**
+ * Replicas named in a write of an `ORMap`. A write that needs more is refused with
+ * `ERR_QUEUE_FULL`, or invalid if received (`tooMany`). Most replicas are forgotten when all nodes
+ * have seen their writes. The limit is four times `MAX_RECENT_AFTER`.
+ */
+export const MAX_AFTER = 4096;
+/**
+ * Bytes of a replica's name in a row of an `ORMap`. Longer ones are invalid (`tooLarge`). The limit
+ * is the greatest value of `maxKeyBytes`.
+ */
+const MAX_REPLICA_BYTES = 65_535;
+
+/** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */
+export function siblingField<V>(value: ValueField<V>): ValueField<Sibling<V>> {
+  const dot = record<ReplacedWrite>(
+    {
+      replica: text(MAX_REPLICA_BYTES),
+      number: int(1, Number.MAX_SAFE_INTEGER),
+      at: optional(int(0, Math.ceil(stampMs(LAST_STAMP) / 1000))),
+    },
+    1,
+  );
+  return (maxBytes) => {
+    return record<Sibling<V>>({ after: list(dot, MAX_AFTER), value: optional(value(maxBytes)) });
+  };
+}
+
+/** Whether there is no value. */
+export function isGone<V>(siblings: readonly SiblingRow<V>[]): boolean {
+  return siblings.every(({ value }) => value?.value === undefined);
+}
+
+/** Whether the writer of one row had seen another of its key. */
+export function takesAway(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
+  if (row.order <= other.order) return false;
+  return numberOf(row.value?.after ?? [], other.replica) >= other.number;
+}
+
+/** Whether a row names so many writes that there was perhaps no room for an earlier one. */
+export function mayLeaveOut(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
+  return row.order > other.order && row.value?.after.length === MAX_RECENT_AFTER;
+}
+
+/** Whether `other` is this row, and adds nothing to it. */
+export function isKnown(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
+  return isSameDot(row, other) && !addsExpiry(other, row);
+}
+
+export function isSameDot(a: Dot, b: Dot): boolean {
+  return a.number === b.number && a.replica === b.replica;
+}
+
+/** The same order at every replica. */
+export function latestFirst(a: SiblingRow<unknown>, b: SiblingRow<unknown>): number {
+  if (a.order !== b.order) return b.order - a.order;
+  if (a.replica !== b.replica) return a.replica < b.replica ? -1 : 1;
+  return a.number - b.number;
+}

@@ -1,0 +1,42 @@
+/**
+ * The caller's values, whose size is that of their encoding.
+ * @module
+ */
+import type { Field } from "../../core/codec/index.ts";
+import { HearsayError, optionError } from "../../core/kernel/index.ts";
+import type { CrdtOptions } from "./delta-store.ts";
+
+/**
+ * Creates the wire encoding for values of at most `maxBytes`: `text`, `bytes`, or one of your own.
+ */
+export type ValueField<V> = (maxBytes: number) => Field<V>;
+
+/** Options of a replicated type that holds values. */
+export interface ValueOptions<V> extends CrdtOptions {
+  /** How values are written and read. */
+  readonly value: ValueField<V>;
+}
+
+/** Refuses what others could not read. */
+export class ValueGuard<V> {
+  readonly #field: Field<V>;
+  readonly #maxBytes: number;
+
+  constructor(value: ValueField<V>, maxBytes: number) {
+    this.#field = value(maxBytes);
+    this.#maxBytes = maxBytes;
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE` */
+  check(value: V): void {
+    if (value === undefined)
+      throw optionError("value", "a value; use delete() to remove a key", value);
+    const size = value instanceof Uint8Array ? value.length : this.#field.sizeOf(value);
+    if (size <= this.#maxBytes) return;
+    throw new HearsayError(
+      "ERR_MESSAGE_TOO_LARGE",
+      `limits.maxValueBytes: expected a value of at most ${this.#maxBytes} bytes, got ${size}`,
+      { option: "limits.maxValueBytes", received: size },
+    );
+  }
+}

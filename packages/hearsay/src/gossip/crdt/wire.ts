@@ -1,0 +1,241 @@
+/**
+ * Deltas and contexts on the wire, as fields that a message of any protocol may have.
+ *
+ *     context   [[replica, [gap, length − 1, gap, length − 1, …]], …]        runs, each from the end of the one before
+ *     delta     [context, floor, [[key, index of replica, number, order, value or nil, …], …]]        see `RowField`
+ *     rows      [[key, replica, number, order, value or nil, …], …]                                   without a context
+ *
+ * A row names its replica by its place in the context, where it must be. Runs in the wrong order cannot be
+ * written down; numbers that run over, rows outside the context and more of anything than the limits allow
+ * are malformed.
+ *
+ * Each write to a map passes here at each replica, so contexts and deltas are read and written by hand, with the bytes and the
+ * tolerance of a `record`.
+ * @module
+ */
+import {
+  containerHeaderSize,
+  int,
+  list,
+  MAX_STRUCT_ENTRIES,
+  NEVER_EMPTY,
+  optional,
+  readArrayHeader,
+  skipValue,
+  text,
+  writeArrayHeader,
+} from "../../core/codec/index.ts";
+import type { Field, Reader } from "../../core/codec/index.ts";
+import { DecodeError } from "../../core/kernel/index.ts";
+import { NO_DELTA } from "./delta-crdt.ts";
+import type { Delta, Row } from "./delta-crdt.ts";
+import { isInRuns } from "./run-list.ts";
+import type { DotRuns } from "./dots.ts";
+import type { CrdtLimits } from "./limits.ts";
+import { RowField } from "./row-field.ts";
+import type { WireRow } from "./row-field.ts";
+import type { ValueField } from "./values.ts";
+
+/**
+ * Rows of one message of a comparison. A message with more is invalid (`tooMany`). The limit is the
+ * default of `maxEntries`.
+ */
+const MAX_ROWS = 1 << 20;
+
+/** An integer that is never negative. */
+const COUNT: Field<number> = /* @__PURE__ */ int(0, Number.MAX_SAFE_INTEGER);
+
+/** The context of a replica. */
+export function contextField(limits: CrdtLimits): Field<DotRuns> {
+  const { maxEntries, maxKeyBytes, maxReplicas, maxRuns } = limits;
+  const name = text(maxKeyBytes);
+  const ofReplica: Field<DotRuns[number]> = {
+    ...NEVER_EMPTY,
+    zero: ["", []],
+    read(reader) {
+      const fields = readArrayHeader(reader, MAX_STRUCT_ENTRIES);
+      const replica = fields > 0 ? name.read(reader) : "";
+      const runs = fields > 1 ? readRuns(reader, 2 * (maxRuns + maxEntries)) : [];
+      for (let i = 2; i < fields; i++) skipValue(reader);
+      return [replica, runs];
+    },
+    write(writer, { 0: replica, 1: runs }) {
+      writeArrayHeader(writer, 2);
+      name.write(writer, replica);
+      writeArrayHeader(writer, runs.length);
+      for (let i = 0; i < runs.length; i++) COUNT.write(writer, gapAt(runs, i));
+    },
+    sizeOf({ 0: replica, 1: runs }) {
+      let size = 1 + name.sizeOf(replica) + containerHeaderSize(runs.length);
+      for (let i = 0; i < runs.length; i++) size += COUNT.sizeOf(gapAt(runs, i));
+      return size;
+    },
+  };
+  return list(ofReplica, maxReplicas);
+}
+
+/** A delta of a type with such values: `bool` for sets, `() => int()` for counters. */
+export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<Delta<V>> {
+  const contexts = contextField(limits);
+  const row = rowField(value, limits, int(0, limits.maxReplicas - 1));
+  return {
+    ...NEVER_EMPTY,
+    zero: NO_DELTA,
+    read(reader) {
+      const fields = readArrayHeader(reader, MAX_STRUCT_ENTRIES);
+      const context = fields > 0 ? contexts.read(reader) : [];
+      const floor = fields > 1 ? COUNT.read(reader) : 0;
+      const rows: Row<V>[] = [];
+      for (
+        let left = fields > 2 ? readArrayHeader(reader, limits.maxDeltaRows) : 0;
+        left > 0;
+        left--
+      ) {
+        rows.push(rowIn(context, row.read(reader)));
+      }
+      for (let i = 3; i < fields; i++) skipValue(reader);
+      return { context, floor, rows };
+    },
+    write(writer, { context, floor, rows }) {
+      const places = placesIn(context);
+      writeArrayHeader(writer, 3);
+      contexts.write(writer, context);
+      COUNT.write(writer, floor);
+      writeArrayHeader(writer, rows.length);
+      for (const one of rows) row.write(writer, wireRowOf(one, places?.get(one.replica) ?? 0));
+    },
+    sizeOf({ context, floor, rows }) {
+      const places = placesIn(context);
+      let size = 1 + contexts.sizeOf(context) + COUNT.sizeOf(floor);
+      for (const one of rows) size += row.sizeOf(wireRowOf(one, places?.get(one.replica) ?? 0));
+      return size + containerHeaderSize(rows.length);
+    },
+  };
+}
+
+/** Rows that stand for themselves, each with the name of its replica. */
+export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<readonly Row<V>[]> {
+  const row = rowField(value, limits, text(limits.maxKeyBytes));
+  const named: Field<Row<V>> = {
+    ...NEVER_EMPTY,
+    zero: rowOf(row.zero, ""),
+    read(reader) {
+      const one = row.read(reader);
+      return rowOf(one, one.writer);
+    },
+    write: (writer, one) => row.write(writer, wireRowOf(one, one.replica)),
+    sizeOf: (one) => row.sizeOf(wireRowOf(one, one.replica)),
+  };
+  return list(named, MAX_ROWS);
+}
+
+/** The greatest integer that msgpack encodes in one byte. */
+const LAST_FIXINT = 0x7f;
+
+/** Like `rowsField`, but a replica that was already named is given by its place among the names. @internal */
+export function compactRowsField<V>(
+  value: ValueField<V>,
+  limits: CrdtLimits,
+): Field<readonly Row<V>[]> {
+  const name = text(limits.maxKeyBytes);
+  const row = rowField<V, string | number>(value, limits, {
+    ...NEVER_EMPTY,
+    zero: "",
+    read: (reader) =>
+      (reader.bytes[reader.at] ?? 0) <= LAST_FIXINT ? reader.uint8() : name.read(reader),
+    write: (writer, one) => (typeof one === "number" ? writer.uint8(one) : name.write(writer, one)),
+    sizeOf: (one) => (typeof one === "number" ? 1 : name.sizeOf(one)),
+  });
+  return {
+    ...NEVER_EMPTY,
+    zero: [],
+    read(reader) {
+      const names: string[] = [];
+      const rows: Row<V>[] = [];
+      for (let left = readArrayHeader(reader, MAX_ROWS); left > 0; left--) {
+        const one = row.read(reader);
+        if (typeof one.writer === "string") names.push(one.writer);
+        const replica = typeof one.writer === "string" ? one.writer : names[one.writer];
+        if (replica === undefined) throw new DecodeError("malformed", "a row has no replica");
+        rows.push(rowOf(one, replica));
+      }
+      return rows;
+    },
+    write(writer, rows) {
+      const places = new Map<string, number>();
+      writeArrayHeader(writer, rows.length);
+      for (const one of rows) row.write(writer, wireRowOf(one, placeOrName(one, places)));
+    },
+    sizeOf(rows) {
+      const places = new Map<string, number>();
+      let size = containerHeaderSize(rows.length);
+      for (const one of rows) size += row.sizeOf(wireRowOf(one, placeOrName(one, places)));
+      return size;
+    },
+  };
+}
+
+function placeOrName({ replica }: Row<unknown>, places: Map<string, number>): string | number {
+  const place = places.get(replica);
+  if (place === undefined && places.size <= LAST_FIXINT) places.set(replica, places.size);
+  return place ?? replica;
+}
+
+function placesIn(context: DotRuns): ReadonlyMap<string, number> | undefined {
+  return context.length === 1
+    ? undefined
+    : new Map(context.map(([replica], place) => [replica, place]));
+}
+
+/** @throws DecodeError */
+function rowIn<V>(context: DotRuns, row: WireRow<V, number>): Row<V> {
+  const { 0: replica, 1: runs } = context[row.writer] ?? ["", []];
+  if (isInRuns(runs, row.number)) return rowOf(row, replica);
+  throw new DecodeError("malformed", `row ${row.number} of ${replica} is not in its context`);
+}
+
+function rowField<V, W>(
+  value: ValueField<V>,
+  { maxKeyBytes, maxValueBytes }: CrdtLimits,
+  writer: Field<W>,
+): RowField<V, W> {
+  return new RowField(maxKeyBytes, writer, optional(value(maxValueBytes)), optional(COUNT));
+}
+
+function wireRowOf<V, W>(row: Row<V>, writer: W): WireRow<V, W> {
+  const { key, number, order, value, arrived, expires, absorbed } = row;
+  return { key, writer, number, order, value, arrived, expires, absorbed };
+}
+
+/** Nearly all rows arrive when they are written, and have no more than five properties. */
+function rowOf<V>(wireRow: WireRow<V, unknown>, replica: string): Row<V> {
+  const { key, number, order, value, arrived, expires, absorbed } = wireRow;
+  if (absorbed !== undefined)
+    return { key, replica, number, order, value, arrived, expires, absorbed };
+  return arrived === undefined && expires === undefined
+    ? { key, replica, number, order, value }
+    : { key, replica, number, order, value, arrived, expires };
+}
+
+function gapAt(runs: readonly number[], i: number): number {
+  return (runs[i] as number) - leastAt(runs, i);
+}
+
+/** A run ends no sooner than it begins, and leaves out a number after the run before it. */
+function leastAt(runs: readonly number[], i: number): number {
+  return i === 0 ? 1 : (runs[i - 1] as number) + (i % 2 === 0 ? 2 : 0);
+}
+
+/** @throws DecodeError */
+function readRuns(reader: Reader, most: number): number[] {
+  const count = readArrayHeader(reader, most);
+  if (count % 2 === 1) throw new DecodeError("malformed", "a range of sequence numbers has no end");
+  const runs: number[] = [];
+  for (let i = 0; i < count; i++) {
+    const number = leastAt(runs, i) + COUNT.read(reader);
+    if (number >= Number.MAX_SAFE_INTEGER)
+      throw new DecodeError("outOfRange", "a range of sequence numbers exceeds the safe integers");
+    runs.push(number);
+  }
+  return runs;
+}

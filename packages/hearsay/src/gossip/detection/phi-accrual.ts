@@ -1,0 +1,169 @@
+/**
+ * Phi accrual: no verdict, but a number for how likely a member's death is, learned from its
+ * earlier signs of life.
+ *
+ *     φ(silence) = −log10 P(the next heartbeat comes later than that)
+ *
+ *     φ   1          2          3            8
+ *         one in 10  in 100     in 1000      in 100,000,000 silences as long as this is an error
+ *
+ *     normal        silences are spread around their mean: the paper's model, for heartbeats sent at even times
+ *     exponential   φ = silence / mean · log10 e: Cassandra's, for what comes by chance, such as gossip
+ *
+ * The promise holds as far as intervals are spread as the model says: the normal tail is far too
+ * thin for heartbeats that come through gossip, where the longest silence in an hour is ten times
+ * the mean.
+ * @see Hayashibara, Défago, Yared, Katayama 2004, section 3; Cassandra's gms.FailureDetector
+ * @module
+ */
+import { restoreState, saveState } from "../../core/kernel/index.ts";
+import type { Instant, Saved } from "../../core/kernel/index.ts";
+import { ArrivalWindow } from "./arrival-window.ts";
+import { normalTail } from "./normal-tail.ts";
+import { resolvePhiConfig } from "./phi-config.ts";
+import type { PhiConfig } from "./phi-config.ts";
+import type { SilenceDetector } from "./silence-detector.ts";
+
+/** φ after a silence, in the normal model. The deviation must not be 0. */
+export function normalPhi(silenceMs: number, meanMs: number, deviationMs: number): number {
+  return normalTail((silenceMs - meanMs) / deviationMs);
+}
+
+/** The silence after which φ has a value, in the normal model. */
+export function normalSilence(phi: number, meanMs: number, deviationMs: number): number {
+  let [low, high] = [MIN_DEVIATIONS, MAX_DEVIATIONS];
+  for (let i = 0; i < HALVINGS; i++) {
+    const middle = (low + high) / 2;
+    if (normalTail(middle) < phi) low = middle;
+    else high = middle;
+  }
+  return meanMs + high * deviationMs;
+}
+
+/** The silence after which φ has a value, in the exponential model. */
+export function exponentialSilence(phi: number, meanMs: number): number {
+  return phi * Math.LN10 * meanMs;
+}
+
+/** φ after a silence, in the exponential model. */
+export function exponentialPhi(silenceMs: number, meanMs: number): number {
+  return silenceMs / meanMs / Math.LN10;
+}
+
+interface Peer {
+  readonly intervals: ArrivalWindow;
+  heardAt: Instant;
+}
+
+/** The statistics of a peer's heartbeat intervals. */
+export interface PhiStatistics {
+  readonly intervals: number;
+  readonly meanMs: number;
+  readonly deviationMs: number;
+}
+
+/**
+ * Intervals up to this φ are always learned in full; otherwise a low threshold would shorten the
+ * mean. It equals the default threshold.
+ */
+const LEARNT_PHI = 8;
+/** The lower end of the search for a threshold, in deviations from the mean. φ is about 0 there. */
+const MIN_DEVIATIONS = -10;
+/**
+ * The upper end of the search for a threshold, in deviations from the mean. φ is above 2000 there,
+ * beyond every threshold.
+ */
+const MAX_DEVIATIONS = 100;
+/** Steps of the bisection: more than the 53 bits of a double. */
+const HALVINGS = 64;
+/**
+ * The first two intervals differ from the initial one by this share. It gives the window a
+ * deviation to start from.
+ */
+const INITIAL_SPREAD = 0.25;
+
+/** Phi accrual over any arrivals; its level is φ. */
+export class PhiDetector implements SilenceDetector {
+  readonly #config: PhiConfig;
+  private readonly peers = new Map<string, Peer>();
+  /**
+   * φ of the longest interval that is learned in full, and its distance from the mean in
+   * deviations.
+   */
+  readonly #learntPhi: number;
+  readonly #deviations: number;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor(config?: Partial<PhiConfig>) {
+    this.#config = resolvePhiConfig(config);
+    this.#learntPhi = Math.max(this.limit, LEARNT_PHI);
+    this.#deviations = normalSilence(this.#learntPhi, 0, 1);
+  }
+
+  get limit(): number {
+    return this.#config.threshold;
+  }
+
+  watch(name: string, now: Instant): void {
+    const { windowSize, initialIntervalMs } = this.#config;
+    const intervals = new ArrivalWindow(windowSize);
+    intervals.add((1 - INITIAL_SPREAD) * initialIntervalMs);
+    intervals.add((1 + INITIAL_SPREAD) * initialIntervalMs);
+    this.peers.set(name, { intervals, heardAt: now });
+  }
+
+  heard(name: string, now: Instant): void {
+    const peer = this.peers.get(name);
+    if (peer === undefined) return;
+    const silenceMs = now - peer.heardAt;
+    // Heartbeats at the same instant count as one. Long intervals are capped, so that an outage of
+    // an hour does not delay the next detection.
+    if (silenceMs > 0) peer.intervals.add(Math.min(silenceMs, this.#longestMs(peer)));
+    peer.heardAt = now;
+  }
+
+  /** Stops watching a member. */
+  forget(name: string): void {
+    this.peers.delete(name);
+  }
+
+  /** φ, which measures how likely it is that the member is dead. */
+  level(name: string, now: Instant): number {
+    const peer = this.peers.get(name);
+    if (peer === undefined) return 0;
+    const silenceMs = Math.max(0, now - peer.heardAt);
+    const { mean, deviation } = peer.intervals;
+    return this.#config.model === "exponential"
+      ? exponentialPhi(silenceMs, mean)
+      : normalPhi(silenceMs, mean, this.#atLeast(deviation));
+  }
+
+  /** The known intervals of a member's heartbeats. */
+  statistics(name: string): PhiStatistics | undefined {
+    const peer = this.peers.get(name);
+    if (peer === undefined) return undefined;
+    const { count, mean, deviation } = peer.intervals;
+    return { intervals: count, meanMs: mean, deviationMs: deviation };
+  }
+
+  /** The state as plain data. */
+  save(): Saved {
+    return saveState(this);
+  }
+
+  /** Restores a saved state into a new object with the same options. */
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  /** The cap on a learned interval. */
+  #longestMs({ intervals: { mean, deviation } }: Peer): number {
+    return this.#config.model === "exponential"
+      ? exponentialSilence(this.#learntPhi, mean)
+      : mean + this.#deviations * this.#atLeast(deviation);
+  }
+
+  #atLeast(deviation: number): number {
+    return Math.max(deviation, this.#config.leastDeviationMs);
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * GEMS's suspect matrix without its empty parts: each member's own suspicions.
+ *
+ *               suspects    c   d
+ *     by a  (stamp 17)      ×   ×
+ *     by b  (stamp 12)          ×        d: a and b agree; c has no vote, because this node suspects it
+ *     own   (stamp 14)      ×   ×
+ *
+ * Only its owner changes a row. The version with the later stamp wins; the stamp is the owner's
+ * heartbeat at its last change. Parts with the same stamp are merged.
+ * @see Subramaniyan et al. 2006, GEMS; Ranganathan et al. 2001, section 3
+ * @module
+ */
+import { later } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { MAX_SUSPECTS, MESSAGE_BYTES, partSize, rotate } from "./wire.ts";
+import type { SuspectRow, SuspicionReport } from "./wire.ts";
+
+interface MatrixRow {
+  stamp: number;
+  suspects: ReadonlySet<string>;
+  /** Until when a row without suspicions is sent, in awake time. */
+  sendUntil: Instant;
+}
+
+export class SuspectMatrix {
+  private readonly rows = new Map<string, MatrixRow>();
+  readonly #keepMs: number;
+
+  /** @param keepMs how long a row without suspicions is sent */
+  constructor(keepMs: number) {
+    this.#keepMs = keepMs;
+  }
+
+  /** Sets the current suspects of `by`. */
+  set(by: string, stamp: number, suspects: ReadonlySet<string>, now: Instant): void {
+    const known = this.rows.get(by);
+    if (known !== undefined && isSame(known.suspects, suspects)) return;
+    if (known === undefined && suspects.size === 0) return;
+    this.rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
+  }
+
+  /**
+   * A received row: the suspicions of `by`.
+   * @param among the suspects of its bits; none for an unknown one
+   */
+  merge(
+    { by, stamp, bits }: SuspectRow,
+    among: readonly (string | undefined)[],
+    now: Instant,
+  ): void {
+    const known = this.rows.get(by);
+    if (known !== undefined && stamp < known.stamp) return;
+    const suspects = new Set<string>();
+    for (const [index, name] of among.entries()) {
+      if (name !== undefined && isSet(bits, index)) suspects.add(name);
+    }
+    if (known === undefined) {
+      if (suspects.size > 0) this.set(by, stamp, suspects, now);
+    } else if (stamp > known.stamp) {
+      this.rows.set(by, { stamp, suspects, sendUntil: later(now, this.#keepMs) });
+    } else if (!isPart(suspects, known.suspects)) {
+      known.suspects = new Set([...known.suspects, ...suspects]);
+    }
+  }
+
+  /** Whether each of them suspects `name`. */
+  agree(name: string, voters: Iterable<string>): boolean {
+    for (const voter of voters) {
+      if (this.rows.get(voter)?.suspects.has(name) !== true) return false;
+    }
+    return true;
+  }
+
+  /** Removes the suspicions that `by` has. */
+  removeVoter(by: string): void {
+    this.rows.delete(by);
+  }
+
+  /** Forgets its suspicions, and those against it. */
+  forget(name: string): void {
+    this.removeVoter(name);
+    for (const row of this.rows.values()) {
+      if (!row.suspects.has(name)) continue;
+      row.suspects = new Set([...row.suspects].filter((suspect) => suspect !== name));
+    }
+  }
+
+  /** The matrix as at most `max` messages; a larger matrix rotates over the rounds. */
+  messages(
+    decided: readonly string[],
+    packetBytes: number,
+    max: number,
+    round: number,
+    now: Instant,
+  ): SuspicionReport[] {
+    const toSend = [...this.rows].filter(([by, row]) => {
+      if (row.suspects.size > 0 || now < row.sendUntil) return true;
+      this.rows.delete(by);
+      return false;
+    });
+    const all = [...new Set(toSend.flatMap(([, { suspects }]) => [...suspects]))];
+    const room = packetBytes - MESSAGE_BYTES;
+    const messages = [];
+    // Names take half of a packet at most, and the rows the rest.
+    const windows = cut(all, room / 2, partSize.name, MAX_SUSPECTS);
+    if (windows.length === 0 && toSend.length > 0) windows.push([]);
+    for (const suspects of windows) {
+      const left = room - suspects.reduce((sum, name) => sum + partSize.name(name), 0);
+      const rows = toSend.map(([by, row]) => {
+        return { by, stamp: row.stamp, bits: bitsOf(suspects, row.suspects) };
+      });
+      for (const part of cut(rows, left, partSize.row, rows.length)) {
+        messages.push({ type: "suspicions", suspects, rows: part, decided: [] } as const);
+      }
+    }
+    for (const part of cut(decided, room, partSize.name, MAX_SUSPECTS)) {
+      messages.push({ type: "suspicions", suspects: [], rows: [], decided: part } as const);
+    }
+    return [...rotate(messages, max, round)];
+  }
+}
+
+/** In parts of at most so many bytes and items; an item that is larger than that is left out. */
+function cut<T>(
+  items: readonly T[],
+  bytes: number,
+  sizeOfItem: (item: T) => number,
+  max: number,
+): T[][] {
+  const parts: T[][] = [];
+  let used = Infinity;
+  for (const item of items) {
+    const size = sizeOfItem(item);
+    if (size > bytes) continue;
+    const part = parts.at(-1);
+    if (part === undefined || used + size > bytes || part.length >= max) {
+      parts.push([item]);
+      used = size;
+    } else {
+      part.push(item);
+      used += size;
+    }
+  }
+  return parts;
+}
+
+function bitsOf(names: readonly string[], set: ReadonlySet<string>): Uint8Array {
+  const bits = new Uint8Array((names.length + 7) >> 3);
+  for (const [index, name] of names.entries()) {
+    if (set.has(name)) bits[index >> 3] = (bits[index >> 3] as number) | (1 << (index & 7));
+  }
+  return bits;
+}
+
+function isSet(bits: Uint8Array | undefined, index: number): boolean {
+  return (((bits?.[index >> 3] ?? 0) >> (index & 7)) & 1) === 1;
+}
+
+function isSame(a: ReadonlySet<string>, b: ReadonlySet<string>): boolean {
+  return a.size === b.size && isPart(a, b);
+}
+
+function isPart(part: ReadonlySet<string>, whole: ReadonlySet<string>): boolean {
+  for (const one of part) if (!whole.has(one)) return false;
+  return true;
+}

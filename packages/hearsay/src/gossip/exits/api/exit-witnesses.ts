@@ -1,0 +1,124 @@
+/**
+ * Connects the machine `Exits` with what can testify about processes: the kernel and the discovery
+ * provider.
+ * @module
+ */
+import {
+  cutText,
+  describeThrown,
+  HearsayError,
+  later,
+  LazyMap,
+} from "../../../core/kernel/index.ts";
+import type { Address, Discovery } from "../../../core/kernel/index.ts";
+import { ANSWER_MS } from "../../bootstrap/protocol/index.ts";
+import { formatProcessId, isDescription, parseProcessId } from "../protocol/index.ts";
+import type { ExitsCommand } from "../protocol/index.ts";
+import type { HostProcess, Ports } from "../../../runtime/host/clock.ts";
+
+export interface ExitWitnessesOptions extends Pick<Ports, "clock" | "rng" | "process"> {
+  readonly provider: Discovery | undefined;
+  /** `undefined` if the program has its own transport, whose addresses the kernel may not guard. */
+  readonly bound: Address | undefined;
+  readonly address: Address;
+  command(command: ExitsCommand): void;
+  /** Reports a trouble that may repeat; `key` identifies it. */
+  trouble(key: string, error: HearsayError): void;
+}
+
+/** 2^32: a token consists of two such random numbers. */
+const TOKEN_BOUND = 0x1_0000_0000;
+
+export class ExitWitnesses {
+  readonly #options: ExitWitnessesOptions;
+  readonly #host: HostProcess | undefined;
+  /** The provider's open calls by process, each with a function that aborts it. */
+  readonly #calls = new LazyMap<string, () => void>();
+  #isNamed = false;
+  #hasExited = false;
+
+  constructor(options: ExitWitnessesOptions) {
+    this.#options = options;
+    this.#host = options.process?.(options.address, options.bound);
+  }
+
+  /**
+   * Gives the process its id, unless it has one.
+   * @param mayWait whether to wait for a provider that cannot describe the process yet
+   */
+  name(mayWait: boolean): void {
+    if (this.#isNamed) return;
+    const platform = this.#description();
+    if (platform === undefined && mayWait) return;
+    const { rng, command } = this.#options;
+    const draw = (): string => rng.below(TOKEN_BOUND).toString(16).padStart(8, "0");
+    const { token = draw() + draw(), socket = "", kernel = "" } = this.#host ?? {};
+    this.#isNamed = true;
+    const process = formatProcessId({ token, socket, kernel, platform: platform ?? "" });
+    command({ type: "name", process });
+  }
+
+  /** Asks whether a process has exited, and reports it to the machine if so. */
+  check(process: string): void {
+    const { provider, command } = this.#options;
+    // With seeds, the failure detector decides alone, as in memberlist.
+    if (provider === undefined) return;
+    const { kernel, platform } = parseProcessId(process);
+    if (kernel !== "" && this.#host?.hasExited?.(kernel) === true) {
+      command({ type: "confirm", process });
+    } else if (platform !== "" && provider.hasExited !== undefined && !this.#calls.has(process)) {
+      void this.#askProvider(provider, process, platform);
+    }
+  }
+
+  /** The last input of the machine. */
+  announceExit(): void {
+    if (this.#hasExited) return;
+    this.#hasExited = true;
+    for (const abort of this.#calls.values()) abort();
+    if (this.#options.clock.isEnded !== true) this.#options.command({ type: "announce" });
+  }
+
+  /** `undefined` if the provider cannot describe the process yet. */
+  #description(): string | undefined {
+    const { provider, trouble } = this.#options;
+    if (provider?.describeProcess === undefined) return "";
+    try {
+      const description = provider.describeProcess();
+      if (description === undefined || isDescription(description)) return description;
+      throw new Error("describeProcess() must return undefined or a string of at most 160 bytes");
+    } catch (cause) {
+      trouble("describe", witnessFailed(provider, cause));
+      return "";
+    }
+  }
+
+  async #askProvider(provider: Discovery, process: string, description: string): Promise<void> {
+    const { clock, command, trouble } = this.#options;
+    const call = new AbortController();
+    const end = (): void => {
+      if (call.signal.aborted) return;
+      cancel();
+      this.#calls.delete(process);
+      call.abort();
+    };
+    const cancel = clock.wake(later(clock.now(), ANSWER_MS), () => {
+      end();
+      trouble("exits", witnessFailed(provider, new Error(`no answer within ${ANSWER_MS} ms`)));
+    });
+    this.#calls.set(process, end);
+    try {
+      const hasExited = await provider.hasExited?.(description, { signal: call.signal });
+      if (hasExited === true && !this.#hasExited) command({ type: "confirm", process });
+    } catch (cause) {
+      if (!call.signal.aborted) trouble("exits", witnessFailed(provider, cause));
+    } finally {
+      end();
+    }
+  }
+}
+
+function witnessFailed({ name }: Discovery, cause: unknown): HearsayError {
+  const message = `discovery by ${name} cannot report exits of processes: ${cutText(describeThrown(cause).message, 1000)}. Until it can, crashes are detected by timeouts`;
+  return new HearsayError("ERR_DISCOVERY", message, { cause });
+}

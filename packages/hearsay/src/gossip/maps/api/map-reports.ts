@@ -1,0 +1,162 @@
+/**
+ * Turns the events of stores that may mean a loss into `trouble`.
+ * @module
+ */
+import { HearsayError, later, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import type { SearchGap } from "../../anti-entropy/index.ts";
+import { adviceFor, readStoreName, storeNameOf } from "../protocol/index.ts";
+import type { KindNames, MapEvent, Shortage } from "../protocol/index.ts";
+import type { Snapshots } from "../../../cluster/maps/api/snapshots.ts";
+
+const NAMED_MEMBERS = 5;
+
+export class MapReports {
+  /** How far this node's clock was off when that began; 0 while it is right. */
+  clockOffMs = 0;
+  readonly #trouble: (error: HearsayError) => void;
+  readonly #now: () => Instant;
+  readonly #snapshots: Snapshots | undefined;
+  readonly #reportedKinds = new LazySet<string>();
+  #quietUntil = 0 as Instant;
+
+  constructor(trouble: (error: HearsayError) => void, now: () => Instant, snapshots?: Snapshots) {
+    this.#snapshots = snapshots;
+    this.#trouble = trouble;
+    this.#now = now;
+  }
+
+  /** Returns false for an event of another protocol. */
+  report(event: MapEvent): boolean {
+    const trouble = this.#trouble;
+    if (event.type === "mapClockOff") this.#clockOff(event.offMs);
+    else if (event.type === "mapSeparated") trouble(separatedError(event.map, event.addedAgain));
+    else if (event.type === "mapPartial") this.#partial(event);
+    else if (event.type === "mapWaits") trouble(waitingError(event.map, event.members));
+    else if (event.type === "mapFromFuture") {
+      this.#fromFuture(shownName(event.map), event.rows, this.#now());
+    } else if (event.type !== "mapFull") return false;
+    else if (event.isFull) trouble(fullError(event.map, event.shortage));
+    return true;
+  }
+
+  /** A node whose own snapshot is unreadable has reported that already. */
+  #partial({ map, gap, lostRows }: Extract<MapEvent, { type: "mapPartial" }>): void {
+    if (gap === "unread" && this.#snapshots?.troubles.some((one) => one.map === map)) return;
+    this.#trouble(partialError(shownName(map), gap, lostRows));
+  }
+
+  /** Reports this node's clock. All maps notice the same, so that a state that is known already is not reported again. */
+  #clockOff(offMs: number): void {
+    if ((offMs === 0) === (this.clockOffMs === 0)) return;
+    this.clockOffMs = offMs;
+    if (offMs === 0) return;
+    const seconds = Math.round(Math.abs(offMs) / 1000);
+    const way = offMs > 0 ? "ahead of" : "behind";
+    const message = `this machine's clock is ${seconds} s ${way} the other nodes, so its maps use their time instead. Synchronize the clocks`;
+    this.#trouble(new HearsayError("ERR_CLOCK", message, { received: offMs }));
+  }
+
+  /** Reports writes that come from a wrong clock. */
+  #fromFuture(map: string, rows: number, now: Instant): void {
+    if (now < this.#quietUntil) return;
+    this.#quietUntil = later(now, REPORT_INTERVAL_MS);
+    const message = `${rows} writes of map ${map} have a time in the future: the clock of another machine is or was ahead, or this one is behind`;
+    this.#trouble(new HearsayError("ERR_CLOCK", message));
+  }
+
+  /** Another node has the name as another kind. There are at most as many reports as open names times kinds. */
+  kindDiffers(name: string, ours: KindNames, theirs: KindNames): void {
+    const what = storeNameOf(theirs, name);
+    if (this.#reportedKinds.has(what)) return;
+    this.#reportedKinds.add(what);
+    const quoted = JSON.stringify(name);
+    const message = `another node shares ${quoted} as ${describeKind(theirs)}, this one as ${describeKind(ours)}: open it as the same kind on all nodes`;
+    this.#trouble(
+      new HearsayError("ERR_KIND", message, { expected: ours.label, received: theirs.label }),
+    );
+  }
+}
+
+/** `a counter`, `a map, observed-remove` */
+export function describeKind({ label }: KindNames): string {
+  return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
+}
+
+export function fullError(store: string, shortage?: Shortage): HearsayError {
+  if (shortage !== undefined) {
+    const { option, limit, used } = shortage;
+    const message = `map ${shownName(store)} is incomplete on this node, which has no room for the writes of others: expected at most twice ${option} (${limit} bytes), got ${used} and more. ${adviceFor(shortage)}`;
+    return new HearsayError("ERR_QUEUE_FULL", message, { option, received: used });
+  }
+  const message = `map ${shownName(store)} has twice as many keys as maps.limits.maxEntries allows: this node accepts no new keys from other nodes until some are deleted`;
+  return new HearsayError("ERR_QUEUE_FULL", message, { option: "limits.maxEntries" });
+}
+
+export function tooLargeError(store: string, detail: string): HearsayError {
+  const message = `map ${shownName(store)} is incomplete on this node, which refuses a value or key of another node as too large (${detail}). Delete that key, or use the same maps.limits.maxValueBytes and maxKeyBytes on every node; agents have the default limits`;
+  return new HearsayError("ERR_MESSAGE_TOO_LARGE", message, { option: "limits.maxValueBytes" });
+}
+
+function separatedError(store: string, addedAgain: number): HearsayError {
+  const what = `counter ${shownName(store)}: this node or its snapshot was separated from the others for so long that they have compacted its entries`;
+  const kept =
+    addedAgain === 0
+      ? ""
+      : ` The node has reapplied its own additions from that time (${addedAgain}).`;
+  const message = `${what}.${kept} Additions that only one side has seen may be lost: check the value`;
+  return new HearsayError("ERR_SEPARATED", message);
+}
+
+/** `part` comes from `untransferredPart`. */
+export function noSuccessorError(part: string): HearsayError {
+  const message = `a map was closed before another replica confirmed ${part}, so keys may be lost. Check that another replica is reachable and has room`;
+  return new HearsayError("ERR_TIMEOUT", message);
+}
+
+export function unclaimedVotesError(store: string): HearsayError {
+  const message = `this node shuts down while its vote file has updates of map ${JSON.stringify(shownName(store))} that the database may lack. The durable replicas continue without them, so numbers can repeat. Start the old voters with their disks, and open the map there`;
+  return new HearsayError("ERR_MEMORY_LOST", message, { received: "restarted" });
+}
+
+/** Names what a failed hand-over has left behind. */
+export function untransferredPart(store: string, hasRecentWrite: boolean): string {
+  const name = JSON.stringify(shownName(store));
+  return hasRecentWrite ? `the latest writes to ${name}` : `the hand-over of ${name}`;
+}
+
+/** A map is ready with a copy that may be incomplete. */
+export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0): HearsayError {
+  const quoted = JSON.stringify(name);
+  if (gap === "full") {
+    const message = `${quoted} is incomplete because this node had no room for all of it. Delete keys, or raise maps.maxBytes, maps.maxMapBytes or maps.limits.maxEntries`;
+    return new HearsayError("ERR_QUEUE_FULL", message);
+  }
+  if (gap === "unread") {
+    const message = `${quoted} may be incomplete because a member cannot read its snapshot, and no member has a complete copy. That member reports the cause with ERR_SNAPSHOT. Missing keys arrive when the snapshot becomes readable`;
+    return new HearsayError("ERR_SNAPSHOT", message);
+  }
+  const what = lostRows > 0 ? `is ready without about ${lostRows} keys` : "may be incomplete";
+  const why =
+    gap === "lost"
+      ? "a member that may have been its last complete replica was lost before this node had copied it, or the replicas are full"
+      : "this node has not reached its seeds or the instances that discovery lists";
+  const message = `${quoted} ${what}: ${why}. Missing keys arrive if a replica becomes reachable`;
+  return new HearsayError("ERR_SEPARATED", message);
+}
+
+export function leftError(store: string): HearsayError {
+  const message = `${JSON.stringify(shownName(store))} cannot become ready, because this node has left the cluster. Await ready() before you call leave()`;
+  return new HearsayError("ERR_STATE", message);
+}
+
+function waitingError(store: string, members: readonly string[]): HearsayError {
+  const named = members.slice(0, NAMED_MEMBERS).join(", ");
+  const message = `ready() of ${JSON.stringify(shownName(store))} has waited a minute for live members that may have the data (${named}), and keeps waiting. Check that they are not blocked, and that TCP and UDP reach them`;
+  return new HearsayError("ERR_TIMEOUT", message, { received: members });
+}
+
+/** The name that the application has given a store. */
+export function shownName(store: string): string {
+  return readStoreName(store)?.name ?? store;
+}

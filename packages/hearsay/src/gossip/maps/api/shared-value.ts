@@ -1,0 +1,390 @@
+/**
+ * What shared maps, sets and counters have in common: reads are local, writes go through the machine, changes are watched.
+ *
+ *     write ──▶ this node, at once ──▶ all other replicas, at once; after a fault, eventually
+ *                  │
+ *     read  ◀──────┴──▶ watchers
+ *
+ * @module
+ */
+import { checkOptions, abortable, HearsayError, optionError } from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
+import type { DurableTable, ScannedPage } from "../../../coordination/database/protocol/index.ts";
+import type { After } from "../../../runtime/schemas/validation-queue.ts";
+import { Emitter } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { asObject } from "../../../coordination/agreement/api/ring-options.ts";
+import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
+import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
+import { partialError } from "./map-reports.ts";
+import type { KeyUpdates } from "../../../coordination/updates/api/own-updates.ts";
+import type { AskedWrite, PendingWrite } from "./map-writes.ts";
+import type { CheckedWriteOptions } from "./write-options.ts";
+import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+
+/** The status of a map, set or counter that a node has open. */
+export interface MapView {
+  readonly name: string;
+  /** The conflict resolution of a map, or else `set` or `counter`. */
+  readonly kind: KindLabel;
+  /** The number of keys that have a value, or the number of elements in a set. */
+  readonly keys: number;
+  /**
+   * The estimated memory use in bytes, including tombstones, as counted against `maps.maxBytes`.
+   */
+  readonly bytes: number;
+  /** The number of keys that have concurrent values. */
+  readonly conflicts: number;
+  /**
+   * The number of tombstones, which are kept because other nodes may not have seen the deletion.
+   */
+  readonly deleted: number;
+  /** The names of the other live replicas. */
+  readonly holders: readonly string[];
+  /**
+   * The number of this node's writes since it opened the map. `changes` counts the changes by all
+   * nodes.
+   */
+  readonly writes: number;
+  readonly changes: number;
+  readonly watchers: number;
+  /** The number of changes that slow iterators have missed. */
+  readonly missed: number;
+  /** Present only if the map is durable. */
+  readonly isDurable?: true;
+  /**
+   * Whether a durable map is still migrating, so that `add`, `update` and `latest` wait. A
+   * migration lasts while replicas without `durable` remain or their data is being imported.
+   * Present only if the map is durable.
+   */
+  readonly isMigrating?: boolean;
+}
+
+const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
+
+/** What a shared value needs of its node. */
+export interface SharedPorts {
+  /** @internal @deprecated Internal. */
+  readonly calls: Calls;
+  readonly kind: KindLabel;
+  /** @throws HearsayError `ERR_OPTION` */
+  checkKey(key: string): void;
+  /**
+   * For `latest` and `take`. In memory, an overlong key is simply missing, as it is for `get`.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  checkLookupKey(key: string): void;
+  /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE` */
+  checkValue(bytes: Uint8Array): void;
+  /**
+   * Returns a promise if there is something to wait for.
+   * @throws HearsayError if the machine refuses the write
+   */
+  write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
+  /** @throws HearsayError `ERR_STATE` if the node has no requests */
+  updates(): KeyUpdates;
+  /**
+   * Whether a policy or a database keeps each acknowledged update.
+   * @throws HearsayError as `updates` does
+   */
+  isLinearizable(): boolean;
+  /** @internal */
+  isPartial?(): boolean;
+  /** @internal */
+  trouble?(error: HearsayError): void;
+  /** @internal `undefined` if no database has the map. */
+  scan?(after: string | undefined): Promise<ScannedPage> | undefined;
+  /** The rows of a durable map, which has no `store`. */
+  table(): DurableTable | undefined;
+  /** `undefined` unless it is a durable map. */
+  isMigrating(): boolean | undefined;
+  store(): MapStore | undefined;
+  holders(): readonly string[];
+  ready(options: AbortOptions): Promise<void>;
+  /** @internal @deprecated Internal. */
+  isLoading?(): boolean;
+  /** @internal */
+  useAsCache?(maxBytes: number): void;
+  /** This node no longer holds it. */
+  close(options: CloseOptions): Promise<void>;
+  /** The encoding cannot read the value of a key. */
+  undecodable(key: string, error: unknown): void;
+  onError(error: unknown): void;
+  readonly after: After;
+  readonly buffer: EventBuffer;
+}
+
+/** Deletions of `clear` that are in flight at a time. They take a few ms, and are far fewer than `MAX_AWAITED`. */
+const CLEARED_AT_ONCE = 500;
+
+type Changed = Extract<MapEvent, { readonly type: "mapChanged" }>;
+
+export abstract class SharedValue<C extends { readonly type: string }> {
+  readonly name: string;
+  protected readonly ports: SharedPorts;
+  readonly #emitter: Emitter<C>;
+  /** The types of its changes. */
+  readonly #types: readonly C["type"][];
+  /** Encoded size of the change that is being delivered. */
+  #bytes = 0;
+  /** For each running call of `clear`, the keys that were written since it began. */
+  readonly #clearings = new Set<Set<string>>();
+  #writes = 0;
+  #changes = 0;
+  #watchers = 0;
+  #hasReportedPartial = false;
+  /** Why it cannot be written any more. */
+  #ended: string | undefined;
+
+  constructor(name: string, ports: SharedPorts, types: readonly C["type"][]) {
+    this.name = name;
+    this.ports = ports;
+    this.#types = types;
+    this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
+  }
+
+  /**
+   * Resolves when this node has a complete copy, or when every live member has confirmed that it
+   * has no copy. From then on, this node receives each write immediately. You can read and write
+   * before the promise resolves.
+   *
+   * If this node's memory is full, or the last replica is lost or unreachable, the promise resolves
+   * with a partial copy and the node emits `trouble`.
+   * @throws HearsayError `ERR_STATE` if the map or its node closes first; with `complete`,
+   *   `ERR_QUEUE_FULL` or `ERR_SEPARATED` if the copy is partial; `ERR_OPTION`; the signal's reason
+   *   if the signal aborts
+   */
+  ready(options: ReadyOptions = {}): Promise<void> {
+    return this.ports.calls.run(() => {
+      if (options?.complete === undefined) return this.ports.ready(options);
+      return this.#readyAs(options);
+    }, options);
+  }
+
+  /** @internal Whether only the database has all rows, as for durable sessions. @deprecated Internal. */
+  get isPartial(): boolean {
+    return this.#ended === undefined && this.ports.isPartial?.() === true;
+  }
+
+  /** @internal Bounds the tombstones of a last-writer-wins map that is ready, and may lose old values. @deprecated Internal. */
+  useAsCache(maxBytes: number): void {
+    if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
+  }
+
+  /** Calls `handler` for every future change, until you call the returned function. */
+  watch(handler: (change: C) => void): Unsubscribe {
+    const offs = this.#types.map((type) => this.#emitter.on(type, handler));
+    this.#watchers++;
+    let watches = true;
+    return () => {
+      if (!watches) return;
+      watches = false;
+      this.#watchers--;
+      for (const off of offs) off();
+    };
+  }
+
+  /**
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number. Read the
+   * current values again after such an item.
+   */
+  changes(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<C | MissedEvents> {
+    const changes = this.#emitter.events({ ...this.ports.buffer, ...checkOptions(buffer) }, () => {
+      this.#watchers--;
+    });
+    this.#watchers++;
+    return changes;
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<C | MissedEvents> {
+    return this.changes();
+  }
+
+  /**
+   * Returns the status of the map, set or counter, including its size, its conflicts and its other
+   * replicas.
+   */
+  view(): MapView {
+    const { store, contents } = this;
+    const table = this.#table;
+    const isMigrating = this.ports.isMigrating();
+    return {
+      name: this.name,
+      kind: this.ports.kind,
+      keys: contents?.size ?? 0,
+      bytes: table?.bytes ?? store?.room.bytes ?? 0,
+      conflicts: [...(store?.conflicts() ?? [])].length,
+      deleted: table?.deleted ?? store?.map.tombstones ?? 0,
+      holders: contents === undefined ? [] : this.ports.holders(),
+      writes: this.#writes,
+      changes: this.#changes,
+      watchers: this.#watchers,
+      missed: this.#emitter.missed,
+      ...(isMigrating !== undefined && { isDurable: true, isMigrating }),
+    };
+  }
+
+  static {
+    showAs(this.prototype, (value) => #inspect in value && value.#inspect());
+  }
+
+  #inspect(): string {
+    const { name, ports } = this;
+    const type = ports.kind === "set" ? "Set" : ports.kind === "counter" ? "Counter" : "Map";
+    if (this.#ended !== undefined)
+      return inspection(`Replicated${type}`, { name, state: "closed" });
+    const state = ports.isLoading?.() === true ? "loading" : "ready";
+    const size = type === "Counter" ? undefined : (this.contents?.size ?? 0);
+    return inspection(`Replicated${type}`, { name, state, size });
+  }
+
+  /** @internal @deprecated Internal. */
+  deliver({ changes, isLocal }: Pick<Changed, "changes" | "isLocal">): void {
+    this.#changes += changes.length;
+    for (const written of this.#clearings) {
+      for (const { key, values } of changes) if (values.length > 0) written.add(key);
+    }
+    if (this.#watchers === 0) return;
+    for (const change of changes) this.tell(change, isLocal);
+  }
+
+  /**
+   * Closes this replica, which ends its iterators and watchers and frees its memory. Other replicas
+   * keep their copies. The promise resolves when another live replica has all of this replica's
+   * data, or else the node emits `trouble`. You can open the same name again later.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  close(options: CloseOptions = {}): Promise<void> {
+    return this.ports.calls.run(() => this.closeNow(options));
+  }
+
+  /** @internal @deprecated Internal. */
+  protected async closeNow(options: CloseOptions): Promise<void> {
+    CLOSE_OPTIONS.resolve(options);
+    if (this.#ended !== undefined) return;
+    this.end(`${JSON.stringify(this.name)} is closed: open it again`);
+    await this.ports.close(options);
+  }
+
+  /** @internal Ends every iterator. Later writes are refused with the first reason. @deprecated Internal. */
+  end(reason: string): void {
+    this.#ended ??= reason;
+    this.#emitter.close();
+  }
+
+  /** `undefined` while the node does not run, and after `close`. */
+  protected get store(): MapStore | undefined {
+    return this.#ended === undefined ? this.ports.store() : undefined;
+  }
+
+  /** The keys and values, of a store or of a durable map. */
+  protected get contents(): Pick<MapStore, "size" | "values" | "keys"> | undefined {
+    return this.#table ?? this.store;
+  }
+
+  get #table(): DurableTable | undefined {
+    return this.#ended === undefined ? this.ports.table() : undefined;
+  }
+
+  /** Decodes a change, and passes it to `emit`. */
+  protected abstract tell(change: MapRowChange, isLocal: boolean): void;
+
+  /** Gives a change to the watchers. The size of `row` counts in their buffers. */
+  protected emit(change: C, row: MapRowChange): void {
+    if (this.#ended !== undefined) return;
+    this.#bytes = row.values.reduce((sum, { length }) => sum + length, row.key.length);
+    this.#emitter.emit(change);
+  }
+
+  /** @throws HearsayError `ERR_STATE` */
+  protected checkOpen(): void {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+  }
+
+  /** @internal @deprecated Internal. */
+  protected readonly countWrite = (): void => void this.#writes++;
+
+  /** Returns a promise if there is something to wait for. */
+  protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
+    this.checkOpen();
+    const pending =
+      options.signal === undefined
+        ? this.ports.write(asked, options)
+        : abortable(async () => this.ports.write(asked, options), options);
+    if (pending === undefined) this.#writes++;
+    else pending.then(this.countWrite, noop);
+    return pending;
+  }
+
+  /** @throws HearsayError `ERR_OPTION` */
+  protected chosenKeys(options: KeyOptions): IterableIterator<string> {
+    const { prefix } = KEY_OPTIONS.resolve(asObject(options, KEYS_EXPECTED));
+    // An exception would end a loop over `node.maps()`, which also visits the maps of adapters.
+    if (this.isPartial && !this.#hasReportedPartial) {
+      this.#hasReportedPartial = true;
+      const message = `iterating ${JSON.stringify(this.name)} yields only recently used sessions, because only the database has all sessions: use all() or clear() of the session store`;
+      this.ports.trouble?.(new HearsayError("ERR_OPTION", message));
+    }
+    return this.#keysWith(prefix);
+  }
+
+  /** Deletes the chosen keys that are here now, except keys that are written meanwhile. */
+  protected async deleteChosen(asked: ClearOptions): Promise<void> {
+    const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
+    // A prefix that a program has forgotten to fill must not delete everything.
+    if ("prefix" in asked && asked.prefix === undefined)
+      throw optionError("prefix", "text", undefined);
+    this.checkOpen();
+    const written = new Set<string>();
+    const remove = async (key: string): Promise<unknown> =>
+      this.write({ type: "delete", key }, options);
+    if (this.isPartial) return this.#removeScanned(prefix, remove);
+    let deletions: Promise<unknown>[] = [];
+    this.#clearings.add(written);
+    try {
+      for (const key of this.#keysWith(prefix)) {
+        if (written.has(key) || deletions.push(remove(key)) < CLEARED_AT_ONCE) continue;
+        await Promise.all(deletions);
+        await this.ports.calls.pause(deletions.length);
+        deletions = [];
+      }
+      await Promise.all(deletions);
+    } finally {
+      this.#clearings.delete(written);
+    }
+  }
+
+  /** Does not spare keys that change meanwhile: in a partial map, a mere read is such a change. */
+  async #removeScanned(prefix: string, remove: (key: string) => Promise<unknown>): Promise<void> {
+    let after: string | undefined;
+    do {
+      const page = (await this.ports.scan?.(after)) as ScannedPage;
+      await Promise.all(
+        page.entries.flatMap(([key]) => (key.startsWith(prefix) ? remove(key) : [])),
+      );
+      this.checkOpen();
+      after = page.next;
+    } while (after !== undefined);
+  }
+
+  async #readyAs(options: ReadyOptions): Promise<void> {
+    const { complete } = options;
+    if (typeof complete !== "boolean") throw optionError("complete", "true or false", complete);
+    await this.ports.ready(options);
+    const { store } = this;
+    if (store === undefined) this.checkOpen();
+    const gap = store?.search.gap;
+    // A full store completes its copy when it has room again.
+    if (!complete || gap === undefined || (gap === "full" && store?.isInStep === true)) return;
+    throw partialError(this.name, gap);
+  }
+
+  *#keysWith(prefix: string): IterableIterator<string> {
+    yield* this.contents?.keys(prefix) ?? [];
+  }
+}

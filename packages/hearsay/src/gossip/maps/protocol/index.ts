@@ -1,0 +1,58 @@
+/**
+ * Maps, sets and counters that a cluster shares: what one node holds of them, and how two nodes compare.
+ *
+ *     application ── mutation ──▶ MapStore ──▶ its kind ──▶ replicated type (gossip/crdt/)
+ *                                    ▲
+ *     other nodes ── anti-entropy ───┴─ RowComparison
+ *
+ * @see docs/maps.md
+ * @module
+ */
+export { hasCheckpoint, writeAgreedRows } from "./map-store.ts";
+export { sumOf } from "./addition.ts";
+export { replicaOfSum } from "./counter/sum-names.ts";
+export { kindOf, KINDS } from "./kinds/kinds.ts";
+export { checkStoreName, KIND_NAMES, readStoreName, storeNameOf } from "./kinds/names.ts";
+export { LAST_WRITER } from "./kinds/last-writer.ts";
+export type { LastWriterMap } from "./kinds/last-writer.ts";
+export type { KindLabel, KindNames, MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+export { OBSERVED_REMOVE } from "./kinds/observed-remove.ts";
+export type { ObservedRemoveMap } from "./kinds/observed-remove.ts";
+export type {
+  AwaitedCopies,
+  CommittedRow,
+  HandedOn,
+  MapEvent,
+  MapMutation,
+  MapRowChange,
+  MapWrite,
+  SavedContents,
+} from "./map-events.ts";
+export { ASK_MS, HostedMap } from "./hosted-map.ts";
+export type { HostedMapOptions, ReplicaDrain } from "./hosted-map.ts";
+export { HostedMaps } from "./hosted-maps.ts";
+export type { HostedMapsOptions } from "./hosted-maps.ts";
+export { mutationOf, numbered } from "./map-host.ts";
+export type { MapCommand, MapHost, MapSnapshots, SnapshotRead } from "./map-host.ts";
+export { NodeMapHost } from "./node-map-host.ts";
+export type { MapNode } from "./node-map-host.ts";
+export { ReplicaProtocol } from "./replica-protocol.ts";
+export type { ReplicaEvent } from "./replica-protocol.ts";
+export type { ReplicaReference } from "./replica.ts";
+export { adviceFor } from "./shortage.ts";
+export type { Shortage } from "./shortage.ts";
+export { mapMachine, mapMaker } from "./map-machine.ts";
+export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
+export {
+  indexMapSnapshot,
+  readMapSnapshot,
+  writeMapSegment,
+  writeMapSnapshot,
+} from "./map-snapshot.ts";
+export { MapStore } from "./map-store.ts";
+export type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+export { mapValue } from "./kinds/map-kind.ts";
+export { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
+export { RecentWrites } from "./api-0.2.ts";
+export type { SnapshotStore } from "./snapshot-store.ts";
+export type { ByteLimits } from "./map-room.ts";

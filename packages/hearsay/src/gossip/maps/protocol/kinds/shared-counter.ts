@@ -1,0 +1,52 @@
+/**
+ * The counter: one row for each recent process that has counted, and one for all earlier ones.
+ * @module
+ */
+import { encodeUtf8, int } from "../../../../core/codec/index.ts";
+import { CRDT_DEFAULTS, NO_DELTA } from "../../../crdt/index.ts";
+import type { CrdtLimits, Delta, ValueField } from "../../../crdt/index.ts";
+import { checkInteger, optionError } from "../../../../core/kernel/index.ts";
+import { FoldingCounter } from "../counter/folding-counter.ts";
+import { CounterFolding } from "../counter/folding.ts";
+import { SUM_NAME_BYTES } from "../counter/sum-names.ts";
+import type { MapRowChange, MapWrite } from "../map-events.ts";
+import type { KindOptions, MapKind } from "./map-kind.ts";
+import { KIND_NAMES } from "./names.ts";
+
+const SUM: ValueField<number> = () => int(-Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+/** The longest integer of msgpack. */
+const SUM_BYTES = 9;
+export const SHARED_COUNTER: MapKind<number, FoldingCounter> = {
+  ...KIND_NAMES.counter,
+  value: SUM,
+  make: (options: KindOptions) => new FoldingCounter({ ...options, limits: limitsOf(options) }),
+  folding: (counter, store) => new CounterFolding(counter, store),
+  write: (counter: FoldingCounter, asked: MapWrite, writeMs: number): Delta<number> => {
+    if (asked.type !== "add") throw optionError("mutation", "add", asked.type);
+    const { amount } = asked;
+    checkInteger("amount", amount, -Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
+    return amount === 0 ? NO_DELTA : counter.addOwn(amount, writeMs);
+  },
+  sizeOf: () => SUM_BYTES,
+  // Watchers get the total, not the sum of each node.
+  changes: (counter: FoldingCounter): MapRowChange[] => [{ key: "", values: valuesOf(counter) }],
+  keys: () => [],
+  countOf: () => 0,
+  values: valuesOf,
+  contested: () => [],
+};
+
+/** Limits that are meant for the keys of maps must leave room for the sums. */
+function limitsOf({ limits = {} }: KindOptions): Partial<CrdtLimits> {
+  const { maxEntries = 0, maxKeyBytes = CRDT_DEFAULTS.maxKeyBytes } = limits;
+  return {
+    ...limits,
+    maxEntries: Math.max(maxEntries, CRDT_DEFAULTS.maxEntries),
+    maxKeyBytes: Math.max(maxKeyBytes, SUM_NAME_BYTES),
+  };
+}
+
+/** As text: values are bytes. */
+function valuesOf(counter: FoldingCounter): readonly Uint8Array[] {
+  return [encodeUtf8(String(counter.value()))];
+}

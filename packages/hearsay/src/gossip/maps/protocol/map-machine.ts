@@ -1,0 +1,60 @@
+/**
+ * The machine behind shared maps: anti-entropy whose stores are maps of any kind.
+ * @module
+ */
+import { ANTI_ENTROPY_CHANNEL, AntiEntropy, ROW_RANGES } from "../../anti-entropy/index.ts";
+import type { AntiEntropyConfig, StoreMaker } from "../../anti-entropy/index.ts";
+import type { DirectoryView, Peers, PeerSampler } from "../../../core/kernel/index.ts";
+import { HYBRID_CLOCK_OPTIONS } from "../../crdt/index.ts";
+import { Speakers } from "../../overlay/index.ts";
+import { kindNamed } from "./kinds/kinds.ts";
+import { MapMemory } from "./map-room.ts";
+import { MapStore } from "./map-store.ts";
+import type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
+import { RowComparison } from "./row-comparison.ts";
+
+/** What the machine is made from: plain data. */
+export interface MapsConfig extends MapStoreConfig {
+  /** Options of the comparison between nodes. */
+  readonly antiEntropy: Partial<AntiEntropyConfig>;
+}
+
+/** The node that the machine is made for. */
+export interface MapMachineContext {
+  readonly name: string;
+  readonly peers: Peers;
+  /** The live members. */
+  readonly sampler: PeerSampler;
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+  /** Lists the replicas of each map. @default each member may hold any map @internal */
+  readonly directory?: DirectoryView;
+}
+
+/** Makes the stores of the node with this name. */
+export function mapMaker(holder: string): StoreMaker {
+  const memory = new MapMemory();
+  return ({ store: name, kind, options }) => {
+    const store = new MapStore(name, kindNamed(kind), options as MapStoreOptions, holder, memory);
+    return { store, comparison: new RowComparison(holder, store) };
+  };
+}
+
+export function mapMachine(
+  context: MapMachineContext,
+  { antiEntropy, maxDriftMs }: Partial<Pick<MapsConfig, "antiEntropy" | "maxDriftMs">>,
+  packetBytes: number,
+): AntiEntropy {
+  const { name, peers, sampler, epoch, directory } = context;
+  return new AntiEntropy({
+    directory,
+    name,
+    peers,
+    sampler: new Speakers(ANTI_ENTROPY_CHANNEL, peers, sampler),
+    make: mapMaker(name),
+    epoch,
+    ...HYBRID_CLOCK_OPTIONS.resolve({ maxDriftMs }),
+    config: { packetBytes, ...antiEntropy },
+    capabilities: [ROW_RANGES],
+  });
+}

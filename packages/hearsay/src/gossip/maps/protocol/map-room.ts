@@ -1,0 +1,245 @@
+/**
+ * The memory budget of a map, alone and together with the other maps of its node.
+ *
+ *     0 ───────────────────── limit ───────────────────── twice the limit
+ *       writes of this node     │   writes of other nodes,  │  only deletions,
+ *                               │   snapshots               │  and values that are not larger
+ *
+ * Other nodes have acknowledged their writes already. So these have more room, and two nodes that fill a map at the same time still
+ * end with the same map. Remembered deletions never keep a node below the limit from writing: they are forgotten early instead.
+ * @module
+ */
+import { MERGE_ROOM } from "../../crdt/index.ts";
+import type { Row } from "../../crdt/index.ts";
+import { HearsayError } from "../../../core/kernel/index.ts";
+import type { KindLabel, SharedCrdt } from "./kinds/map-kind.ts";
+import { plainWeight, ROW_WEIGHTS, rowWeight } from "./row-weights.ts";
+import type { RowWeights } from "./row-weights.ts";
+import { adviceFor } from "./shortage.ts";
+import type { Shortage } from "./shortage.ts";
+
+/** Memory limits of maps, in bytes. */
+export interface ByteLimits {
+  /** The limit for all maps of the node together. @default no limit */
+  readonly maxBytes?: number | undefined;
+  /** The limit for each map. @default no limit */
+  readonly maxMapBytes?: number | undefined;
+}
+
+/** What one map takes, or all maps of a node, in bytes. */
+export class MapMemory {
+  values = 0;
+  deletions = 0;
+  /** Snapshots that are loaded, and not taken up yet. */
+  loaded = 0;
+  /** Open maps. */
+  maps = 0;
+
+  get total(): number {
+    return this.values + this.deletions + this.loaded;
+  }
+}
+
+interface Account extends Omit<Shortage, "used"> {
+  readonly memory: MapMemory;
+}
+
+interface Sifted {
+  readonly fitting: readonly Row<unknown>[];
+  /** Why the last of the other rows does not fit, and the bytes that it needs. */
+  readonly shortage?: Shortage;
+  readonly lacked: number;
+}
+
+/**
+ * Deletions are forgotten early when they take this part of a limit. Tombstones leave most room to
+ * values.
+ */
+const DELETIONS_KEPT = 1 / 4;
+/** Deletions of keys that are not here have this part of a limit, however full the map is. Twice as much, like all rows of other nodes. */
+const DELETIONS_TAKEN = 1 / 2;
+
+export class MapRoom {
+  /** Bytes that the last refused row of another node has needed; 0 if there is none. */
+  lacked = 0;
+  /** @internal The size of a cache. It limits only the tombstones, because the cache evicts values itself. */
+  cacheBytes: number | undefined = undefined;
+  readonly #weights: RowWeights;
+  readonly #own = new MapMemory();
+  readonly #node: MapMemory;
+  readonly #accounts: readonly Account[];
+
+  constructor(kind: KindLabel, limits: ByteLimits, node: MapMemory) {
+    const { maxBytes = Infinity, maxMapBytes = Infinity } = limits;
+    this.#weights = ROW_WEIGHTS[kind];
+    this.#node = node;
+    this.#accounts = [
+      { option: "maps.maxBytes", limit: maxBytes, memory: node },
+      { option: "maps.maxMapBytes", limit: maxMapBytes, memory: this.#own },
+    ];
+    for (const { memory } of this.#accounts) memory.maps++;
+  }
+
+  /** Bytes of the values, and of the deletions that are remembered. */
+  get bytes(): number {
+    return this.#own.values + this.#own.deletions;
+  }
+
+  /** The bytes that count against the limits for local writes. @internal */
+  get valueBytes(): number {
+    return this.#own.values;
+  }
+
+  /** The limit for which it has refused a row of another node, and would refuse it again. */
+  get shortage(): Shortage | undefined {
+    return this.lacked === 0 ? undefined : this.shortageFor(this.lacked);
+  }
+
+  /** Whether it has too many deletions, or the node has, and this map has its share of them. */
+  get hasTooManyDeletions(): boolean {
+    if (this.#own.deletions > DELETIONS_KEPT * (this.cacheBytes ?? Infinity)) return true;
+    return this.#accounts.some(({ limit, memory: { deletions, maps } }) => {
+      return deletions > DELETIONS_KEPT * limit && this.#own.deletions * maps >= deletions;
+    });
+  }
+
+  /** The limit that has no room for so many more bytes from other nodes or from a snapshot, if other maps get `elsewhere` more. */
+  shortageFor(bytes: number, elsewhere = 0): Shortage | undefined {
+    for (const { option, limit, memory } of this.#accounts) {
+      const used = memory.total + (memory === this.#node ? elsewhere : 0);
+      if (used + bytes > MERGE_ROOM * limit) return { option, limit, used };
+    }
+    return undefined;
+  }
+
+  weightOf(row: Row<unknown>): number {
+    return rowWeight(this.#weights, row);
+  }
+
+  /** A row has come into the map (1), or has left it (-1). */
+  count(row: Row<unknown>, sign: 1 | -1): void {
+    const bytes = sign * this.weightOf(row);
+    if (this.#weights.lengthOf(row) === undefined) {
+      this.#own.deletions += bytes;
+      this.#node.deletions += bytes;
+    } else {
+      this.#own.values += bytes;
+      this.#node.values += bytes;
+    }
+  }
+
+  /** The rows of a snapshot that wait beside the map take this many bytes now. */
+  hold(bytes: number): void {
+    this.#node.loaded += bytes - this.#own.loaded;
+    this.#own.loaded = bytes;
+  }
+
+  /** The map is closed: the other maps of the node get its room. */
+  close(): void {
+    for (const part of ["values", "deletions", "loaded", "maps"] as const) {
+      this.#node[part] -= this.#own[part];
+      this.#own[part] = 0;
+    }
+  }
+
+  /**
+   * Checks a write of this node that takes the place of `replaced`. `length` is that of its value; `undefined` for a deletion.
+   * @throws HearsayError `ERR_QUEUE_FULL`
+   */
+  checkWrite(
+    key: string,
+    length: number | undefined,
+    expires: boolean,
+    replaced: readonly Row<unknown>[],
+  ): void {
+    if (this.#isNoLarger(length, replaced)) return;
+    let bytes = plainWeight(this.#weights, key, length, expires);
+    for (const row of replaced) {
+      if (this.#weights.lengthOf(row) !== undefined) bytes -= this.weightOf(row);
+    }
+    const shortage =
+      length === undefined
+        ? this.#deletionShortage(bytes)
+        : (this.#ownShortage(bytes) ?? this.shortageFor(bytes));
+    if (shortage !== undefined) throw noRoomError(shortage, bytes, "this write");
+  }
+
+  /**
+   * Checks rows that must be taken all together.
+   * @throws HearsayError `ERR_QUEUE_FULL`
+   */
+  checkAll(rows: readonly Row<unknown>[], map: SharedCrdt): void {
+    const { shortage, lacked } = this.#sift(rows, map);
+    if (shortage !== undefined) throw noRoomError(shortage, lacked, "an agreed update");
+  }
+
+  /** Those rows of another node that there is room for. */
+  admit(rows: readonly Row<unknown>[], map: SharedCrdt): readonly Row<unknown>[] {
+    const { fitting, lacked } = this.#sift(rows, map);
+    if (fitting.length < rows.length) this.lacked = lacked;
+    return fitting;
+  }
+
+  #sift(rows: readonly Row<unknown>[], map: SharedCrdt): Sifted {
+    let most = 0;
+    for (const row of rows) most += this.weightOf(row);
+    if (this.shortageFor(most) === undefined) return { fitting: rows, lacked: 0 };
+    // First the rows that are always taken: they make room for the others.
+    const growing = new Map<Row<unknown>, number>();
+    let taken = 0;
+    for (const row of rows) {
+      if (map.covers(row)) continue;
+      const replaced = map.replacedBy(row);
+      const bytes = replaced.reduce((left, old) => left - this.weightOf(old), this.weightOf(row));
+      if (this.#isNoLarger(this.#weights.lengthOf(row), replaced)) taken += bytes;
+      else growing.set(row, bytes);
+    }
+    let refusal: Omit<Sifted, "fitting"> = { lacked: 0 };
+    for (const [row, bytes] of growing) {
+      const isDeletion = this.#weights.lengthOf(row) === undefined;
+      const shortage = isDeletion
+        ? this.#deletionShortage(taken + bytes)
+        : this.shortageFor(taken + bytes);
+      if (shortage === undefined) {
+        taken += bytes;
+        growing.delete(row);
+      } else refusal = { shortage, lacked: Math.max(1, bytes) };
+    }
+    return { fitting: rows.filter((row) => !growing.has(row)), ...refusal };
+  }
+
+  /** Whether a value or a deletion takes the place of at least as much. */
+  #isNoLarger(length: number | undefined, replaced: readonly Row<unknown>[]): boolean {
+    if (length === undefined) return replaced.length > 0;
+    let known: number | undefined;
+    for (const row of replaced) {
+      const old = this.#weights.lengthOf(row);
+      if (old !== undefined) known = (known ?? 0) + old;
+    }
+    return known !== undefined && length <= known;
+  }
+
+  #ownShortage(bytes: number): Shortage | undefined {
+    for (const { option, limit, memory } of this.#accounts) {
+      if (memory.values + bytes > limit) return { option, limit, used: memory.values };
+    }
+    return undefined;
+  }
+
+  #deletionShortage(bytes: number): Shortage | undefined {
+    for (const { option, limit, memory } of this.#accounts) {
+      const isFull = memory.total + bytes > MERGE_ROOM * limit;
+      if (isFull && memory.deletions + bytes > DELETIONS_TAKEN * limit) {
+        return { option, limit, used: memory.total };
+      }
+    }
+    return undefined;
+  }
+}
+
+function noRoomError(shortage: Shortage, bytes: number, what: string): HearsayError {
+  const { option, limit, used } = shortage;
+  const where = option === "maps.maxBytes" ? "the maps of this node" : "this map";
+  const message = `${option}: expected at most ${limit} bytes in ${where}, got ${used} and ${bytes} more for ${what}. ${adviceFor(shortage)}`;
+  return new HearsayError("ERR_QUEUE_FULL", message, { option, received: used + bytes });
+}

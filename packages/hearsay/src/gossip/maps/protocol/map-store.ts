@@ -1,0 +1,700 @@
+/**
+ * One shared map at one node: a replicated type, stored and compared by anti-entropy.
+ *
+ *     set ──▶ stamp ──▶ map ──▶ delta ──▶ news
+ *                        │ ▲
+ *     watchers ◀─ changed┘ └─ merge ◀── news, comparisons
+ *
+ *     rows of a peer ───────────────────────────▶ expired? deleted here? no room? ──▶ merge
+ *     snapshot ── waits for a first comparison ──▶ expired? deleted here? ───────────▶ merge
+ *
+ * The kind decides what happens to two concurrent writes of one key. A deletion is remembered for `forgetAfterMs`: see
+ * `Forgetting`.
+ *
+ * A _checkpoint_ of agreed rows is a write without a row. It spreads only with what a node has seen, which counts when the receiver has
+ * all rows of the sender, and is saved only with the rows. So a store that has seen a checkpoint has all rows from before it.
+ * @module
+ */
+import { clusterMsOf, wholeMs, writeField } from "../../anti-entropy/index.ts";
+import type { Store, StoreTurn } from "../../anti-entropy/index.ts";
+import { Reader, viewedBytes } from "../../../core/codec/index.ts";
+import { DotSet, HybridClock, PackedRows, stampMs } from "../../crdt/index.ts";
+import type { CrdtLimits, Delta, Dot, DotRuns, Row } from "../../crdt/index.ts";
+import {
+  DAY_MS,
+  DecodeError,
+  MINUTE_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../../core/kernel/index.ts";
+import type { Instant, Saved } from "../../../core/kernel/index.ts";
+import type { CounterFolding } from "./counter/folding.ts";
+import { hasExpired, KeyExpiries, SlotExpiries } from "./expiries.ts";
+import type { Expiries } from "./expiries.ts";
+import { Forgetting } from "./forgetting.ts";
+import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import type { MapEvent, MapMutation, MapRowChange } from "./map-events.ts";
+import { MapMemory, MapRoom } from "./map-room.ts";
+import type { ByteLimits } from "./map-room.ts";
+import { OwnWrites } from "./own-writes.ts";
+import { RowIndex } from "./row-index.ts";
+import { LEAST_ROW_BYTES } from "./row-weights.ts";
+import { Search } from "./search.ts";
+import { SnapshotLoading } from "./snapshot-loading.ts";
+import { TombstoneSweep } from "./tombstone-sweep.ts";
+import { Transfer } from "./transfer.ts";
+import { MapCodec } from "./wire.ts";
+
+/** The same for all maps of a node. */
+export interface MapStoreConfig extends ByteLimits {
+  /** Limits that differ from the defaults. */
+  readonly limits: Partial<CrdtLimits>;
+  /** How far clocks may differ, in ms. */
+  readonly maxDriftMs: number;
+  /** How long deleted keys are remembered, in ms. */
+  readonly forgetAfterMs: number;
+}
+
+/** What one store is made from: plain data. */
+export interface MapStoreOptions extends MapStoreConfig {
+  /** Names the writes of this run of this node. Never used before, never used again. */
+  readonly replica: string;
+  /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
+  readonly searches?: boolean;
+  /** Whether the host reads a snapshot, and then sends the mutation `load` or `noSnapshot`. @default false @internal */
+  readonly readsSnapshot?: boolean;
+}
+
+/**
+ * A full map is compared in the first seconds of each minute. Deletions still reach it, at a
+ * twelfth of the traffic.
+ */
+const FULL_EVERY_MS = MINUTE_MS;
+const FULL_FOR_MS = 5000;
+/** A node that has sent no message about a map for so long no longer counts as a replica. The default of `forgetAfterMs`. */
+const KNOWN_REPLICA_MS = DAY_MS;
+/**
+ * Other replicas that a map remembers. Beyond the limit, the replica that has been silent longest
+ * is removed.
+ */
+const MAX_KNOWN_REPLICAS = 4096;
+/** The refusals of rows that are counted as drops. */
+const REASONS = ["tooManyEntries", "tooManyReplicas", "tooManyRuns", "leap", "illFormed"] as const;
+
+export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
+  readonly name: string;
+  readonly kind: MapKind<unknown, C>;
+  readonly map: C;
+  readonly codec: MapCodec<unknown>;
+  readonly index: RowIndex;
+  readonly transfer: Transfer = new Transfer();
+  readonly search: Search;
+  readonly room: MapRoom;
+  readonly copies: OwnWrites<C>;
+  /** Only a counter has it. */
+  readonly folding: CounterFolding | undefined;
+  /** How often it has changed since it was opened. */
+  changes = 0;
+  /** The first node from which this one has got everything that it had. */
+  inStepWith: string | undefined;
+  /** When another node that holds the map has last sent a message; 0 if there was none. */
+  heardAt = 0 as Instant;
+  readonly forgetting: Forgetting;
+  readonly #expiries: Expiries;
+  /** While values expire in steps: reads skip the values that had expired at this time. */
+  private expiringMs: number | undefined = undefined;
+  private readonly sweep: TombstoneSweep;
+  readonly #packed: PackedRows | undefined;
+  private readonly clock: HybridClock;
+  /** When each other replica last sent a message, the latest last. */
+  private readonly replicas = new Map<string, Instant>();
+  /** @internal */
+  readonly loading: SnapshotLoading;
+  #onKeyChange: ((key: string) => void) | undefined;
+  /** Whether the application knows that the map is full. */
+  isReportedFull = false;
+  /** @internal Whether it has loaded a snapshot with rows. */
+  isRestored = false;
+  private offMs = 0;
+  private hasPeerRows = false;
+  /** Saved, because the depth of the index decides how messages are divided. */
+  private reservedRows = 0;
+
+  /**
+   * `holder` is the name of this node, and `memory` is shared by all its maps.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  constructor(
+    name: string,
+    kind: MapKind<unknown, C>,
+    options: MapStoreOptions,
+    holder: string = options.replica,
+    memory: MapMemory = new MapMemory(),
+  ) {
+    const { replica, limits, maxDriftMs, forgetAfterMs, searches = false } = options;
+    const room = new MapRoom(kind.label, options, memory);
+    this.room = room;
+    this.name = name;
+    this.kind = wiring(kind);
+    this.search = new Search(searches);
+    this.clock = new HybridClock({ maxDriftMs });
+    const observer = {
+      added: (row: Row<unknown>): void => {
+        this.index.added(row);
+        this.#onKeyChange?.(row.key);
+        this.#expiries.added(row);
+        room.count(row, 1);
+      },
+      removed: (row: Row<unknown>): void => {
+        this.index.removed(row);
+        this.#onKeyChange?.(row.key);
+        room.count(row, -1);
+      },
+      forgot: (row: Row<unknown>): void => {
+        this.forgetting.forgot(row);
+        this.#expiries.forgot(row, this.map);
+      },
+      replaced: (old: Row<unknown>, row: Row<unknown>): void => {
+        this.index.replaced(old, row);
+        this.#onKeyChange?.(row.key);
+        this.#expiries.added(row);
+        room.count(old, -1);
+        room.count(row, 1);
+      },
+    };
+    this.map = wiring(kind.make({ replica, clock: this.clock, limits, observer }));
+    this.#packed = this.map.table instanceof PackedRows ? this.map.table : undefined;
+    this.index = new RowIndex(this.#packed);
+    this.#expiries = this.#packed ? new SlotExpiries(this.#packed) : new KeyExpiries();
+    this.sweep = new TombstoneSweep(this.map);
+    this.codec = wiring(new MapCodec(kind.value, this.map.limits, this.#packed && viewedBytes));
+    this.forgetting = new Forgetting(forgetAfterMs);
+    const { map, codec, forgetting, search } = this;
+    const clusterMs = clusterMsOf;
+    const folding = kind.folding?.(map, {
+      name,
+      forgetAfterMs,
+      clusterMs,
+      changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
+      offerAgain: (turn) => this.copies.offerAgain(turn),
+      isPartial: ({ now }) => search.isOn || this.transfer.isUnderWay(now) || this.#lacksRoom(),
+    });
+    this.folding = folding;
+    const parts = { name, kind, map, codec, forgetting, folding, room, clusterMs };
+    this.copies = new OwnWrites(
+      {
+        ...parts,
+        isInStep: () => this.isInStep && !this.#lacksRoom(),
+        changed: (keys, turn) => this.#notifyChanges(keys, true, turn),
+      },
+      holder,
+    );
+    this.loading = new SnapshotLoading({
+      ...parts,
+      search,
+      clock: this.clock,
+      custody: this.copies.custody,
+      hold: (bytes) => room.hold(bytes),
+      changes: () => this.changes,
+      merge: (rows, context, turn) => {
+        return this.#merge(this.#withoutExpired(rows, clusterMs(turn)), context, turn);
+      },
+      changed: (keys, turn) => this.#notifyChanges(keys, false, turn),
+    });
+    this.loading.isReading = options.readsSnapshot === true;
+  }
+
+  /** @deprecated Only comparisons with 0.1 asked for contexts. Use `isInStep`. */
+  get asks(): boolean {
+    return !this.isInStep;
+  }
+
+  /** @deprecated Always false, because maps are not compared with nodes of 0.1. */
+  get comparesContexts(): boolean {
+    return false;
+  }
+
+  /** @deprecated It has no effect, because maps are not compared with nodes of 0.1. */
+  needsContexts(_turn: StoreTurn): void {}
+
+  /** Whether it has been compared with another node that has it, and lacked nothing then. */
+  get isInStep(): boolean {
+    return this.inStepWith !== undefined;
+  }
+
+  /** Whether a snapshot was loaded that is not taken up yet. */
+  get isLoading(): boolean {
+    return this.loading.isOn;
+  }
+
+  /** Rows of that snapshot. */
+  get loadedRows(): number {
+    return this.loading.rows;
+  }
+
+  /** @internal Writes that the snapshot has seen and no longer has, because they were deleted or replaced. */
+  get loadedGone(): number {
+    return this.loading.gone;
+  }
+
+  /** @internal Reports the key of each row that is added, replaced or removed, until the next call. */
+  watchKeys(listener: ((key: string) => void) | undefined): void {
+    this.#onKeyChange = listener;
+  }
+
+  /** Other nodes that have sent a message about the map within a day. */
+  get holders(): readonly string[] {
+    return [...this.replicas.keys()];
+  }
+
+  /** @internal */
+  get hasReplicas(): boolean {
+    return this.replicas.size > 0;
+  }
+
+  /**
+   * The values of a key as the application has encoded them; the one that `get` returns is the first. A value can be a view into a
+   * larger buffer.
+   */
+  values(key: string): readonly Uint8Array[] {
+    if (this.#isExpiring(key)) return [];
+    if (this.#packed === undefined) return this.kind.values(this.map, key);
+    const value = this.#packed.table.read(key);
+    return value === undefined ? [] : [value];
+  }
+
+  /** Keys that have a value and start with `prefix`. */
+  keys(prefix = ""): Iterable<string> {
+    const keys = this.#keys(prefix);
+    return this.expiringMs === undefined ? keys : this.#withoutExpiring(keys);
+  }
+
+  *#withoutExpiring(keys: Iterable<string>): Iterable<string> {
+    for (const key of keys) if (!this.#isExpiring(key)) yield key;
+  }
+
+  #isExpiring(key: string): boolean {
+    const { expiringMs } = this;
+    if (expiringMs === undefined) return false;
+    return this.map.rowsAt(key).every((row) => hasExpired(row, expiringMs));
+  }
+
+  #keys(prefix: string): Iterable<string> {
+    if (this.#packed !== undefined) return this.#packed.table.keys(prefix);
+    if (prefix === "") return this.kind.keys(this.map);
+    return (
+      this.map.keysWith?.(prefix) ??
+      [...this.kind.keys(this.map)].filter((key) => key.startsWith(prefix))
+    );
+  }
+
+  /** Number of keys or elements. */
+  get size(): number {
+    return this.kind.countOf(this.map);
+  }
+
+  /** Keys with several values. */
+  *conflicts(): Iterable<string> {
+    for (const key of this.kind.contested(this.map)) if (this.values(key).length > 1) yield key;
+  }
+
+  mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined {
+    const asked = mutation as MapMutation;
+    switch (asked.type) {
+      case "load":
+        this.loading.load(asked.saved, asked.patienceMs, turn);
+        this.forgetting.loaded(asked.saved);
+        this.#reserve(this.loading.rows);
+        this.isRestored ||= this.loading.rows > 0;
+        if (this.isInStep) this.loading.takeUp(turn);
+        return undefined;
+      case "cache":
+        this.#useAsCache(asked.maxBytes, turn);
+        return undefined;
+      case "noSnapshot":
+        this.loading.isReading = false;
+        return undefined;
+      case "takeUp":
+        if (asked.isNextStep === true) this.loading.step(turn);
+        else this.loading.takeUp(turn, asked.keepsSearching !== true);
+        return undefined;
+      case "agreed":
+        this.#takeAgreed(asked.records, turn);
+        return undefined;
+      case "checkpoint": {
+        const { replica, number } = dotOf(asked.checkpoint);
+        this.map.noteSeen([[replica, [1, number]]]);
+        this.changes++;
+        return undefined;
+      }
+      case "writeAs":
+        this.map.writer = asked.writer;
+        return undefined;
+      case "askSeen":
+        this.forgetting.askAgain();
+        return undefined;
+      default:
+        return this.copies.mutate(asked, turn);
+    }
+  }
+
+  /** @internal A first copy of this many rows begins. */
+  expect(rows: number): void {
+    if (this.room.shortageFor(rows * LEAST_ROW_BYTES) === undefined) this.#reserve(rows);
+  }
+
+  /** Sizes the table and the index before the rows arrive, because growing them later blocks the event loop. */
+  #reserve(rows: number): void {
+    this.reservedRows = Math.min(Math.max(rows, this.reservedRows), this.map.limits.maxEntries);
+    this.#packed?.table.reserve(this.reservedRows);
+    this.index.tree.reserve(this.reservedRows);
+  }
+
+  /** @internal @deprecated It notices a jump of the clock only in the next round. Use `AntiEntropy.clusterMs`. */
+  clusterMsAt(wallMs: number, _now: Instant): number {
+    return wholeMs(wallMs - this.offMs);
+  }
+
+  /**
+   * The row that a write would make at the cluster time `wallMs`; without a value, a deletion. Nothing changes.
+   * @throws HearsayError as the write would
+   */
+  draft(
+    {
+      key,
+      value,
+      ttlMs,
+    }: { key: string; value: Uint8Array | undefined; ttlMs: number | undefined },
+    wallMs: number,
+    _now: Instant,
+  ): Row<unknown> {
+    if (this.map.draft === undefined) throw new Error(`BUG: ${this.name} is no map`);
+    const writeMs = wholeMs(wallMs);
+    const expires = value === undefined || ttlMs === undefined ? undefined : writeMs + ttlMs;
+    const row = this.map.draft(key, value, writeMs, expires, this.forgetting.beforeMs);
+    this.room.checkWrite(key, value?.length, expires !== undefined, this.map.rowsAt(key));
+    return row;
+  }
+
+  merge(delta: Uint8Array, turn: StoreTurn): boolean {
+    try {
+      return this.take(this.codec.readDelta(delta), turn);
+    } catch (error) {
+      this.reportTooLarge(error, turn);
+      throw error;
+    }
+  }
+
+  /** @internal Reports an error that shows that the sender has higher limits. */
+  reportTooLarge(error: unknown, turn: StoreTurn): void {
+    if (!(error instanceof DecodeError) || error.reason !== "tooLarge") return;
+    notify(turn, { type: "mapTooLarge", map: this.name, detail: error.message });
+  }
+
+  /** Merges a delta of another node. Returns whether it contained anything new. */
+  take({ rows, context }: Delta<unknown>, turn: StoreTurn): boolean {
+    return this.takeRows(rows, turn, context);
+  }
+
+  /** Merges rows of another node. Returns whether there was anything new. */
+  takeRows(given: readonly Row<unknown>[], turn: StoreTurn, context: DotRuns = []): boolean {
+    const { map, folding, forgetting, room } = this;
+    const before = map.refusals;
+    this.hasPeerRows = true;
+    const rows = folding?.admit(given, "peer", turn) ?? given;
+    const alive = this.#withoutDeleted(map.withImplied?.(rows) ?? rows, turn);
+    const fitting = room.admit(alive, map);
+    const isWhole = fitting.length === alive.length;
+    const gained = this.#merge(fitting, isWhole ? context : [], turn);
+    if (!isWhole && this.loading.prune()) {
+      room.lacked = 0;
+      return this.takeRows(given, turn, context) || gained;
+    }
+    if (!isWhole) {
+      forgetting.refused();
+      for (let i = fitting.length; i < alive.length; i++) turn.drop("tooManyBytes");
+      this.#reportFull(turn);
+    }
+    const after = map.refusals;
+    if (after === before) return gained;
+    for (const reason of REASONS) {
+      for (let i = before[reason]; i < after[reason]; i++) turn.drop(reason);
+    }
+    if (after.tooManyEntries > before.tooManyEntries) this.#reportFull(turn);
+    return gained;
+  }
+
+  /** Whether the store has or is loading anything that a successor would need. @internal */
+  get hasContents(): boolean {
+    return this.index.tree.size > 0 || this.changes > 0 || this.loading.isPending;
+  }
+
+  /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
+  rests({ now }: StoreTurn): boolean {
+    if (this.copies.isEnding) return false;
+    return (this.map.isFull || this.#lacksRoom()) && now % FULL_EVERY_MS >= FULL_FOR_MS;
+  }
+
+  /** Whether other nodes have rows for which there are no bytes left here. */
+  #lacksRoom(): boolean {
+    return this.room.shortage !== undefined;
+  }
+
+  /** A replica has sent a message. */
+  heard(holder: string, _wallMs: number, turn: StoreTurn): void {
+    const { now } = turn;
+    this.heardAt = now;
+    this.replicas.delete(holder);
+    this.replicas.set(holder, now);
+    const [oldest = holder] = this.replicas.keys();
+    if (this.replicas.size > MAX_KNOWN_REPLICAS) this.replicas.delete(oldest);
+    this.#reportClock(turn);
+  }
+
+  /**
+   * This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. `hasContext`: this
+   * node has also learnt which writes the replica has seen.
+   */
+  nothingMissing(holder: string, turn: StoreTurn, isSearching = false, hasContext = true): void {
+    if (this.#lacksRoom()) return;
+    this.folding?.peerHas(holder, turn);
+    if (this.isInStep) return;
+    if (isSearching && this.search.isOn) {
+      if (this.search.met(holder)) notify(turn, { type: "mapSearched", map: this.name, holder });
+      return;
+    }
+    if (!hasContext) {
+      this.forgetting.askAgain();
+      // Without the context, a key of the snapshot that the replica has deleted would look like a new key.
+      if (this.isLoading) return;
+    }
+    this.inStepWith = holder;
+    this.search.end();
+    // The host may write as soon as the map is ready, so watchers must get the snapshot's rows first.
+    this.loading.takeUp(turn);
+    notify(turn, { type: "mapInStep", map: this.name, holder });
+  }
+
+  streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
+    this.transfer.streamed(isOpen, hasCome, now);
+  }
+
+  tend(turn: StoreTurn): void {
+    const { now } = turn;
+    this.#reportClock(turn);
+    this.loading.tend(turn);
+    this.transfer.prune(now);
+    if (!this.#lacksRoom()) this.room.lacked = 0;
+    if (this.isReportedFull) this.#reportFull(turn);
+    for (const [node, at] of this.replicas) {
+      if (now - at <= KNOWN_REPLICA_MS) break;
+      this.replicas.delete(node);
+    }
+    const nowMs = clusterMsOf(turn);
+    const expiryMs = this.#expiryMs(turn);
+    const expired = this.#expiries.expire(this.map, expiryMs);
+    this.expiringMs = this.#expiries.next <= expiryMs ? expiryMs : undefined;
+    if (expired.length > 0) this.#notifyChanges(expired, false, turn);
+    this.folding?.tend(turn);
+    if (this.sweep.isOn) this.sweep.step(this.forgetting.beforeMs, nowMs);
+    else this.forget(turn, this.room.hasTooManyDeletions ? this.map.middleDeletionMs(nowMs) : 0);
+  }
+
+  /** @internal */
+  get isTending(): boolean {
+    return this.expiringMs !== undefined || this.sweep.isOn;
+  }
+
+  close(): void {
+    this.room.close();
+  }
+
+  /**
+   * Forgets old deletions. All nodes do it when the time of the cluster reaches the same moment; earlier, if there are more of
+   * them than there may be keys. `earlyMs` is up to when another node has forgotten them.
+   */
+  forget(turn: StoreTurn, earlyMs = 0): void {
+    const nowMs = clusterMsOf(turn);
+    const isTooMany = !this.sweep.isOn && this.map.tombstones > this.map.limits.maxEntries;
+    const early = isTooMany ? Math.max(earlyMs, this.map.middleDeletionMs(nowMs)) : earlyMs;
+    if (early > 0) this.forgetting.forgetEarly(early, nowMs);
+    if (!this.forgetting.advance(nowMs)) return;
+    this.sweep.begin();
+    this.sweep.step(this.forgetting.beforeMs, nowMs);
+    if (this.isInStep) this.map.tidySeen();
+  }
+
+  /** Pushed rows can reach a new replica before a comparison has checked its clock. Nothing expires until then. */
+  #expiryMs(turn: StoreTurn): number {
+    return this.hasPeerRows && this.search.isOn && !this.hasReplicas ? 0 : clusterMsOf(turn);
+  }
+
+  #reportClock(turn: StoreTurn): void {
+    const { time, wallMs, now } = turn;
+    const offMs = wallMs - (time?.read(wallMs, now) ?? wallMs);
+    if ((offMs === 0) !== (this.offMs === 0))
+      notify(turn, { type: "mapClockOff", map: this.name, offMs });
+    this.offMs = offMs;
+  }
+
+  /** The rows are saved as a delta, from which `restore` rebuilds the index, the expiries and the used memory. */
+  save(): Saved {
+    // The context keeps the order in which the replicas wrote.
+    const rows = { ...this.map.save(), context: this.map.seenWithin(Infinity) };
+    return [rows, saveState(this), this.map.writer];
+  }
+
+  restore(saved: Saved): void {
+    const [rows, state, writer] = saved as [Delta<unknown>, Saved, string];
+    this.map.writer = writer;
+    this.map.restore(rows);
+    restoreState(this, state);
+    this.#reserve(this.reservedRows);
+    this.loading.reserve();
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  #takeAgreed(records: readonly Uint8Array[], turn: StoreTurn): void {
+    const rows: Row<unknown>[] = [];
+    for (const bytes of records) {
+      try {
+        for (const row of this.codec.viewedRows.read(new Reader(bytes))) rows.push(row);
+      } catch (error) {
+        if (!(error instanceof DecodeError)) throw error;
+        turn.drop(error.reason);
+      }
+    }
+    // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
+    this.room.checkAll(rows, this.map);
+    const hasGained = this.takeRows(rows, turn);
+    if (hasGained) this.copies.custody.wroteAt = turn.now;
+    // The ring may end with this node, so a hand-over that began earlier must be repeated.
+    if (hasGained && this.copies.isEnding) this.copies.custody.accept(turn.now);
+  }
+
+  #reportFull(turn: StoreTurn): void {
+    const { name, map, room } = this;
+    // A loaded snapshot has mostly the same rows as the others send, so its room is soon free again.
+    const shortage = this.isLoading ? undefined : room.shortage;
+    const isFull = map.isFull || shortage !== undefined;
+    if (isFull === this.isReportedFull) return;
+    this.isReportedFull = isFull;
+    turn.notify<MapEvent>({ type: "mapFull", map: name, isFull, ...(shortage && { shortage }) });
+  }
+
+  /** Deletes again the rows that were deleted here, so that their sender deletes them too. Returns the other rows. */
+  #withoutDeleted(rows: readonly Row<unknown>[], turn: StoreTurn): Row<unknown>[] {
+    const { map, forgetting } = this;
+    const { beforeMs, horizonMs } = forgetting;
+    const nowMs = clusterMsOf(turn);
+    return this.#withoutExpired(rows, this.#expiryMs(turn)).filter((row) => {
+      // If the clocks differ by more than `forgetAfterMs`, a deletion can look forgotten although it is new here.
+      if (map.isForgotten(row, beforeMs, nowMs)) return map.replaces(row);
+      if (!map.wasDeleted(row, horizonMs, nowMs) && !this.#mayBeInvalidated(row)) return true;
+      map.deleteAgain(row, nowMs);
+      return false;
+    });
+  }
+
+  /** A forgotten deletion may have covered a value that this node never saw. A cache prefers a miss to a stale value. */
+  #mayBeInvalidated(row: Row<unknown>): boolean {
+    const { map, room, forgetting } = this;
+    if (room.cacheBytes === undefined || row.value === undefined) return false;
+    if (!forgetting.predatesEarlyForgetting(row) || map.covers(row)) return false;
+    return map.rowsAt(row.key).every(({ value }) => value === undefined);
+  }
+
+  #useAsCache(maxBytes: number, turn: StoreTurn): void {
+    const { forgetting } = this;
+    const { snapshot } = forgetting;
+    this.room.cacheBytes = maxBytes;
+    if (snapshot === undefined) return;
+    forgetting.snapshot = undefined;
+    this.forget(turn, snapshot.forgottenMs);
+    forgetting.inherit(snapshot.forgottenMs);
+    this.dropUnseen(snapshot.context, snapshot.forgottenMs, turn);
+  }
+
+  /**
+   * @internal A closing replica and a snapshot receive no rows, so a cache drops the values that they would have refused: those that
+   * they have not seen, and that are older than the deletions that they have forgotten.
+   */
+  dropUnseen(context: DotRuns, earlyMs: number, turn: StoreTurn): void {
+    const { map } = this;
+    const beforeMs = Math.min(earlyMs, this.forgetting.earlyMs);
+    if (this.room.cacheBytes === undefined || beforeMs === 0) return;
+    const seen = DotSet.from(context);
+    const stale: Row<unknown>[] = [];
+    for (const rows of map.scan()) {
+      for (const row of rows) {
+        const isOld = row.value !== undefined && stampMs(row.order) < beforeMs;
+        if (isOld && !seen.has(row.replica, row.number)) stale.push(row);
+      }
+    }
+    for (const row of stale) map.deleteAgain(row, clusterMsOf(turn));
+    if (stale.length > 0)
+      this.#notifyChanges(
+        stale.map(({ key }) => key),
+        false,
+        turn,
+      );
+  }
+
+  /** Rows whose time to live is over become deletions. */
+  #withoutExpired(rows: readonly Row<unknown>[], nowMs: number): readonly Row<unknown>[] {
+    const isExpired = (row: Row<unknown>): boolean => hasExpired(row, nowMs);
+    if (!rows.some(isExpired)) return rows;
+    return rows.map((row) => (isExpired(row) ? this.map.asExpired(row) : row));
+  }
+
+  #merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean {
+    const { changed, refused, ahead } = this.map.mergeRows(rows, clusterMsOf(turn), context);
+    if (refused.length > 0) this.forgetting.refused();
+    if (changed.length > 0) {
+      this.search.gained();
+      // If each row has changed its own key, the rows have the new values.
+      const areRows = this.#packed !== undefined && changed.length === rows.length;
+      this.#notifyChanges(changed, false, turn, areRows ? rows.map(changeOf) : undefined);
+    }
+    if (ahead > 0) turn.notify<MapEvent>({ type: "mapFromFuture", map: this.name, rows: ahead });
+    return changed.length > 0;
+  }
+
+  #notifyChanges(
+    keys: readonly string[],
+    isLocal: boolean,
+    turn: StoreTurn,
+    known?: readonly MapRowChange[],
+  ): void {
+    this.changes++;
+    if (keys.length === 0) return;
+    const changes = known ?? this.kind.changes(this.map, keys);
+    notify(turn, { type: "mapChanged", map: this.name, changes, isLocal });
+  }
+}
+
+function changeOf({ key, value }: Row<unknown>): MapRowChange {
+  return { key, values: value === undefined ? [] : [value as Uint8Array] };
+}
+
+function notify(turn: StoreTurn, event: MapEvent): void {
+  turn.notify(event);
+}
+
+/** @internal The rows of one key, as a record. */
+export function writeAgreedRows({ codec }: MapStore, rows: readonly Row<unknown>[]): Uint8Array {
+  return writeField(codec.rows, rows);
+}
+
+/** @internal */
+export function hasCheckpoint({ map }: MapStore, checkpoint: string): boolean {
+  const { replica, number } = dotOf(checkpoint);
+  return checkpoint === "" || map.hasSeen(replica, number);
+}
+
+function dotOf(checkpoint: string): Dot {
+  const [series = "", text] = checkpoint.split(".");
+  const number = Number(text);
+  return { replica: `~${series}`, number: Number.isSafeInteger(number) && number > 0 ? number : 1 };
+}

@@ -1,0 +1,128 @@
+/**
+ * The host of a node's maps, on sockets and in a scenario: it numbers their commands, and reads their stores and replicas from the
+ * node's anti-entropy.
+ * @module
+ */
+import type { AntiEntropy, AntiEntropyCommand } from "../../anti-entropy/index.ts";
+import { LazyMap } from "../../../core/kernel/index.ts";
+import type { DirectoryView, Instant } from "../../../core/kernel/index.ts";
+import { numbered } from "./map-host.ts";
+import type {
+  MapCommand,
+  MapHost,
+  MapSnapshots,
+  NumberedCommand,
+  RecordedReplica,
+} from "./map-host.ts";
+import type { MapStore } from "./map-store.ts";
+import type { ReplicaCommand, ReplicaEvent, ReplicaProtocol } from "./replica-protocol.ts";
+import type { ReplicaAction, ReplicaState } from "./replica.ts";
+
+/** The process around the machine. */
+export interface MapNode extends Required<Pick<MapHost, "now" | "wallMs" | "after" | "nextTurn">> {
+  /** `undefined` while the node does not run. */
+  machine(): AntiEntropy | undefined;
+  directory?(): DirectoryView | undefined;
+  send(command: AntiEntropyCommand): void;
+  /** Sends a command under a new id, and calls back with its outcome. */
+  ask(command: (id: number) => NumberedCommand, done: (error?: Error) => void): void;
+  /** Returns the protocol that has handled the command; `undefined` while the node does not run. */
+  sendLifecycle?(command: ReplicaCommand): ReplicaProtocol | undefined;
+  /** Only a node that closes its maps needs these two. */
+  isAlone?(): boolean;
+  isJoining?(): boolean;
+}
+
+export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHost {
+  readonly now: () => Instant;
+  readonly wallMs: () => number;
+  readonly after: MapNode["after"];
+  readonly nextTurn: MapNode["nextTurn"];
+  readonly snapshots: S | undefined;
+  readonly #node: MapNode;
+  readonly #replicas = new LazyMap<number, (action: ReplicaAction) => void>();
+  #replicaCount = 0;
+
+  constructor(node: MapNode, snapshots: S | undefined) {
+    this.now = node.now;
+    this.wallMs = node.wallMs;
+    this.after = node.after;
+    this.nextTurn = node.nextTurn;
+    this.snapshots = snapshots;
+    this.#node = node;
+  }
+
+  get isAlone(): boolean {
+    return this.#node.isAlone?.() === true;
+  }
+
+  get isJoining(): boolean {
+    return this.#node.isJoining?.() === true;
+  }
+
+  get others(): number | undefined {
+    return this.#node.machine()?.partners;
+  }
+
+  /** The stores that other members have open, as far as the directory lists them. */
+  get listedStores(): Iterable<string> {
+    return this.#node.machine()?.listedStores ?? [];
+  }
+
+  /** The other living members that have a store open. Without a directory, those that have sent a message about it. */
+  replicasOf(store: string): string[] {
+    const machine = this.#node.machine();
+    if (machine === undefined) return [];
+    const unlisted = new Set(machine.unlistedMembers);
+    const heard = unlisted.size === 0 ? [] : (this.store(store)?.holders ?? []);
+    return [...machine.listedHolders(store), ...heard.filter((name) => unlisted.has(name))];
+  }
+
+  /** Whether other members have a store open, and whether all of them have declared it idle. */
+  otherReplicas(store: string): "none" | "idle" | "used" {
+    const directory = this.#node.directory?.();
+    const replicas = directory?.membersWith("store", store) ?? [];
+    if (replicas.length === 0) return "none";
+    const idle = new Set(directory?.membersWith("idle", store));
+    return replicas.every((peer) => idle.has(peer)) ? "idle" : "used";
+  }
+
+  declareIdle(store: string, isIdle: boolean): void {
+    this.#node.sendLifecycle?.({ type: "declareIdle", store, isIdle });
+  }
+
+  command(command: MapCommand, done: (error?: Error) => void = () => {}): void {
+    const { type } = command;
+    if (type === "clock" || type === "list" || type === "saved" || type === "kept")
+      this.#node.send(command);
+    else this.#node.ask((id) => numbered(command, id), done);
+  }
+
+  record(
+    store: string,
+    initial: ReplicaState,
+    act: (action: ReplicaAction) => void,
+  ): RecordedReplica | undefined {
+    const node = this.#node;
+    const replica = ++this.#replicaCount;
+    const protocol = node.sendLifecycle?.({ type: "add", replica, store, state: initial });
+    const state = protocol?.stateOf(replica);
+    if (state === undefined) return undefined;
+    this.#replicas.set(replica, act);
+    return {
+      state,
+      send: (input, facts) =>
+        node.sendLifecycle?.({ type: "step", replica, store, input, facts }) !== undefined,
+    };
+  }
+
+  deliver({ replica, action }: ReplicaEvent): void {
+    const act = this.#replicas.get(replica);
+    if (action.type === "closed") this.#replicas.delete(replica);
+    act?.(action);
+  }
+
+  store(name: string): MapStore | undefined {
+    return this.#node.machine()?.store(name) as MapStore | undefined;
+  }
+}

@@ -1,0 +1,331 @@
+/**
+ * What this node itself writes to a shared map, and which of its writes wait for copies on other nodes.
+ *
+ *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
+ *
+ * Writes can be _gathered_, so that a program that writes a thousand keys at once sends few packets.
+ * Only their keys are kept, and `spread` sends what the map has at that moment.
+ * @module
+ */
+import type { StoreCopies, StoreOffering, StoreTurn } from "../../anti-entropy/index.ts";
+import { DotSet } from "../../crdt/index.ts";
+import type { Row } from "../../crdt/index.ts";
+import { optionError } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { AwaitedWrites } from "./awaited-writes.ts";
+import type { CounterFolding } from "./counter/folding.ts";
+import { Custody } from "./custody.ts";
+import type { Forgetting } from "./forgetting.ts";
+import type { LastWriterMap } from "./kinds/last-writer.ts";
+import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import { MANY_WRITES, OWN_SUMS } from "./map-events.ts";
+import type {
+  AgreedMutation,
+  AwaitedCopies,
+  CommittedRow,
+  MapEvent,
+  MapMutation,
+  MapWrite,
+} from "./map-events.ts";
+import type { MapRoom } from "./map-room.ts";
+import type { MapCodec } from "./wire.ts";
+
+/** The map, as its writes see it. */
+export interface WrittenMap<C extends SharedCrdt> {
+  readonly name: string;
+  readonly kind: MapKind<unknown, C>;
+  readonly map: C;
+  readonly codec: MapCodec<unknown>;
+  readonly forgetting: Forgetting;
+  readonly folding: CounterFolding | undefined;
+  readonly room: MapRoom;
+  /** Whether it has all that another replica had at some time. */
+  isInStep(): boolean;
+  /** The time of the cluster, in whole ms since 1970. */
+  clusterMs(turn: StoreTurn): number;
+  /** Reports changed keys, if there are any, and counts the change. */
+  changed(keys: readonly string[], turn: StoreTurn): void;
+}
+
+/** All mutations but those of caches, snapshots and agreement. */
+export type OwnMutation = Exclude<
+  MapMutation,
+  AgreedMutation | { readonly type: "cache" | "load" | "noSnapshot" | "takeUp" }
+>;
+
+/** Bytes of a change beside its rows, at most: half of them are for the name of the map. From the wire format. */
+const HEAD_BYTES = 144;
+/** Bytes that each further writer adds to the context of a change, at most. From the wire format. */
+const WRITER_BYTES = 12;
+
+/** The gathered writes that fit into one packet. */
+interface Part {
+  readonly rows: Row<unknown>[];
+  /** Of the writes that wait for copies. */
+  readonly tickets: number[];
+}
+
+export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOffering {
+  wanted: StoreCopies["wanted"];
+  isEnding = false;
+  readonly custody: Custody = new Custody();
+  /** Whether the deprecated mutation `handOn` waits for `mapHandedOn`. */
+  isHandingOn = false;
+  readonly offering: StoreOffering = this;
+  readonly #store: WrittenMap<C>;
+  readonly #self: string;
+  private readonly awaited = new AwaitedWrites();
+  /** By gathered key: the tickets of its writes that wait for copies. */
+  private readonly gathered = new Map<string, number[] | undefined>();
+
+  /** `self` is the name of this node. */
+  constructor(store: WrittenMap<C>, self: string) {
+    this.#store = store;
+    this.#self = self;
+  }
+
+  /**
+   * Returns the delta for other nodes, if there is one.
+   * @throws HearsayError `ERR_QUEUE_FULL`, or `ERR_OPTION` for another type
+   */
+  mutate(asked: OwnMutation, turn: StoreTurn): Uint8Array | undefined {
+    this.wanted = undefined;
+    switch (asked.type) {
+      case "set":
+      case "delete":
+      case "add":
+        return this.#write(asked, turn);
+      case "committed":
+        this.#writeCommitted(asked.rows, turn);
+        return undefined;
+      case "spread":
+        this.#spread(turn, asked.isMany);
+        return undefined;
+      case "handOn":
+        this.#spread(turn, false);
+        this.isEnding = this.isHandingOn = true;
+        return undefined;
+      case "giveUp":
+        this.handedOver(turn);
+        return undefined;
+      case "ending":
+        this.isEnding = asked.isEnding;
+        return undefined;
+      case "await":
+        if (this.#store.map.rowsAt(asked.key).length === 0)
+          this.#notifyKept(asked.awaited.ticket, turn);
+        else {
+          this.awaited.checkRoom();
+          this.awaited.add(asked.awaited, asked.key);
+        }
+        return undefined;
+      case "offer":
+        this.#offer(asked.tickets, turn);
+        return undefined;
+      case "unawait":
+        this.awaited.delete(asked.ticket);
+        return undefined;
+      default:
+        throw optionError(
+          "mutation",
+          "set, delete, add, load, takeUp, spread, handOn, giveUp, ending or unawait",
+          (asked as MapMutation).type,
+        );
+    }
+  }
+
+  confirm(delta: Uint8Array, now: Instant): string | undefined {
+    const { codec, map } = this.#store;
+    const { rows } = codec.readDelta(delta);
+    if (!rows.every((row) => map.covers(row))) return undefined;
+    // With an offer without rows, a node of 0.3 asks whether this node has the whole map.
+    if (rows.length === 0 && !this.#store.isInStep()) return undefined;
+    if (!this.isEnding) this.custody.accept(now);
+    return this.#self;
+  }
+
+  join(deltas: readonly Uint8Array[]): readonly Uint8Array[] {
+    const { codec, map } = this.#store;
+    const seen = new DotSet();
+    const rows: Row<unknown>[] = [];
+    for (const bytes of deltas) {
+      const delta = codec.readDelta(bytes);
+      seen.addRuns(delta.context);
+      rows.push(...delta.rows);
+    }
+    if (rows.length > map.limits.maxDeltaRows) return deltas;
+    return [codec.writeDelta({ context: seen.toRuns(), rows, floor: 0 })];
+  }
+
+  confirmed(ticket: number, node: string, turn: StoreTurn): void {
+    this.#store.folding?.peerHas(node, turn, ticket);
+    for (const kept of this.awaited.confirmed(ticket, node)) this.#notifyKept(kept, turn);
+  }
+
+  awaits(ticket: number): boolean {
+    return this.awaited.has(ticket);
+  }
+
+  delta(ticket: number): Uint8Array {
+    const keys = [...this.awaited.keysOf(ticket)];
+    return this.#deltaOf(keys.flatMap((key) => this.#store.map.rowsAt(key)));
+  }
+
+  unplaced(number: number, ending: number, _isAnswered: boolean, turn: StoreTurn): void {
+    // When a whole cluster shuts down, its last writes must not wait for a node that keeps running.
+    for (const kept of this.awaited.settle(number, ending)) this.#notifyKept(kept, turn);
+  }
+
+  everywhere(
+    number: number,
+    turn: StoreTurn,
+    copies = 0,
+    unconfirmed: readonly string[] = [],
+  ): void {
+    const map = this.#store.name;
+    for (const ticket of this.awaited.everywhere(number)) {
+      turn.notify<MapEvent>({ type: "mapKept", map, ticket, copies, unconfirmed });
+    }
+  }
+
+  /** Sends the present state of the writes that wait for copies. */
+  offerAgain(turn: StoreTurn): void {
+    this.#offer(this.awaited.tickets, turn);
+  }
+
+  /** The hand-over has ended, with or without a successor. */
+  handedOver(turn: StoreTurn): void {
+    if (!this.isHandingOn) return;
+    this.isHandingOn = false;
+    const { successor, isShared, wroteAt } = this.custody;
+    const isComplete = successor !== undefined;
+    const unconfirmed = Number(!isComplete && !isShared && wroteAt > -Infinity);
+    turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, isComplete, unconfirmed });
+  }
+
+  /** Returns no delta if nothing changes, as when a missing key is deleted. */
+  #write(asked: MapWrite, turn: StoreTurn): Uint8Array | undefined {
+    const { kind, map, codec, forgetting } = this.#store;
+    const { awaited } = asked;
+    if (awaited !== undefined) this.awaited.checkRoom();
+    this.#checkRoom(asked);
+    const delta = kind.write(map, asked, this.#store.clusterMs(turn), forgetting.beforeMs);
+    const [row] = delta.rows;
+    if (row === undefined && awaited?.isForAll === true) {
+      // The program may be repeating a deletion that some replicas have not confirmed.
+      const offered = asked.type === "add" ? OWN_SUMS : asked.key;
+      this.awaited.add(awaited, offered);
+      this.wanted = awaited;
+      return this.#deltaOf(map.rowsAt(offered));
+    }
+    if (row === undefined) {
+      if (awaited !== undefined) this.#notifyKept(awaited.ticket, turn);
+      return undefined;
+    }
+    const { key } = row;
+    // An addition may be in another sum of this node by the time it is offered again.
+    const offered = asked.type === "add" ? OWN_SUMS : key;
+    if (awaited !== undefined) this.awaited.add(awaited, offered);
+    this.custody.wrote(turn.now);
+    this.#store.changed([key], turn);
+    if (asked.pace === "gathered") {
+      this.#gather(key, awaited?.ticket);
+      return undefined;
+    }
+    const bytes = codec.writeDelta(delta);
+    if (asked.pace === undefined) {
+      this.wanted = this.#toConfirm(awaited);
+      return bytes;
+    }
+    turn.spread(bytes, awaited && this.#toConfirm(awaited));
+    return undefined;
+  }
+
+  #writeCommitted(rows: readonly CommittedRow[], turn: StoreTurn): void {
+    const map = this.#store.map as SharedCrdt as LastWriterMap;
+    const nowMs = this.#store.clusterMs(turn);
+    const keys: string[] = [];
+    for (const { key, order, value, expires } of rows) {
+      if (map.writeStamped(key, order, value, nowMs, expires)) keys.push(key);
+      else turn.drop("tooManyEntries");
+    }
+    for (const key of keys) this.#gather(key, undefined);
+    this.#store.changed(keys, turn);
+    this.#spread(turn, keys.length >= MANY_WRITES);
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  #checkRoom(asked: MapWrite): void {
+    const { kind, map, room } = this.#store;
+    if (asked.type === "add") return room.checkWrite(OWN_SUMS, 0, false, map.rowsAt(OWN_SUMS));
+    const known = map.rowsAt(asked.key);
+    if (asked.type === "set") {
+      room.checkWrite(asked.key, asked.value.length, asked.ttlMs !== undefined, known);
+    } else if (kind.label === "last-writer-wins") {
+      // Only this kind remembers the deletion of a key that it does not have.
+      room.checkWrite(asked.key, undefined, false, known);
+    }
+  }
+
+  #offer(tickets: readonly number[], turn: StoreTurn): void {
+    for (const ticket of tickets) {
+      for (const key of this.awaited.keysOf(ticket)) this.#gather(key, ticket);
+    }
+    this.#spread(turn, tickets.length >= MANY_WRITES);
+  }
+
+  #gather(key: string, ticket: number | undefined): void {
+    const tickets = this.gathered.get(key);
+    if (ticket === undefined) this.gathered.set(key, tickets);
+    else if (tickets === undefined) this.gathered.set(key, [ticket]);
+    else tickets.push(ticket);
+  }
+
+  /** All gathered writes, in parts that fit into a packet if their rows do. */
+  #takeGathered(packetBytes: number): readonly Part[] {
+    const { map, codec } = this.#store;
+    const parts: Part[] = [];
+    let left = 0;
+    let writer = "";
+    for (const [key, tickets] of this.gathered) {
+      const rows = map.rowsAt(key);
+      let bytes = codec.rows.sizeOf(rows);
+      for (const { replica } of rows) {
+        if (replica !== writer) bytes += WRITER_BYTES;
+        writer = replica;
+      }
+      let part = parts.at(-1);
+      if (part === undefined || bytes > left) {
+        part = { rows: [], tickets: [] };
+        parts.push(part);
+        left = packetBytes - HEAD_BYTES;
+      }
+      part.rows.push(...rows);
+      if (tickets !== undefined) part.tickets.push(...tickets);
+      left -= bytes;
+    }
+    this.gathered.clear();
+    return parts;
+  }
+
+  #spread(turn: StoreTurn, isMany: boolean | undefined): void {
+    for (const { rows, tickets } of this.#takeGathered(turn.packetBytes)) {
+      if (rows.length === 0) continue;
+      const wanted = this.#toConfirm(this.awaited.group(tickets));
+      turn.spread(this.#deltaOf(rows), wanted, isMany);
+    }
+  }
+
+  /** What the receivers of a change must confirm. */
+  #toConfirm(awaited: AwaitedCopies | undefined): AwaitedCopies | undefined {
+    return this.#store.folding?.sending(awaited) ?? awaited;
+  }
+
+  #deltaOf(rows: readonly Row<unknown>[]): Uint8Array {
+    return this.#store.codec.writeDelta({ context: DotSet.of(rows).toRuns(), rows, floor: 0 });
+  }
+
+  #notifyKept(ticket: number, turn: StoreTurn): void {
+    turn.notify<MapEvent>({ type: "mapKept", map: this.#store.name, ticket });
+  }
+}

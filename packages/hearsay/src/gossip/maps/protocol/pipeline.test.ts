@@ -1,0 +1,211 @@
+/** Comparisons with several messages in flight, on a connection that the test controls. */
+import { expect, test } from "vitest";
+import { MAX_IN_FLIGHT_BYTES } from "../../anti-entropy/index.ts";
+import { DecodeError, restoreState, saveState, Sfc32 } from "../../../core/kernel/index.ts";
+import { KINDS } from "./kinds/kinds.ts";
+import { rowsOf, Scene } from "./test/scene.ts";
+import type { Node } from "./test/scene.ts";
+
+const MAX_ROWS = 64;
+
+class Connection {
+  /** The messages on their way to each side. */
+  readonly queues: [Uint8Array[], Uint8Array[]];
+  readonly drops: string[] = [];
+  bytes = 0;
+  hasEnded = false;
+  readonly #scene: Scene;
+  readonly #nodes: readonly [Node, Node];
+
+  constructor(scene: Scene, from: Node, to: Node, first = from.comparison.begin(scene.turn)) {
+    this.#scene = scene;
+    this.#nodes = [from, to];
+    this.queues = [[], [first]];
+  }
+
+  get isQuiet(): boolean {
+    return this.queues.every((queue) => queue.length === 0);
+  }
+
+  deliver(side: number): void {
+    const message = this.queues[side]!.shift();
+    if (message === undefined) return;
+    const drop = (reason: string) => void this.drops.push(reason);
+    const turn = { ...this.#scene.turn, maxRows: MAX_ROWS, drop };
+    if (message.length > turn.maxBytes) throw new Error(`a message of ${message.length} bytes`);
+    this.bytes += message.length;
+    const answers = this.#nodes[side]!.comparison.answerOrdered(message, turn, 2);
+    this.hasEnded ||= answers === undefined;
+    this.queues[1 - side]!.push(...(answers ?? []));
+  }
+
+  /** Returns the number of round trips. */
+  run(most = 100, afterEach = () => {}): number {
+    let trips = 0;
+    for (; !this.isQuiet && trips < most; trips++) {
+      for (const side of [1, 0]) {
+        while (this.queues[side]!.length > 0) {
+          this.deliver(side);
+          afterEach();
+        }
+      }
+    }
+    return trips;
+  }
+}
+
+function firstCopy(keys = 1000, bytes = 8, limits = {}) {
+  const scene = new Scene();
+  const [source, copy] = [scene.node("source"), scene.node("copy", limits, true)];
+  for (let i = 0; i < keys; i++) scene.write(source, `key ${i}`, bytes);
+  return { scene, source, copy, connection: new Connection(scene, copy, source) };
+}
+
+test("a copy doubles its messages in each round trip, and is complete only with the last row", () => {
+  const { source, copy, connection } = firstCopy(2000);
+  let size = 0;
+  const trips = connection.run(100, () => {
+    expect(copy.store.size - size).toBeLessThanOrEqual(MAX_ROWS);
+    size = copy.store.size;
+    expect(copy.store.isInStep).toBe(size === 2000);
+  });
+  expect([trips, size, connection.hasEnded]).toEqual([7, 2000, true]);
+  expect(copy.store.map.context()).toEqual(source.store.map.context());
+  expect(source.store.inStepWith).toBe("copy");
+});
+
+test("the window limits the bytes in flight, and no row is sent twice if a leaf exceeds a message", () => {
+  const { copy, connection } = firstCopy(600, 7000);
+  let most = 0;
+  connection.run(100, () => {
+    most = Math.max(
+      most,
+      connection.queues[0].reduce((sum, { length }) => sum + length, 0),
+    );
+  });
+  expect(most / MAX_IN_FLIGHT_BYTES).toBeCloseTo(1, 1);
+  expect(copy.store.size).toBe(600);
+  expect(connection.bytes).toBeLessThan(600 * 7100);
+});
+
+test("on a slow link, only a few messages queue up", () => {
+  const { scene, copy, connection } = firstCopy(100, 7000);
+  let most = 0;
+  while (!connection.isQuiet) {
+    connection.deliver(1);
+    most = Math.max(most, connection.queues[0].length);
+    scene.now += 100;
+    connection.deliver(0);
+  }
+  // Three messages arrive in time, and the queue doubles once more before the fourth is acknowledged.
+  expect(most).toBe(7);
+  expect(copy.store.isInStep).toBe(true);
+});
+
+test.each([
+  ["lost", (queue: Uint8Array[]) => queue.shift()],
+  ["repeated", (queue: Uint8Array[]) => queue.unshift(queue[0]!)],
+])("a %s message ends the pipeline, and the next comparison completes the copy", (_, harm) => {
+  for (const trips of [1, 2]) {
+    const { scene, source, copy, connection } = firstCopy();
+    connection.run(trips);
+    connection.deliver(1);
+    harm(connection.queues[0]);
+    connection.run();
+    expect([copy.store.isInStep, connection.drops[0]]).toEqual([false, "talkInterrupted"]);
+    scene.now += 2000;
+    new Connection(scene, copy, source).run();
+    expect([copy.store.isInStep, copy.store.size]).toEqual([true, 1000]);
+  }
+});
+
+test.each([
+  [59_999, true],
+  [60_000, false],
+])("after %d ms of silence, a pipeline continues: %s", (ms, continues) => {
+  const { scene, source, copy, connection } = firstCopy();
+  connection.run(2);
+  scene.now += ms;
+  scene.pass(0, source);
+  connection.run();
+  expect(copy.store.isInStep).toBe(continues);
+});
+
+test("a map that fills up during a copy is not complete", () => {
+  const { copy, connection } = firstCopy(1000, 8, { maxEntries: 100 });
+  connection.run();
+  expect([copy.store.size, copy.store.isInStep, connection.hasEnded]).toEqual([200, false, true]);
+});
+
+test("a pull takes all rows, gives none, and ends with the last row", () => {
+  const { scene, source, copy } = firstCopy();
+  scene.write(copy, "own");
+  new Connection(scene, copy, source, copy.comparison.pull("source", scene.turn)).run(100, () => {
+    expect(copy.comparison.succession.isPulling("source")).toBe(copy.store.size < 1001);
+  });
+  expect([source.store.size, copy.store.search.hasInherited]).toEqual([1000, true]);
+});
+
+test("a saved pipeline continues", () => {
+  const { source, copy, connection } = firstCopy();
+  connection.run(100, () => {
+    for (const { store } of [source, copy]) {
+      const saved = structuredClone(saveState(store.transfer));
+      store.transfer.prune(Infinity as never);
+      restoreState(store.transfer, saved);
+    }
+  });
+  expect([copy.store.isInStep, copy.store.size]).toEqual([true, 1000]);
+});
+
+test("a truncated message is refused, and the copy is not complete", () => {
+  const { copy, connection } = firstCopy();
+  connection.run(2);
+  connection.deliver(1);
+  connection.queues[0][0] = connection.queues[0][0]!.subarray(0, -1);
+  expect(() => connection.deliver(0)).toThrow(DecodeError);
+  connection.run();
+  expect(copy.store.isInStep).toBe(false);
+});
+
+test("a message keeps the writers of its rows, even more than one byte can number", () => {
+  const scene = new Scene();
+  const [ann, bob] = [scene.node("ann"), scene.node("bob")];
+  const rows = Array.from({ length: 400 }, (_, i) => {
+    return {
+      key: `${i}`,
+      replica: `w${i % 200}`,
+      number: 1 + i,
+      order: 1,
+      value: Uint8Array.of(1),
+    };
+  });
+  ann.store.takeRows(rows, scene.turn);
+  scene.compare(bob, ann);
+  expect([bob.store.size, rowsOf(bob)]).toEqual([400, rowsOf(ann)]);
+});
+
+test.each(KINDS.filter(({ label }) => label !== "counter"))(
+  "$label: in any interleaving with writes, a replica is complete only with all earlier keys",
+  (kind) => {
+    for (let seed = 1; seed <= 4; seed++) {
+      const [scene, rng] = [new Scene(kind), new Sfc32(seed)];
+      const nodes = [scene.node("ann"), scene.node("bob")] as const;
+      const write = (i: number) =>
+        scene.write(nodes[rng.below(2)]!, `key ${i}`, i % 40 === 0 ? 7000 : 8);
+      for (let i = 0; i < 900; i++) write(i % 700);
+      const connection = new Connection(scene, ...nodes);
+      while (!connection.isQuiet) {
+        scene.now++;
+        if (scene.now < 40) write(rng.below(700));
+        connection.deliver(rng.below(2));
+        for (const { store } of nodes) if (store.isInStep) expect(store.size).toBe(700);
+      }
+      expect([...nodes.map(({ store }) => store.isInStep), connection.hasEnded]).toEqual([
+        true,
+        true,
+        true,
+      ]);
+    }
+  },
+);

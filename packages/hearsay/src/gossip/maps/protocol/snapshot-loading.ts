@@ -1,0 +1,327 @@
+/**
+ * A snapshot on its way into a map.
+ *
+ *     the host reads ──▶ load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
+ *
+ * A large snapshot takes many steps. After each step but the last, the store emits `mapLoading`, and the host asks for the next step in a
+ * later event-loop iteration. The snapshot's context is merged, and the search ends, only with the last rows: until then, no node may take
+ * this copy for complete, or a missing row for deleted.
+ * @module
+ */
+import type { StoreTurn } from "../../anti-entropy/index.ts";
+import { viewedBytes } from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { later } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
+import { deltaField, DotSet, rowsOfPage } from "../../crdt/index.ts";
+import type {
+  Delta,
+  Dot,
+  DotRuns,
+  HybridClock,
+  Row,
+  SnapshotPage,
+  ValueField,
+} from "../../crdt/index.ts";
+import type { CounterFolding } from "./counter/folding.ts";
+import type { Custody } from "./custody.ts";
+import type { Forgetting } from "./forgetting.ts";
+import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
+import type { MapEvent, SavedContents } from "./map-events.ts";
+import type { MapRoom } from "./map-room.ts";
+import type { Search } from "./search.ts";
+
+/** The parts of a store that loading uses. */
+export interface LoadingStore {
+  readonly name: string;
+  readonly kind: Pick<MapKind, "label" | "value">;
+  readonly map: SharedCrdt;
+  readonly room: MapRoom;
+  readonly search: Search;
+  readonly forgetting: Forgetting;
+  readonly folding: CounterFolding | undefined;
+  readonly clock: HybridClock;
+  readonly custody: Custody;
+  /** Counts this many bytes against the limits of memory, instead of the last number. */
+  hold(bytes: number): void;
+  changes(): number;
+  clusterMs(turn: StoreTurn): number;
+  /** Merges rows whatever their bytes, and returns whether any was new. */
+  merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean;
+  changed(keys: readonly string[], turn: StoreTurn): void;
+}
+
+/** A set of dots that are added in any order: by replica, words of `WORD_BITS` bits. */
+type DotBits = Map<string, Map<number, number>>;
+
+interface Loaded {
+  phase: "waiting" | "merging" | "checking";
+  readonly until: Instant;
+  readonly context: DotRuns;
+  /** The writes that the snapshot has seen and no longer has. */
+  readonly gone: number;
+  /** Whether the host asks for steps. */
+  readonly isStepped: boolean;
+  /** What is not merged yet, the next page last. */
+  rows: readonly Row<unknown>[];
+  readonly pages: SnapshotPage[];
+  steps: number;
+  rowCount: number;
+  weight: number;
+  /** The dots of the rows that are merged or pruned. */
+  readonly dots: DotBits;
+  /** Where `prune` continues, and the store's changes when it last found nothing. */
+  prunedPage: number;
+  prunedAt: number;
+  /** Keys that were checked for revived rows. */
+  checked: number;
+  /** The store's changes that came from this snapshot. */
+  ownChanges: number;
+  endsSearch: boolean;
+  hasRefused: boolean;
+}
+
+/** A step merges one page, or checks so many keys. Each takes a few ms. */
+const STEP_KEYS = 2048;
+/** A large snapshot begins in a step of its own, and with only a part of a page, because V8 has not compiled the code yet. */
+const [LARGE_PAGES, FIRST_STEP_ROWS] = [16, 32];
+/** The bits of a small integer in V8. */
+const WORD_BITS = 30;
+
+export class SnapshotLoading {
+  readonly #store: LoadingStore;
+  #delta: Field<Delta<unknown>> | undefined;
+  /** The keys that are left to check. An iterator cannot be saved, so a restored machine recreates it. */
+  #unchecked: Iterator<readonly Row<unknown>[]> | undefined;
+  private loaded: Loaded | undefined = undefined;
+  /** Whether the host is still reading the snapshot. */
+  isReading = false;
+
+  constructor(store: LoadingStore) {
+    this.#store = store;
+  }
+
+  get isOn(): boolean {
+    return this.loaded !== undefined;
+  }
+
+  /** Whether the snapshot may have rows that the store lacks. */
+  get isPending(): boolean {
+    return this.isReading || this.isOn;
+  }
+
+  /** Whether steps have begun, and are not finished. */
+  get isStepping(): boolean {
+    return this.loaded !== undefined && this.loaded.phase !== "waiting";
+  }
+
+  /** Rows that are not merged yet. */
+  get rows(): number {
+    return this.loaded?.rowCount ?? 0;
+  }
+
+  get gone(): number {
+    return this.loaded?.gone ?? 0;
+  }
+
+  load({ rows, context, encoded }: SavedContents, patienceMs: number, { now }: StoreTurn): void {
+    const rowCount = rows.length + (encoded?.rowCount ?? 0);
+    this.#unchecked = undefined;
+    this.isReading = false;
+    this.loaded = {
+      phase: "waiting",
+      until: later(now, patienceMs),
+      context,
+      gone: Math.max(0, DotSet.from(context).size - rowCount),
+      isStepped: encoded !== undefined && this.#store.folding === undefined,
+      rows,
+      pages: encoded?.pages.toReversed() ?? [],
+      steps: 0,
+      rowCount,
+      weight: this.#weightOf(rows) + (encoded?.weight ?? 0),
+      dots: new Map(),
+      prunedPage: 0,
+      prunedAt: -1,
+      checked: 0,
+      ownChanges: 0,
+      endsSearch: false,
+      hasRefused: false,
+    };
+    this.reserve();
+  }
+
+  /** Counts the rows that are not merged yet against the limits of memory. */
+  reserve(): void {
+    this.#store.hold(this.loaded?.weight ?? 0);
+  }
+
+  /** Begins to merge the snapshot, if there is one. */
+  takeUp(turn: StoreTurn, endsSearch = false): void {
+    const { loaded } = this;
+    if (loaded === undefined || loaded.phase === "checking") {
+      if (endsSearch) this.#store.search.end();
+      return;
+    }
+    loaded.endsSearch ||= endsSearch;
+    if (loaded.phase !== "waiting") return;
+    loaded.phase = "merging";
+    if (isLarge(loaded)) turn.notify<MapEvent>({ type: "mapLoading", map: this.#store.name });
+    else this.step(turn);
+  }
+
+  tend(turn: StoreTurn): void {
+    if (this.loaded !== undefined && turn.now >= this.loaded.until) this.takeUp(turn);
+  }
+
+  step(turn: StoreTurn): void {
+    const { loaded } = this;
+    if (loaded === undefined || loaded.phase === "waiting") return;
+    if (loaded.phase === "merging") this.#merge(loaded, turn);
+    const isDone = loaded.phase === "checking" && this.#deleteRevived(loaded, turn);
+    if (isDone) this.loaded = undefined;
+    turn.notify<MapEvent>({ type: isDone ? "mapLoaded" : "mapLoading", map: this.#store.name });
+  }
+
+  /** Frees the room of some rows that other nodes have sent or replaced meanwhile. Returns whether there were any. */
+  prune(): boolean {
+    const { loaded } = this;
+    const { map } = this.#store;
+    if (loaded === undefined || loaded.prunedAt === this.#store.changes()) return false;
+    const { pages } = loaded;
+    const covered = loaded.rows.filter((row) => map.covers(row));
+    if (covered.length > 0) loaded.rows = loaded.rows.filter((row) => !map.covers(row));
+    for (let left = pages.length; left > 0 && covered.length < STEP_KEYS; left--) {
+      const at = loaded.prunedPage++ % pages.length;
+      const page = pages[at] as SnapshotPage;
+      const skipped = new Set(page.skipped);
+      for (const [i, row] of this.#rowsOf({ ...page, skipped: [] }).entries()) {
+        if (skipped.has(i) || !map.covers(row)) continue;
+        skipped.add(i);
+        covered.push(row);
+      }
+      pages[at] = { ...page, skipped: [...skipped] };
+    }
+    if (covered.length === 0) loaded.prunedAt = this.#store.changes();
+    this.#release(loaded, covered);
+    return covered.length > 0;
+  }
+
+  #merge(loaded: Loaded, turn: StoreTurn): void {
+    const store = this.#store;
+    const { map, folding } = store;
+    const given = this.#nextRows(loaded);
+    const isLast = loaded.pages.length === 0;
+    this.#release(loaded, given);
+    if (isLast) loaded.phase = "checking";
+    if (isLast && loaded.endsSearch) store.search.end();
+    const { horizonMs } = store.forgetting;
+    const nowMs = store.clusterMs(turn);
+    const rows = folding?.admit(given, "snapshot", turn) ?? given;
+    const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
+    const [changes, refusals] = [store.changes(), map.refusals];
+    const context = isLast && !loaded.hasRefused ? loaded.context : [];
+    if (store.merge(alive, context, turn)) store.custody.accept(turn.now);
+    loaded.hasRefused ||= map.refusals !== refusals;
+    loaded.ownChanges += store.changes() - changes;
+  }
+
+  /** Takes the rows of one step. */
+  #nextRows(loaded: Loaded): readonly Row<unknown>[] {
+    const { pages, isStepped } = loaded;
+    const isPartial = isLarge(loaded);
+    const taken = isPartial && loaded.rows.length > 0 ? [] : pages.splice(isStepped ? -1 : 0);
+    const rows = loaded.rows.concat(...taken.toReversed().map((page) => this.#rowsOf(page)));
+    loaded.rows = isPartial ? rows.splice(FIRST_STEP_ROWS + ++loaded.steps) : [];
+    return rows;
+  }
+
+  /**
+   * Deletes rows that the snapshot has seen and no longer has. They come from an older snapshot, which another replica has merged first.
+   * Returns whether all rows are checked.
+   */
+  #deleteRevived(loaded: Loaded, turn: StoreTurn): boolean {
+    const store = this.#store;
+    const { map, clock, forgetting } = store;
+    if (store.folding !== undefined || store.changes() === loaded.ownChanges) return true;
+    const nowMs = store.clusterMs(turn);
+    const seen = DotSet.from(loaded.context);
+    const rows = this.#nextUnchecked(loaded);
+    const revived = rows.filter((row) => {
+      const isOld = !clock.isRecent(row.order, forgetting.horizonMs, nowMs);
+      return isOld && seen.has(row.replica, row.number) && !hasDot(loaded.dots, row);
+    });
+    if (revived.length > 0) {
+      for (const row of revived) map.deleteAgain(row, nowMs);
+      store.changed([...new Set(revived.map(({ key }) => key))], turn);
+      store.custody.accept(turn.now);
+    }
+    return this.#unchecked === undefined;
+  }
+
+  #nextUnchecked(loaded: Loaded): Row<unknown>[] {
+    if (this.#unchecked === undefined) {
+      this.#unchecked = this.#store.map.scan();
+      for (let i = 0; i < loaded.checked; i++) this.#unchecked.next();
+    }
+    const rows: Row<unknown>[] = [];
+    for (; rows.length < STEP_KEYS || !loaded.isStepped; loaded.checked++) {
+      const next = this.#unchecked.next();
+      if (next.done === true) {
+        this.#unchecked = undefined;
+        break;
+      }
+      rows.push(...next.value);
+    }
+    return rows;
+  }
+
+  /** These rows no longer wait. */
+  #release(loaded: Loaded, rows: readonly Row<unknown>[]): void {
+    addDots(loaded.dots, rows);
+    loaded.rowCount -= rows.length;
+    loaded.weight -= this.#weightOf(rows);
+    this.reserve();
+  }
+
+  #rowsOf(page: SnapshotPage): readonly Row<unknown>[] {
+    this.#delta ??= deltaField(loadedValue(this.#store.kind), this.#store.map.limits);
+    // Values may be views, and a row that is retained must not retain the whole file.
+    return rowsOfPage({ ...page, bytes: new Uint8Array(page.bytes) }, this.#delta);
+  }
+
+  #weightOf(rows: readonly Row<unknown>[]): number {
+    let weight = 0;
+    for (const row of rows) weight += this.#store.room.weightOf(row);
+    return weight;
+  }
+}
+
+/** Decodes the values of a snapshot. A last-writer-wins map copies its values, so they need no buffers of their own. */
+function loadedValue({ label, value }: LoadingStore["kind"]): ValueField<unknown> {
+  return label === "last-writer-wins" ? viewedBytes : value;
+}
+
+function isLarge({ isStepped, pages }: Loaded): boolean {
+  return isStepped && pages.length > LARGE_PAGES;
+}
+
+/** Neighbouring dots often share a word, which is then stored once. */
+function addDots(dots: DotBits, added: readonly Dot[]): void {
+  let bits = 0;
+  for (let i = 0; i < added.length; i++) {
+    const { replica, number } = added[i] as Dot;
+    const next = added[i + 1];
+    const at = Math.floor(number / WORD_BITS);
+    bits |= 1 << (number % WORD_BITS);
+    if (next?.replica === replica && Math.floor(next.number / WORD_BITS) === at) continue;
+    let words = dots.get(replica);
+    if (words === undefined) dots.set(replica, (words = new Map()));
+    words.set(at, (words.get(at) ?? 0) | bits);
+    bits = 0;
+  }
+}
+
+function hasDot(dots: DotBits, { replica, number }: Dot): boolean {
+  const word = dots.get(replica)?.get(Math.floor(number / WORD_BITS)) ?? 0;
+  return (word & (1 << (number % WORD_BITS))) !== 0;
+}

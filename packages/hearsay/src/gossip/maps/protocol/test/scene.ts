@@ -1,0 +1,118 @@
+/**
+ * Replicas of one map that compare their rows, at a time that the test sets.
+ * @module
+ */
+import { ClusterTime, turnOf } from "../../../anti-entropy/index.ts";
+import type { StoreTurn } from "../../../anti-entropy/index.ts";
+import type { CrdtLimits, Delta } from "../../../crdt/index.ts";
+import { Sfc32 } from "../../../../core/kernel/index.ts";
+import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
+import { LAST_WRITER } from "../kinds/last-writer.ts";
+import type { MapKind } from "../kinds/map-kind.ts";
+import type { MapMutation, MapWrite } from "../map-events.ts";
+import { MapStore } from "../map-store.ts";
+import type { MapStoreConfig } from "../map-store.ts";
+import { RowComparison } from "../row-comparison.ts";
+
+const DAY_MS = 86_400_000;
+const NOON = 1_700_000_000_000;
+
+export const STORE_CONFIG: MapStoreConfig = {
+  limits: {},
+  maxDriftMs: 60_000,
+  forgetAfterMs: DAY_MS,
+};
+
+export function setOf(
+  key: string,
+  more: Partial<Extract<MapWrite, { type: "set" }>> = {},
+): MapWrite {
+  return { type: "set", key, value: Uint8Array.of(1), awaited: undefined, ...more };
+}
+
+export interface Node {
+  readonly store: MapStore;
+  readonly comparison: RowComparison;
+  /** How far its clock is off. */
+  offMs: number;
+  readonly time?: ClusterTime;
+}
+
+export class Scene {
+  readonly #kind: MapKind;
+  readonly #maxBytes: number;
+  readonly #rng = new Sfc32(1);
+  now = 0;
+  readonly events: NodeEvent[] = [];
+
+  constructor(kind: MapKind = LAST_WRITER as MapKind, maxBytes = 16_384) {
+    this.#kind = kind;
+    this.#maxBytes = maxBytes;
+  }
+
+  get turn(): StoreTurn {
+    return this.turnOf({ offMs: 0 });
+  }
+
+  turnOf({ offMs, time }: Pick<Node, "offMs" | "time">): StoreTurn {
+    const wallMs = NOON + this.now + offMs;
+    const turn = turnOf({ rng: this.#rng, wallMs, maxBytes: this.#maxBytes });
+    const notify = (event: NodeEvent): void => void this.events.push(event);
+    return { ...turn, now: this.now as Instant, time, notify };
+  }
+
+  /** A node, which forgets deletions after a day. */
+  node(name: string, limits: Partial<CrdtLimits> = {}, searches = false): Node {
+    // Small enough that a message has room for what was seen besides.
+    const own = { maxValueBytes: 8000, ...limits };
+    const options = { ...STORE_CONFIG, replica: name, limits: own };
+    const store = new MapStore("map", this.#kind, { ...options, searches });
+    const time = new ClusterTime(options.maxDriftMs, () => new Set(store.holders));
+    return { store, comparison: new RowComparison(name, store), offMs: 0, time };
+  }
+
+  write(node: Node, key: string, bytes = 100): void {
+    const mutation: MapMutation =
+      this.#kind.label === "counter"
+        ? { type: "add", amount: bytes, awaited: undefined }
+        : { type: "set", key, value: new Uint8Array(bytes).fill(1), awaited: undefined };
+    node.store.mutate(mutation, this.turnOf(node));
+  }
+
+  delete(node: Node, key: string): void {
+    if (this.#kind.label === "counter") return;
+    node.store.mutate({ type: "delete", key, awaited: undefined }, this.turnOf(node));
+  }
+
+  /** A node takes up a snapshot. */
+  load(node: Node, saved: Delta<unknown>): void {
+    node.store.mutate({ type: "load", saved, patienceMs: 0 }, this.turnOf(node));
+    node.store.mutate({ type: "takeUp" }, this.turnOf(node));
+  }
+
+  /** Time passes, and the nodes that run look after their maps. */
+  pass(days: number, ...running: readonly Node[]): void {
+    this.now += days * DAY_MS;
+    for (const node of running) node.store.tend(this.turnOf(node));
+  }
+
+  /** Both talk until one has nothing to say; returns how many messages there were. `between` acts after each. */
+  compare(from: Node, to: Node, between: (step: number) => void = () => {}): number {
+    let words: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
+    let steps = 0;
+    while (words !== undefined) {
+      if (++steps > 5000) throw new Error("the comparison does not end");
+      if (words.length > this.#maxBytes) throw new Error(`a message of ${words.length} bytes`);
+      between(steps);
+      const next = steps % 2 === 1 ? to : from;
+      words = next.comparison.answer(words, this.turnOf(next));
+    }
+    return steps;
+  }
+}
+
+/** All rows, in an order that does not depend on their arrival. */
+export function rowsOf({ store }: Node): string[] {
+  const { rows } = store.map.save();
+  return rows.map(({ key, replica, number }) => `${key} ${replica} ${number}`).sort();
+}

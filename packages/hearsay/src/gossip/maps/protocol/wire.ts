@@ -1,0 +1,172 @@
+/**
+ * The messages of a comparison of two replicas.
+ *
+ *     rows       02 · [sender, time, replica, to, id, forgotten, asks, asks context, context or nil, total, can pipeline, pipeline,
+ *                      age of the time, own clock] · message about ranges, or nothing
+ *     pipeline   [id, sent, received, is idle]
+ *
+ * See `RowComparison`.
+ * @module
+ */
+import {
+  bool,
+  int,
+  NO_BYTES,
+  optional,
+  Reader,
+  record,
+  text,
+  uint32,
+  Writer,
+} from "../../../core/codec/index.ts";
+import type { Field } from "../../../core/codec/index.ts";
+import { LAST_WALL_MS, writeField } from "../../anti-entropy/index.ts";
+import { compactRowsField, contextField, deltaField, rowsField } from "../../crdt/index.ts";
+import type { CrdtLimits, Delta, DotRuns, Row, ValueField } from "../../crdt/index.ts";
+import { DecodeError, Slab } from "../../../core/kernel/index.ts";
+import { MAX_NAME_BYTES } from "../../swim/index.ts";
+import { SUM_NAME_BYTES } from "./counter/sum-names.ts";
+
+/** Messages about the rows of a map. */
+export interface RowMessage extends RowHead {
+  /** A message of a `RangeComparison`; none if nothing differs. */
+  readonly ranges: Uint8Array | undefined;
+}
+
+interface RowHead {
+  /** The sender. */
+  readonly sender: string;
+  /** Its cluster time, in ms since 1970. */
+  readonly wallMs: number;
+  /** @internal See `ClockReading`. */
+  readonly ageMs?: number | undefined;
+  /** @internal */
+  readonly ownMs?: number | undefined;
+  /** The name of the sender's replica. */
+  readonly replica: string;
+  /** The replica that is answered; "" in the first message. An answer to an earlier run of a node says nothing about this one. */
+  readonly to: string;
+  /** Chosen at random by the node that begins the comparison. */
+  readonly comparisonId: number;
+  /** Deletions from before this time are forgotten early, because there were too many; 0 if there never were. */
+  readonly earlyMs: number;
+  /** Whether it waits for an answer also if nothing differs. */
+  readonly asks: boolean;
+  /** Whether the answer is to say what the receiver has seen. */
+  readonly asksContext: boolean;
+  /** The writes that the sender has seen, if it was asked. */
+  readonly context: DotRuns | undefined;
+  /** The name of the sums that a counter has folded. The receiver folds them, too, before it compares any row. */
+  readonly total?: string | undefined;
+  /** Whether the sender reads pipelines and the compact encoding of ranges. Nodes up to 0.4.1 do not. @internal */
+  readonly canPipeline?: boolean | undefined;
+  /** @internal */
+  readonly pipeline?: PipelineHead | undefined;
+}
+
+/** The place of a message in a `Pipeline`. @internal */
+export interface PipelineHead {
+  /** Chosen at random by the side that starts the pipeline. */
+  readonly id: number;
+  /** The messages with ranges that the sender has sent, including this message. */
+  readonly sent: number;
+  /** The messages with ranges that the sender has merged. */
+  readonly received: number;
+  /** Whether the sender has answered all questions of those messages. */
+  readonly isIdle: boolean;
+}
+
+/** The first byte of a message about rows. */
+const ROW_TAG = 2;
+
+/** Bytes of a replica's name. Nodes generate names of up to eleven bytes. */
+const MAX_REPLICA_BYTES = 64;
+/** Bytes before the message about ranges, at most. */
+export const ROW_HEAD_BYTES: number = MAX_NAME_BYTES + 2 * MAX_REPLICA_BYTES + SUM_NAME_BYTES + 74;
+
+/** More than a packet has. */
+const LATEST_BYTES = 2048;
+const DELTAS = /* @__PURE__ */ new Slab();
+
+/** Encodes and decodes messages and deltas. */
+export class MapCodec<V> {
+  /** Rows that travel without a context. */
+  readonly rows: Field<readonly Row<V>[]>;
+  /** The same, but the values may be views of the message. @internal */
+  readonly viewedRows: Field<readonly Row<V>[]>;
+  /** Like `viewedRows`, in the compact encoding. @internal */
+  readonly compactRows: Field<readonly Row<V>[]>;
+  readonly delta: Field<Delta<V>>;
+  readonly context: Field<DotRuns>;
+  readonly #head: Field<RowHead>;
+  /** The latest delta that was read, if it is small: an offer is merged, and then confirmed. */
+  #latest: { readonly bytes: Uint8Array; readonly delta: Delta<V> } | undefined;
+
+  /** @param viewed decodes values without a copy, for a map that copies them itself */
+  constructor(value: ValueField<V>, limits: CrdtLimits, viewed?: ValueField<V>) {
+    this.delta = deltaField(value, limits);
+    this.context = contextField(limits);
+    this.rows = rowsField(value, limits);
+    this.viewedRows = viewed === undefined ? this.rows : rowsField(viewed, limits);
+    this.compactRows = compactRowsField(viewed ?? value, limits);
+    this.#head = record<RowHead>(
+      {
+        sender: text(MAX_NAME_BYTES),
+        wallMs: int(0, LAST_WALL_MS),
+        replica: text(MAX_REPLICA_BYTES),
+        to: text(MAX_REPLICA_BYTES),
+        comparisonId: uint32(),
+        earlyMs: int(0, LAST_WALL_MS),
+        asks: bool(),
+        asksContext: bool(),
+        context: optional(this.context),
+        total: optional(text(SUM_NAME_BYTES)),
+        canPipeline: optional(bool()),
+        pipeline: optional(
+          record<PipelineHead>({
+            id: uint32(),
+            sent: uint32(),
+            received: uint32(),
+            isIdle: bool(),
+          }),
+        ),
+        ageMs: optional(int(0, LAST_WALL_MS)),
+        ownMs: optional(int(0, LAST_WALL_MS)),
+      },
+      5,
+    );
+  }
+
+  writeRowMessage(message: RowMessage): Uint8Array {
+    const { ranges = NO_BYTES } = message;
+    const writer = new Writer(new Uint8Array(1 + this.#head.sizeOf(message) + ranges.length));
+    writer.uint8(ROW_TAG);
+    this.#head.write(writer, message);
+    writer.raw(ranges);
+    return writer.bytes;
+  }
+
+  /** @throws DecodeError */
+  readRowMessage(bytesRead: Uint8Array): RowMessage {
+    if (bytesRead[0] !== ROW_TAG) throw new DecodeError("unknownType", "not a message about rows");
+    const reader = new Reader(bytesRead, 1);
+    const head = this.#head.read(reader);
+    return { ...head, ranges: reader.left === 0 ? undefined : reader.view(reader.left) };
+  }
+
+  writeDelta(delta: Delta<V>): Uint8Array {
+    return writeField(this.delta, delta, DELTAS);
+  }
+
+  /** @throws DecodeError */
+  readDelta(bytesRead: Uint8Array): Delta<V> {
+    if (this.#latest?.bytes === bytesRead) return this.#latest.delta;
+    const delta = this.delta.read(new Reader(bytesRead));
+    this.#latest = bytesRead.length > LATEST_BYTES ? undefined : { bytes: bytesRead, delta };
+    return delta;
+  }
+
+  writeContext(context: DotRuns): Uint8Array {
+    return writeField(this.context, context);
+  }
+}

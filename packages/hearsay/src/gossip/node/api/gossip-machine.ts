@@ -1,0 +1,253 @@
+/**
+ * Assembles the protocols of a gossip node.
+ *
+ *     plumtree               ReliableBroadcast(Plumtree)      over HyParView
+ *     push, pull, pushpull   ReliableBroadcast(LargeRumors)   over PeerSampling
+ * @module
+ */
+import { hasHandshake, utf8Size } from "../../../core/codec/index.ts";
+import {
+  borrowedLetter,
+  NodeMachine,
+  PeerTable,
+  resolveCompositionConfig,
+} from "../../../core/composition/index.ts";
+import type { CompositionConfig } from "../../../core/composition/index.ts";
+import {
+  checkNames,
+  MAX_NAME_BYTES,
+  nameWithoutRun,
+  optionError,
+} from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  HearsayError,
+  PeerId,
+  PeerSampler,
+  Tenant,
+} from "../../../core/kernel/index.ts";
+import {
+  Addressed,
+  ADDRESSEE_BYTES,
+  maxLinkedPayload,
+  NamedSenders,
+  originOfRun,
+} from "../../broadcast/index.ts";
+import { GOSSIP_PLUMTREE, Plumtree, resolvePlumtreeConfig } from "../../plumtree/index.ts";
+import { GOSSIP_RUMOR, LargeRumors, resolveRumorConfig } from "../../rumor-mongering/index.ts";
+import { ReliableBroadcast, RUN_EPOCH } from "../../reliable-broadcast/index.ts";
+import { resolveRepairConfig } from "../../repair/index.ts";
+import type { PlumtreeConfig } from "../../plumtree/index.ts";
+import type { ReliableBroadcastOptions } from "../../reliable-broadcast/index.ts";
+import type { RepairConfig } from "../../repair/index.ts";
+import type { RumorConfig } from "../../rumor-mongering/index.ts";
+import { GOSSIP_HYPARVIEW, HyParView, resolveHyParViewConfig } from "../../hyparview/index.ts";
+import {
+  GOSSIP_SAMPLING,
+  PeerSampling,
+  resolvePeerSamplingConfig,
+} from "../../peer-sampling/index.ts";
+import { MemberNodes, PeerInquiries } from "../../overlay/index.ts";
+import type { HyParViewConfig } from "../../hyparview/index.ts";
+import type { PeerEntry } from "../../overlay/index.ts";
+import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import { datagramBytesOf } from "../../../runtime/driver/node-wire.ts";
+import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
+import { ApplicationPeers } from "./application-peers.ts";
+import type { CheckedGossipOptions } from "./gossip-options.ts";
+
+/** The header of `NamedSenders`, without the name. */
+const SENDER_BYTES = 4;
+/** An origin is at most this long if the node is named after its address. */
+const UNNAMED_BYTES = 64;
+
+export interface GossipConfigs {
+  readonly composition: CompositionConfig;
+  readonly datagramBytes: number;
+  readonly hyparview: HyParViewConfig;
+  readonly plumtree: PlumtreeConfig;
+  readonly sampling: PeerSamplingConfig;
+  readonly rumor: RumorConfig;
+  readonly repair: RepairConfig;
+}
+
+interface Protocols {
+  readonly overlay: Tenant;
+  readonly broadcast: Tenant;
+  readonly view: PeerSampler & { readonly members: readonly PeerId[] };
+  /** The machine inside `broadcast`. */
+  readonly reliable: ReliableBroadcast;
+}
+
+/** What `ReliableBroadcast` needs from every overlay. */
+type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "remembered" | "overlay">;
+
+export interface GossipMachine extends Protocols {
+  readonly machine: NodeMachine;
+  readonly table: PeerTable;
+  readonly repair: GossipConfigs["repair"];
+  readonly maxPayloadBytes: number;
+  readonly ownTenants: readonly string[];
+  readonly warnings: readonly HearsayError[];
+  readonly peers: () => PeerEntry[];
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): GossipConfigs {
+  const { protocol } = options;
+  const isTree = protocol === "plumtree";
+  for (const unused of isTree
+    ? (["sampling", "rumor"] as const)
+    : (["hyparview", "plumtree"] as const)) {
+    if (options[unused] === undefined) continue;
+    throw optionError(
+      unused,
+      `none with the protocol "${protocol}"`,
+      Object.keys(options[unused]).join(", "),
+    );
+  }
+  checkNames(options.sampling ?? {}, { ...resolvePeerSamplingConfig(), preset: true }, "sampling");
+  const composition = resolveCompositionConfig(options.composition);
+  const packetBytes = datagramBytesOf(composition.packetBytes, wire.envelope.overheadBytes);
+  const nameBytes = options.name === undefined ? UNNAMED_BYTES : utf8Size(options.name);
+  // What is left of a packet when it names its sender and its receiver.
+  const namedBytes = Math.max(
+    MAX_NAME_BYTES,
+    packetBytes - SENDER_BYTES - nameBytes - ADDRESSEE_BYTES,
+  );
+  return {
+    composition,
+    datagramBytes: packetBytes,
+    hyparview: resolveHyParViewConfig({ ...GOSSIP_HYPARVIEW, ...options.hyparview }),
+    plumtree: resolvePlumtreeConfig({ ...GOSSIP_PLUMTREE, ...options.plumtree }),
+    sampling: resolvePeerSamplingConfig({ ...GOSSIP_SAMPLING, ...options.sampling }),
+    rumor: resolveRumorConfig({
+      packetBytes: namedBytes,
+      ...GOSSIP_RUMOR,
+      ...options.rumor,
+      ...(!isTree && { direction: protocol }),
+    }),
+    repair: resolveRepairConfig({ packetBytes: namedBytes, ...options.repair }),
+  };
+}
+
+export function makeGossipMachine(
+  options: CheckedGossipOptions,
+  wire: NodeWire,
+  address: Address,
+  { clock, rng }: Ports,
+): GossipMachine {
+  const configs = gossipConfigs(options, wire);
+  const { datagramBytes, composition, repair } = configs;
+  const origin = originOfRun(options.name ?? address, rng);
+  const self = { name: options.name ?? origin, address };
+  const peers = new PeerTable();
+  const common: CommonOptions = {
+    origin,
+    peers,
+    repair,
+    frameBytes: composition.maxFrameBytes,
+    isStandalone: Array.isArray(options.seeds) && options.seeds.length === 0,
+    wallMs: clock.wallMs?.() ?? 1000 * clock.epochSeconds(),
+    now: clock.now(),
+  };
+  const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
+  const { overlay, broadcast, view, reliable } = protocols;
+  const inquiries = new PeerInquiries((inquiry, now) => ({
+    type: "inquiryReply",
+    ...self,
+    overlay: overlay.name,
+    hasAll: reliable.confirmRange(inquiry, now),
+    time: reliable.clock.stampAt(now),
+  }));
+  const own = options.tenants({
+    name: options.name ?? address,
+    address,
+    peers: new ApplicationPeers(peers),
+    sampler: options.protocol === "plumtree" ? view : withUnknownChannels(view),
+    epoch: clock.epochSeconds(),
+    now: clock.now(),
+    datagramBytes,
+  });
+  if (!Array.isArray(own)) throw optionError("tenants", "a function that returns an array", own);
+  const machine = new NodeMachine({
+    ...self,
+    peers,
+    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...own],
+    own,
+    overlay,
+    envelopeBytes: wire.envelope.overheadBytes,
+    hasHandshake: hasHandshake(wire.sealing),
+    config: composition,
+  });
+  return {
+    ...protocols,
+    machine,
+    table: peers,
+    repair,
+    maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
+    ownTenants: own.map(({ name }) => name),
+    warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
+    peers: () =>
+      view.members.map((peer) => ({
+        name: nameWithoutRun(peers.nameOf(peer)),
+        address: peers.addressOf(peer),
+      })),
+  };
+}
+
+/** Peer sampling exchanges only names and addresses, whereas links also announce channels. */
+function withUnknownChannels(view: PeerSampler): PeerSampler {
+  return {
+    hasUnknownChannels: true,
+    get size() {
+      return view.size;
+    },
+    sample: (count, except, rng) => view.sample(count, except, rng),
+  };
+}
+
+function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
+  const { origin, peers, frameBytes } = common;
+  const overlay = new HyParView({ self, peers, config: configs.hyparview });
+  const plumtree: Plumtree = new Plumtree({
+    name: origin,
+    epoch: RUN_EPOCH,
+    peers,
+    frameBytes,
+    config: configs.plumtree,
+    kept: (id) => reliable.log.get(id),
+  });
+  const view = overlay.active;
+  const remembered = (): PeerEntry[] => overlay.remembered;
+  const reliable = new ReliableBroadcast(plumtree, {
+    ...common,
+    view,
+    remembered,
+    overlay: overlay.name,
+  });
+  return { overlay, broadcast: reliable, view, reliable };
+}
+
+function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
+  const { origin, peers, frameBytes } = common;
+  const view = new PeerSampling({ self, peers, config: configs.sampling });
+  const rumor = new LargeRumors({
+    name: origin,
+    epoch: RUN_EPOCH,
+    sampler: view,
+    frameBytes,
+    config: configs.rumor,
+  });
+  const remembered = (): PeerEntry[] => view.remembered;
+  const reliable = new ReliableBroadcast(rumor, {
+    ...common,
+    view,
+    remembered,
+    overlay: undefined,
+  });
+  const naming = { name: self.name, peers, datagramBytes: configs.datagramBytes };
+  const broadcast = new Addressed(new NamedSenders(reliable, naming), naming);
+  return { overlay: new Addressed(view, naming), broadcast, view, reliable };
+}

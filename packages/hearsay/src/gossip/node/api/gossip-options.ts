@@ -1,0 +1,147 @@
+/**
+ * Options of a gossip node. Options that `createNode` also has use the same checks.
+ * @module
+ */
+import type { CompositionConfig } from "../../../core/composition/index.ts";
+import { MAX_NAME_BYTES, option, optionTable } from "../../../core/kernel/index.ts";
+import type { OptionRow, OptionTable, Tenant } from "../../../core/kernel/index.ts";
+import type { PlumtreeConfig } from "../../plumtree/index.ts";
+import type { RepairOptions } from "../../repair/index.ts";
+import type { RumorConfig } from "../../rumor-mongering/index.ts";
+import type { HyParViewConfig } from "../../hyparview/index.ts";
+import type { PeerSamplingOptions } from "../../peer-sampling/index.ts";
+import { SILENT } from "../../../runtime/host/clock.ts";
+import type { Transport } from "../../../runtime/host/transport.ts";
+import type { TenantContext } from "../../../runtime/options/tenant-context.ts";
+import { resolveWireOptions, WIRE_OPTIONS } from "../../../runtime/options/encryption-options.ts";
+import type {
+  Filled,
+  FilledWireOptions,
+  WireOptions,
+} from "../../../runtime/options/encryption-options.ts";
+import { GuardedLogger } from "../../../runtime/host/logger.ts";
+import { NODE_OPTIONS } from "../../../node/options/node-options.ts";
+import type { NodeOptions } from "../../../node/options/node-options.ts";
+import {
+  checkAdvertise,
+  checkBind,
+  checkNodeName,
+  checkSeeds,
+} from "../../../node/options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
+
+/** What `originOfRun` adds to a name. */
+const RUN_ID_LENGTH = 9;
+
+/** Options of `createGossip`. */
+export interface GossipOptions<Tenants extends readonly Tenant[] = readonly Tenant[]>
+  extends WireOptions, Pick<NodeOptions, "bind" | "advertise" | "logger" | "seedRetryMs"> {
+  /**
+   * The name of the node, which must be unique in the cluster and 1 to 119 bytes long.
+   * @default the node's address
+   */
+  readonly name?: string;
+  /**
+   * The `host[:port]` addresses of nodes to join, or a function that returns them. The list may
+   * include this node. The node calls the function and resolves host names for each attempt, and
+   * about once a minute after it has joined.
+   * @default []
+   */
+  readonly seeds?: readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
+  /**
+   * How messages spread: along Plumtree's trees over HyParView, or as rumors over peer sampling.
+   * Use the same protocol on every node.
+   * @default "plumtree"
+   */
+  readonly protocol?: "plumtree" | "push" | "pull" | "pushpull";
+  /** Options of the overlay of `plumtree`. */
+  readonly hyparview?: Partial<HyParViewConfig>;
+  /** Options of `plumtree`. */
+  readonly plumtree?: Partial<PlumtreeConfig>;
+  /** Options of the overlay of `push`, `pull` and `pushpull`. */
+  readonly sampling?: PeerSamplingOptions;
+  /** Options of `push`, `pull` and `pushpull`. */
+  readonly rumor?: Partial<Omit<RumorConfig, "direction">>;
+  /** Limits of the log from which peers fetch the messages that they have missed. */
+  readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
+  /** Limits of packets, queues, streams and links. */
+  readonly composition?: Partial<CompositionConfig>;
+  /**
+   * A function that creates your own protocols. Their `sampler` chooses from the partial view.
+   * @default none
+   */
+  readonly tenants?: (context: TenantContext) => Tenants;
+  /**
+   * A custom transport that replaces the sockets.
+   * @default UDP and TCP on `bind`
+   */
+  readonly transport?: Transport;
+  /**
+   * Milliseconds that `close()` waits for a peer to confirm this node's messages.
+   * @default 8000
+   */
+  readonly closeTimeoutMs?: number;
+}
+
+type FilledGossipOptions = FilledWireOptions &
+  Filled<
+    Omit<GossipOptions, keyof WireOptions>,
+    "bind" | "seeds" | "protocol" | "tenants" | "logger" | "seedRetryMs" | "closeTimeoutMs"
+  >;
+
+export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise"> &
+  Pick<CheckedNodeOptions, "bind" | "advertise" | "wire">;
+
+/** The protocol's own table checks the contents. */
+function group(): OptionRow<undefined> {
+  return option.rule(
+    "an object",
+    (value) => typeof value === "object" && value !== null,
+    undefined,
+  );
+}
+
+export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<FilledGossipOptions>(
+  {
+    name: option.parsed<string | undefined>(
+      `a string of 1 to ${MAX_NAME_BYTES - RUN_ID_LENGTH} bytes`,
+      (_, name) => checkNodeName(name, MAX_NAME_BYTES - RUN_ID_LENGTH),
+      undefined,
+    ),
+    bind: NODE_OPTIONS.rows.bind,
+    advertise: NODE_OPTIONS.rows.advertise,
+    seeds: option.rule(
+      "an array of host[:port], or a function that returns one",
+      (value) => Array.isArray(value) || typeof value === "function",
+      [],
+    ),
+    protocol: option.oneOf(["plumtree", "push", "pull", "pushpull"], "plumtree"),
+    hyparview: group(),
+    plumtree: group(),
+    sampling: group(),
+    rumor: group(),
+    repair: group(),
+    composition: group(),
+    tenants: NODE_OPTIONS.rows.tenants,
+    transport: NODE_OPTIONS.rows.transport,
+    logger: NODE_OPTIONS.rows.logger,
+    seedRetryMs: NODE_OPTIONS.rows.seedRetryMs,
+    closeTimeoutMs: NODE_OPTIONS.rows.closeTimeoutMs,
+    ...WIRE_OPTIONS.rows,
+  },
+  { needsObject: true },
+);
+
+/** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
+export function checkGossipOptions(given: GossipOptions): CheckedGossipOptions {
+  const options = GOSSIP_OPTIONS.resolve(given);
+  const { bind, advertise, seeds, logger, transport } = options;
+  return {
+    ...options,
+    bind: checkBind(bind, transport === undefined),
+    advertise: advertise === undefined ? undefined : checkAdvertise(advertise),
+    seeds: typeof seeds === "function" ? seeds : checkSeeds(seeds),
+    logger: logger === SILENT ? SILENT : new GuardedLogger(logger),
+    wire: resolveWireOptions(options),
+  };
+}

@@ -1,0 +1,201 @@
+/**
+ * The messages that a gossip node publishes: back-pressure, and the waits for their confirmation.
+ * @module
+ */
+import {
+  Fifo,
+  HearsayError,
+  Latch,
+  later,
+  MINUTE_MS,
+  Waiters,
+} from "../../../core/kernel/index.ts";
+import type { Waiter } from "../../../core/kernel/index.ts";
+import { storedSizeOf } from "../../broadcast/index.ts";
+import type { PublishCommand } from "../../broadcast/index.ts";
+import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
+import { publicationOverflow } from "../../topic/api/topic-limits.ts";
+import { commandBroadcast } from "./running-gossip.ts";
+import type { RunningGossip } from "./running-gossip.ts";
+
+const POLL_MS = 20;
+/** How long a message waits for room while the node has no peer. */
+const ALONE_TIMEOUT_MS = MINUTE_MS;
+/** Rumors are slow, so their window is sized as if the log held no more messages than this. */
+const RUMOR_CAPACITY = 256;
+/** Publishers wait while unconfirmed messages take this share of the log, so that repair can keep up. */
+const WINDOW_SHARE = 1 / 4;
+
+export class GossipPublications {
+  /** The number of messages that the protocol has taken. */
+  count = 0;
+  readonly #node: RunningGossip;
+  readonly #isFirst: () => boolean;
+  readonly #warn: (error: HearsayError) => void;
+  readonly #queue = new Fifo<Waiter<void> & { readonly command: PublishCommand }>();
+  readonly #progress = new Waiters();
+  readonly #handedOver = new Latch();
+  #queuedBytes = 0;
+  /** The highest number whose confirmation was requested. */
+  #requested = 0;
+  #flushes = 0;
+  #sentAt = 0;
+  /** The confirmed number at which a first node has stopped waiting for its lost peers. */
+  #gaveUpAt: number | undefined;
+  #cancelPoll: (() => void) | undefined;
+
+  /** @param isFirst whether the seeds name no other node */
+  constructor(node: RunningGossip, isFirst: () => boolean, warn: (error: HearsayError) => void) {
+    this.#node = node;
+    this.#isFirst = isFirst;
+    this.#warn = warn;
+  }
+
+  /** Publishes at once, or resolves when there is room. */
+  publish(topic: string, payload: Uint8Array): Promise<void> | undefined {
+    checkPayload(
+      payload,
+      this.#node.maxPayloadBytes,
+      "publish it in parts, or publish a reference to it",
+    );
+    const command = { type: "publish", topic, payload: copyOf(payload) } as const;
+    if (this.#queue.size === 0 && this.#hasRoom(command)) return void this.#send(command);
+    const overflow = publicationOverflow(this.#queue.size, this.#queuedBytes + payload.length);
+    if (overflow !== undefined) throw overflow;
+    this.#queuedBytes += payload.length;
+    return new Promise((resolve, reject) => this.#queue.push({ command, resolve, reject }));
+  }
+
+  /** Publishes queued messages as far as there is room. */
+  release(): void {
+    for (let next; (next = this.#queue.first) && this.#hasRoom(next.command);) {
+      this.#queue.shift();
+      this.#queuedBytes -= next.command.payload.length;
+      this.#send(next.command);
+      next.resolve();
+    }
+    this.#progress.resolve();
+  }
+
+  /** Resolves when a peer has the messages so far, or no peer is left. Rejects if the node stops. */
+  async flush(): Promise<void> {
+    const { log, handOver } = this.#node.reliable;
+    const count = this.count + this.#queue.size;
+    // Queued messages can be rejected.
+    const last = (): number => Math.min(count, this.count + this.#queue.size);
+    this.#flushes++;
+    try {
+      for (let flushed = 0; log.confirmed < last();) {
+        if (this.#node.signal.aborted) throw this.#node.signal.reason;
+        if (flushed > 0 && handOver.isAlone && this.count >= last()) return;
+        const progress = this.#progress.wait();
+        if (flushed < Math.min(this.count, count)) this.#confirm(true);
+        flushed = this.count;
+        await progress;
+      }
+    } finally {
+      this.#flushes--;
+    }
+  }
+
+  /** Like `flush`, for the end of the node. It also covers the messages that this node has confirmed. */
+  async handOver(): Promise<void> {
+    if (this.#queue.size > 0) await this.flush();
+    commandBroadcast(this.#node, { type: "close" });
+    await this.#handedOver.wait();
+  }
+
+  /** A peer has confirmed messages, or no peer is left. */
+  onProgress(): void {
+    this.#progress.resolve();
+    if (this.#queue.size > 0) this.#releaseIn(0);
+  }
+
+  onHandedOver(): void {
+    this.#handedOver.resolve();
+    this.#progress.resolve();
+  }
+
+  close(error: Error): void {
+    this.#cancelPoll?.();
+    this.#progress.reject(error);
+    this.#handedOver.reject(error);
+    this.#rejectQueued(error);
+  }
+
+  #rejectQueued(error: Error): void {
+    for (; this.#queue.size > 0; this.#queue.shift()) this.#queue.first?.reject(error);
+    this.#queuedBytes = 0;
+  }
+
+  #confirm(isFlush: boolean): void {
+    this.#requested = this.count;
+    commandBroadcast(this.#node, { type: "confirm", isFlush });
+  }
+
+  #releaseIn(ms: number): void {
+    const {
+      view,
+      ports: { clock },
+    } = this.#node;
+    this.#cancelPoll?.();
+    this.#cancelPoll = clock.wake(later(clock.now(), ms), () => {
+      this.#cancelPoll = undefined;
+      this.release();
+      const { first } = this.#queue;
+      const isOverdue = first !== undefined && clock.now() - this.#sentAt >= ALONE_TIMEOUT_MS;
+      if (isOverdue && view.size === 0 && !this.#isInWindow(first.command)) this.#stopWaiting();
+    });
+  }
+
+  /** A first node has no seed that could return, so it must be able to continue alone. */
+  #stopWaiting(): void {
+    if (!this.#isFirst()) {
+      const message =
+        "the message was not published: the node has no peer, and too many earlier messages are unconfirmed. Check the seeds and the network";
+      return this.#rejectQueued(new HearsayError("ERR_QUEUE_FULL", message));
+    }
+    this.#gaveUpAt = this.#node.reliable.log.confirmed;
+    const message =
+      "publish() has waited a minute for this node's peers, and now continues without them. If they return, they may miss messages. Check the network";
+    this.#warn(new HearsayError("ERR_TIMEOUT", message));
+  }
+
+  /** If there is no room, `release` runs when that may have changed. */
+  #hasRoom(command: PublishCommand): boolean {
+    const { machine, ports } = this.#node;
+    if (this.#isInWindow(command) && !machine.isWaitedFor(ports.clock.now())) return true;
+    if (this.#cancelPoll === undefined) this.#releaseIn(POLL_MS);
+    return false;
+  }
+
+  /** Whether few enough messages are unconfirmed. Asks for a confirmation before the window is full. */
+  #isInWindow({ payload }: PublishCommand): boolean {
+    const { options, repair, reliable } = this.#node;
+    const { confirmed, unconfirmedBytes } = reliable.log;
+    const { maxCount, maxBytes } = repair;
+    const capacity =
+      options.protocol === "plumtree" ? maxCount : Math.min(maxCount, RUMOR_CAPACITY);
+    const share = Math.max((this.count - confirmed) / capacity, unconfirmedBytes / maxBytes);
+    const fits = unconfirmedBytes + storedSizeOf(payload) <= maxBytes;
+    const needsConfirmation = share >= WINDOW_SHARE / 2 || !fits;
+    if (needsConfirmation && this.#requested <= confirmed) this.#confirm(this.#flushes > 0);
+    return (share < WINDOW_SHARE && fits) || this.#hasNoPeerToWaitFor();
+  }
+
+  #hasNoPeerToWaitFor(): boolean {
+    const {
+      view,
+      reliable: { handOver, log },
+    } = this.#node;
+    if (!this.#isFirst()) return handOver.isAlone && this.#flushes > 0;
+    if (handOver.isAlone) return true;
+    return view.size === 0 && (!handOver.hasHadPeer || this.#gaveUpAt === log.confirmed);
+  }
+
+  #send(command: PublishCommand): void {
+    this.count++;
+    this.#sentAt = this.#node.ports.clock.now();
+    commandBroadcast(this.#node, command);
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * The open topics of a gossip node. Every node relays every topic, so peers need not know them.
+ * @module
+ */
+import { checkNames, checkOptions } from "../../../core/kernel/index.ts";
+import { nameOfOrigin } from "../../broadcast/index.ts";
+import type { Delivered } from "../../broadcast/index.ts";
+import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { checkTopicCount } from "../../topic/api/topic-limits.ts";
+import {
+  checkSameOptions,
+  checkTopicName,
+  resolveTopicOptions,
+} from "../../topic/api/topic-options.ts";
+import type { TopicOptions } from "../../topic/api/topic-options.ts";
+import { Topic } from "../../topic/api/topic.ts";
+import type { TopicOwner } from "../../topic/api/topic.ts";
+
+/** Options of `gossip.topic`. */
+export interface GossipTopicOptions<T> extends Pick<TopicOptions<T>, "encoding"> {
+  /**
+   * Whether a node that joins delivers the earlier messages that its peers still have.
+   * @default true
+   */
+  readonly history?: boolean;
+}
+
+export class GossipTopics {
+  delivered = 0;
+  missed = 0;
+  readonly #owner: TopicOwner;
+  readonly #open = new Map<string, Topic>();
+  #endReason: string | undefined;
+
+  /** @param flush resolves when a peer has this node's messages */
+  constructor(owner: Omit<TopicOwner, "reconsider" | "closeTopic">, flush: () => Promise<void>) {
+    const closeTopic = async (name: string): Promise<void> => {
+      const topic = this.#open.get(name);
+      this.#open.delete(name);
+      await topic?.validating;
+      await flush().catch(noop);
+    };
+    this.#owner = { ...owner, reconsider: noop, closeTopic };
+  }
+
+  open<T>(name: string, options: GossipTopicOptions<T>): Topic<T> {
+    checkTopicName(name);
+    checkNames(checkOptions(options), { encoding: true, history: true }, "topic");
+    const known = this.#open.get(name) as Topic<T> | undefined;
+    if (known !== undefined) {
+      checkSameOptions(name, known.options, options);
+      return known;
+    }
+    checkTopicCount(this.#open.size, this.#owner.calls);
+    const topic = new Topic<T>(name, resolveTopicOptions(options, "none"), this.#owner);
+    this.#open.set(name, topic as Topic);
+    if (this.#endReason === undefined) topic.begin();
+    else topic.end(this.#endReason);
+    return topic;
+  }
+
+  deliver(message: Delivered): void {
+    if (this.#endReason !== undefined) return;
+    this.delivered++;
+    this.#open.get(message.topic)?.deliver({ ...message, origin: nameOfOrigin(message.origin) });
+  }
+
+  /** The topic of a lost message is unknown, so every topic gets the report. */
+  miss({ origin, count }: MessagesMissed): void {
+    if (this.#endReason !== undefined) return;
+    this.missed += count ?? 1;
+    for (const topic of this.#open.values()) topic.miss(nameOfOrigin(origin), count);
+  }
+
+  /** Refuses further messages. Resolves when asynchronous schemas have checked the earlier ones. */
+  async end(reason: string): Promise<void> {
+    this.#endReason ??= reason;
+    for (const topic of this.#open.values()) topic.end(reason);
+    for (const topic of this.#open.values()) await topic.validating;
+  }
+}

@@ -1,0 +1,439 @@
+/**
+ * A gossip node: topics over a partial view of the cluster, without a member list.
+ * @see docs/gossip.md
+ * @module
+ */
+import type { NodeStats } from "../../../core/composition/index.ts";
+import {
+  HearsayError,
+  Latch,
+  later,
+  nameWithoutRun,
+  optionError,
+  within,
+} from "../../../core/kernel/index.ts";
+import type {
+  AbortOptions,
+  Address,
+  Command,
+  NodeEvent,
+  Tenant,
+} from "../../../core/kernel/index.ts";
+import type { Delivered } from "../../broadcast/index.ts";
+import type { InquiryWanted, MessagesMissed } from "../../reliable-broadcast/index.ts";
+import type {
+  ContactReplaced,
+  InquireCommand,
+  Inquired,
+  NeighbourEvent,
+  PeerEntry,
+} from "../../overlay/index.ts";
+import { Calls } from "../../../runtime/calls/calls.ts";
+import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
+import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
+import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
+import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
+import { Emitter, EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
+import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { TroubleEvent } from "../../../node/events/node-events.ts";
+import { OpenCommands } from "../../../runtime/events/open-commands.ts";
+import { Troubles } from "../../../runtime/events/troubles.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import type { Driver, DriverStats } from "../../../runtime/driver/driver.ts";
+import type {
+  CommandArgument,
+  EventOf,
+  NameArgument,
+} from "../../../runtime/driver/protocol-types.ts";
+import { makeDriver } from "../../../runtime/driver/make-driver.ts";
+import { composeWire } from "../../../runtime/driver/node-wire.ts";
+import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
+import { reportStart } from "../../../runtime/driver/reports.ts";
+import { NO_TRAFFIC } from "../../../node/methods/node-stats.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
+import { advertisedAddress } from "../../../node/options/resolve-options.ts";
+import type { Topic } from "../../topic/api/topic.ts";
+import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
+import { checkGossipOptions } from "./gossip-options.ts";
+import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
+import { GossipPublications } from "./gossip-publications.ts";
+import { GossipSeeds } from "./gossip-seeds.ts";
+import { GossipTopics } from "./gossip-topics.ts";
+import type { GossipTopicOptions } from "./gossip-topics.ts";
+import { commandBroadcast } from "./running-gossip.ts";
+import type { RunningGossip } from "./running-gossip.ts";
+
+/** The events of a gossip node, including the events of your own protocols. */
+export type GossipEvent<Tenants extends readonly Tenant[] = []> =
+  | TroubleEvent
+  | NeighbourEvent
+  | EventOf<Tenants[number]>;
+
+/** Counters of a gossip node since its start. */
+export interface GossipStats extends NodeStats, DriverStats {
+  /** The number of peers with which the node gossips now. */
+  readonly peers: number;
+  /** The number of peers whose addresses the node holds in memory, including spare peers. */
+  readonly knownPeers: number;
+  /** The number of messages that this node has published. */
+  readonly published: number;
+  /** The number of messages that have arrived on any topic, including this node's own. */
+  readonly delivered: number;
+  /** The number of messages that are lost for this node. A possible loss counts as one. */
+  readonly missed: number;
+  /** The number of messages that could not be decoded. */
+  readonly undecodable: number;
+}
+
+const CLOSED = "the node is not running: it was closed";
+
+interface Running extends RunningGossip {
+  readonly publications: GossipPublications;
+  readonly seeds: GossipSeeds;
+}
+
+/** A node that knows only a few peers, returned by `createGossip`. See docs/gossip.md. */
+export class GossipNode<Tenants extends readonly Tenant[] = []> {
+  readonly #options: CheckedGossipOptions;
+  readonly #ports: Ports;
+  readonly #wire: NodeWire;
+  readonly #calls: Calls;
+  readonly #emitter: Emitter<NodeEvent>;
+  readonly #troubles: Troubles;
+  readonly #topics: GossipTopics;
+  readonly #inquiries = new OpenCommands();
+  readonly #ready = new Latch();
+  readonly #stopped = new AbortController();
+  #driver: Driver | undefined;
+  #running: Running | undefined;
+  #starting: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
+  #stopping: Promise<void> | undefined;
+  #undecodable = 0;
+
+  /** Creates a node on a platform of your own. On Node.js, call `createGossip`. */
+  constructor(options: GossipOptions<Tenants>, ports: Ports) {
+    this.#options = checkGossipOptions(options);
+    this.#ports = ports;
+    this.#wire = composeWire(this.#options.wire, ports);
+    // Checks the options of the protocols.
+    gossipConfigs(this.#options, this.#wire);
+    this.#calls = new Calls(ports.clock);
+    const onError = (error: unknown, { type }: NodeEvent): void => {
+      if (type === "trouble") this.#troubles.listenerThrew(error);
+      else this.#troubles.threw(`a listener of ${type}`, error);
+    };
+    this.#emitter = new Emitter(onError, undefined, this.#calls);
+    this.#troubles = new Troubles(this.#emitter, this.#options.logger, ports);
+    this.#topics = this.#makeTopics();
+  }
+
+  /** The option `name`, or else the node's `address`. */
+  get name(): string {
+    return this.#options.name ?? this.address;
+  }
+
+  /**
+   * The address at which peers reach this node.
+   * @throws HearsayError `ERR_STATE` before `start()` has resolved
+   */
+  get address(): Address {
+    return (this.#running ?? this.#need()).machine.address;
+  }
+
+  /**
+   * Opens the sockets. The node joins its seeds in the background, and you can publish immediately.
+   * @throws HearsayError `ERR_ADDRESS_IN_USE`; `ERR_STATE` if the node was started or closed before
+   */
+  start(): Promise<void> {
+    return this.#calls.run(() => {
+      if ((this.#starting ?? this.#closing ?? this.#stopping) !== undefined) {
+        throw new HearsayError("ERR_STATE", "a node starts only once, so create a new node");
+      }
+      this.#starting = this.#calls.detached(() => this.#start());
+      return this.#starting.catch(async (error: unknown) => {
+        await this.#stop();
+        throw error;
+      });
+    });
+  }
+
+  /**
+   * Resolves when the node has a peer, or has found that its seeds name no other node.
+   * @throws HearsayError `ERR_STATE` if the node closes first
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.#calls.run(() => this.#ready.wait(options), options);
+  }
+
+  /**
+   * Opens a topic, or returns the open topic with this name. Subscribe before `start()` to receive
+   * the earlier messages that peers still have.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many topics are open
+   */
+  topic<T = unknown, Input = any>(
+    name: string | ValueDefinition<"topic", T, Input>,
+    options: GossipTopicOptions<T> = {},
+  ): Topic<T, Input> {
+    return this.#topics.open(...nameAndOptions("topic", name, options));
+  }
+
+  /** Returns the peers with which the node gossips now. */
+  peers(): PeerEntry[] {
+    return this.#stopped.signal.aborted ? [] : (this.#running?.peers() ?? []);
+  }
+
+  // A protocol that declares no events must not widen the types of the node's own events.
+  /** Calls `listener` for every event of a type, until you call the returned function. */
+  on<Type extends GossipEvent<Tenants>["type"]>(
+    type: Type,
+    listener: (
+      event: (Type extends GossipEvent["type"] ? GossipEvent : GossipEvent<Tenants>) & {
+        readonly type: Type;
+      },
+    ) => void,
+  ): Unsubscribe {
+    return this.#emitter.on<string>(type, listener as (event: NodeEvent) => void);
+  }
+
+  /**
+   * Gives a command to one of your own protocols.
+   * @throws HearsayError `ERR_OPTION` for an unknown protocol; `ERR_STATE`
+   */
+  command<Name extends string, Type extends string>(
+    tenant: NameArgument<Tenants[number], Name>,
+    command: CommandArgument<Tenants[number], Name, Type>,
+  ): void;
+  command(tenant: string, command: Command): void {
+    const { driver, ownTenants } = this.#need();
+    if (!ownTenants.includes(tenant)) {
+      throw optionError(
+        "tenant",
+        `the name of one of your protocols [${ownTenants.join(", ")}]`,
+        tenant,
+      );
+    }
+    driver.command(tenant, command);
+  }
+
+  /** Returns the node's counters. */
+  stats(): GossipStats {
+    const running = this.#running;
+    return {
+      ...(running ? { ...running.machine.stats(), ...running.driver.stats() } : NO_TRAFFIC),
+      peers: this.peers().length,
+      knownPeers: running?.table.size ?? 0,
+      published: running?.publications.count ?? 0,
+      delivered: this.#topics.delivered,
+      missed: this.#topics.missed,
+      undecodable: this.#undecodable,
+    };
+  }
+
+  /**
+   * Waits until a peer has the messages that this node has published on topics or has confirmed to
+   * other publishers, and closes the sockets. After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
+   */
+  close(): Promise<void> {
+    return this.#calls.run(() => (this.#closing ??= this.#calls.detached(() => this.#close())));
+  }
+
+  /** Closes the sockets immediately. Messages that no peer has received are lost. */
+  stop(): Promise<void> {
+    return this.#calls.run(() => this.#stop());
+  }
+
+  /** The same as `close`, for `await using`. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #makeTopics(): GossipTopics {
+    const { clock } = this.#ports;
+    return new GossipTopics(
+      {
+        calls: this.#calls,
+        clock,
+        after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
+        buffer: EVENT_BUFFER_OPTIONS.defaults,
+        host: {
+          trouble: (error) => this.#warn(error as HearsayError),
+          threw: (what, error) => this.#troubles.threw(what, error),
+        },
+        publications: {
+          publish: (topic, bytes) => this.#need().publications.publish(topic, bytes),
+        },
+        ready: (_, options) => this.#ready.wait(options),
+        undecodable: ({ topic, origin, err: cause }) => {
+          this.#undecodable++;
+          const message = `a message of ${origin} on topic ${topic} does not decode: use the same encoding or schema on every node`;
+          this.#troubles.reportThrottled(
+            `topic ${topic}`,
+            () => new HearsayError("ERR_INVALID", message, { cause }),
+          );
+        },
+      },
+      async () => this.#running?.publications.flush(),
+    );
+  }
+
+  async #start(): Promise<void> {
+    const [ports, troubles, { signal }] = [this.#ports, this.#troubles, this.#stopped];
+    const { name = "", seeds, composition = {} } = this.#options;
+    const search = {
+      ...this.#options,
+      name,
+      composition,
+      seeds: typeof seeds === "function" ? [] : seeds,
+      cluster: undefined,
+      discovery: undefined,
+      aloneAfterMs: Infinity,
+    };
+    const options = {
+      ...this.#options,
+      ...(await chooseOwnAddress(search, ports, troubles, signal)),
+    };
+    if (signal.aborted) throw signal.reason;
+    const tcpOnly = composition.streamsOnly === true;
+    const guard = new AddressGuard(ports, troubles);
+    const driver = makeDriver(
+      { ...options, tcpOnly },
+      ports,
+      this.#wire,
+      troubles,
+      guard,
+      (event) => this.#onEvent(event),
+    );
+    this.#driver = driver;
+    const bound = await driver.bind();
+    if (signal.aborted) throw signal.reason;
+    const address = advertisedAddress(options.advertise, bound, ports.advertisable);
+    guard.start(address, bound, options.advertise !== undefined);
+    const made = makeGossipMachine(options, this.#wire, address, ports);
+    const inquire: Running["inquire"] = (to, tenant) => this.#inquire({ to }, tenant);
+    this.#begin({ ...made, options, ports, driver, troubles, signal, inquire });
+    reportStart(options, ports, { name: options.name ?? address, address }, bound);
+  }
+
+  #begin(node: RunningGossip): void {
+    const seeds = new GossipSeeds(node, () => {
+      if (seeds.isFirst || node.view.size > 0) this.#ready.resolve();
+    });
+    const publications = new GossipPublications(
+      node,
+      () => seeds.isFirst,
+      (error) => this.#warn(error),
+    );
+    this.#running = { ...node, seeds, publications };
+    node.driver.start(node.machine);
+    for (const warning of node.warnings) this.#warn(warning);
+    seeds.run().catch((error: Error) => {
+      if (!node.signal.aborted) this.#troubles.report(error);
+    });
+  }
+
+  /** Never rejects. */
+  async #inquire(
+    question: Pick<InquireCommand, "to" | "range">,
+    tenant = "inquiries",
+  ): Promise<Inquired["result"]> {
+    try {
+      const { driver } = this.#need();
+      return await this.#inquiries.start((id) => {
+        const command: InquireCommand = { type: "inquire", id, ...question };
+        driver.command(tenant, command);
+      });
+    } catch {
+      return "stopped";
+    }
+  }
+
+  /** A peer of 0.5 confirms messages in its reply to an inquiry. */
+  async #relayInquiry(node: Running, { ticket, to, ...range }: InquiryWanted): Promise<void> {
+    const reply = await this.#inquire({ to, range });
+    const isConfirmed = typeof reply !== "string" && reply.hasAll;
+    commandBroadcast(node, { type: "receipt", ticket, isConfirmed, hasAll: isConfirmed });
+  }
+
+  #onEvent(event: NodeEvent): void {
+    const node = this.#running as Running;
+    switch (event.type) {
+      case "delivered":
+        if ("origin" in event) this.#topics.deliver(event as Delivered);
+        break;
+      case "messagesMissed":
+        this.#topics.miss(event as MessagesMissed);
+        break;
+      case "publicationsConfirmed":
+      case "noPeerLeft":
+        node.publications.onProgress();
+        break;
+      case "handedOver":
+        node.publications.onHandedOver();
+        break;
+      case "linksDrained":
+        node.publications.release();
+        break;
+      case "inquiryWanted":
+        void this.#relayInquiry(node, event as InquiryWanted);
+        break;
+      case "inquired":
+        this.#inquiries.resolve((event as Inquired).id, (event as Inquired).result);
+        break;
+      case "contactReplaced":
+        node.seeds.onReplaced((event as ContactReplaced).address);
+        break;
+      case "neighbourUp":
+      case "neighbourDown":
+      case "contactAnswered": {
+        if (this.peers().length > 0) this.#ready.resolve();
+        const { name } = event as NeighbourEvent;
+        if (typeof name !== "string") break;
+        return this.#emitter.emit({ ...event, name: nameWithoutRun(name) } as NodeEvent);
+      }
+      default:
+    }
+    this.#emitter.emit(event);
+  }
+
+  async #close(): Promise<void> {
+    const { clock } = this.#ports;
+    const { closeTimeoutMs } = this.#options;
+    const onTimeout = (): void => {
+      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed the messages that this node has published or taken over, so they may be lost. Check the seeds, or raise closeTimeoutMs`;
+      this.#warn(new HearsayError("ERR_TIMEOUT", message));
+    };
+    const flushed = this.#topics.end(CLOSED).then(() => this.#running?.publications.handOver());
+    const deadline = { clock, at: later(clock.now(), closeTimeoutMs), onTimeout };
+    // The wait rejects only if the node has stopped.
+    await within(flushed, { deadline, signal: this.#stopped.signal }).catch(noop);
+    await this.#stop();
+  }
+
+  #stop(): Promise<void> {
+    return (this.#stopping ??= this.#calls.detached(async () => {
+      const error = new HearsayError("ERR_STATE", CLOSED);
+      this.#stopped.abort(error);
+      void this.#topics.end(CLOSED);
+      this.#running?.publications.close(error);
+      this.#ready.reject(error);
+      this.#inquiries.rejectAll(error);
+      await this.#driver?.stop();
+      await this.#starting?.catch(noop);
+      this.#calls.flush();
+      if (this.#running !== undefined)
+        this.#options.logger.info({ name: this.name }, "node stopped");
+    }));
+  }
+
+  #need(): Running {
+    if (this.#stopped.signal.aborted) throw new HearsayError("ERR_STATE", CLOSED);
+    if (this.#running !== undefined) return this.#running;
+    throw new HearsayError("ERR_STATE", "the node is not running: await start() first");
+  }
+
+  #warn(error: HearsayError): void {
+    this.#troubles.report(error);
+    this.#troubles.warnIfUnheard(() => error, error.code);
+  }
+}

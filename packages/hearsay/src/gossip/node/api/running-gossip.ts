@@ -1,0 +1,39 @@
+/**
+ * What the parts of a started gossip node share.
+ * @module
+ */
+import { later, waitFor } from "../../../core/kernel/index.ts";
+import type { AbortSignalLike, Address } from "../../../core/kernel/index.ts";
+import type { ReliableCommand } from "../../reliable-broadcast/index.ts";
+import type { Inquired } from "../../overlay/index.ts";
+import type { Troubles } from "../../../runtime/events/troubles.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import type { Driver } from "../../../runtime/driver/driver.ts";
+import type { GossipMachine } from "./gossip-machine.ts";
+import type { CheckedGossipOptions } from "./gossip-options.ts";
+
+export interface RunningGossip extends GossipMachine {
+  readonly options: CheckedGossipOptions;
+  readonly ports: Ports;
+  readonly driver: Driver;
+  readonly troubles: Troubles;
+  /** Aborts when the node stops. */
+  readonly signal: AbortSignalLike;
+  /** Asks a node who it is. It never rejects. */
+  readonly inquire: (
+    to: Address,
+    tenant?: "inquiries" | "memberNodes",
+  ) => Promise<Inquired["result"]>;
+}
+
+/** Rejects if the node stops first. */
+export function pause({ ports: { clock }, signal }: RunningGossip, ms: number): Promise<void> {
+  return waitFor<void>(({ resolve }) => clock.wake(later(clock.now(), ms), resolve), { signal });
+}
+
+export function commandBroadcast(
+  { driver, broadcast }: RunningGossip,
+  command: ReliableCommand,
+): void {
+  driver.command(broadcast.name, command);
+}

@@ -1,0 +1,56 @@
+/**
+ * Probes of contacts and lost peers on the wire: datagrams on the channel of their overlay.
+ *
+ *     08 id e0 [number, sender, target?]             probe
+ *     08 id e1 [number, sender, busy, referrals]     probeReply
+ *
+ * The number is random, so only a node that sees the probe can answer it.
+ * @module
+ */
+import { bool, channelMessage, list, optional, text, uint32 } from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import { PEER_ENTRY } from "./peer-entry.ts";
+import type { PeerEntry } from "./peer-entry.ts";
+
+/** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
+export const MAX_REFERRALS = 5;
+
+export interface ContactProbe {
+  readonly type: "probe";
+  readonly number: number;
+  readonly sender: PeerEntry;
+  /** The name of the node that the sender knows at this address. @default any node may answer */
+  readonly target?: string | undefined;
+}
+
+export interface ProbeReply {
+  readonly type: "probeReply";
+  readonly number: number;
+  readonly sender: PeerEntry;
+  /** Whether the sender gets so many probes that a newcomer should join through a referral. */
+  readonly isBusy: boolean;
+  /** A random sample of the sender and the nodes that have probed it recently. */
+  readonly referrals: readonly PeerEntry[];
+}
+
+export type ContactMessage = ContactProbe | ProbeReply;
+
+export function contactMessages(channel: Channel): readonly MessageType<ContactMessage>[] {
+  const fields = { number: uint32(), sender: PEER_ENTRY };
+  return [
+    channelMessage<ContactProbe>(
+      channel,
+      0xe0,
+      "probe",
+      { ...fields, target: optional(text(MAX_NAME_BYTES)) },
+      undefined,
+      1,
+    ),
+    channelMessage<ProbeReply>(channel, 0xe1, "probeReply", {
+      ...fields,
+      isBusy: bool(),
+      referrals: list(PEER_ENTRY, MAX_REFERRALS),
+    }),
+  ];
+}

@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { PeerTable } from "../../core/composition/index.ts";
+import { parseAddress, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import type { ContactMessage } from "./contact-wire.ts";
+import { Contacts } from "./contacts.ts";
+
+test("a node stops probing a contact that is its own second address", () => {
+  const self = { name: "self", address: parseAddress("10.0.0.1:7946") };
+  const [alias, other] = [parseAddress("10.0.1.1:7946"), parseAddress("10.0.0.2:7946")];
+  const [rng, effects] = [new Sfc32(1), new RecordedEffects<ContactMessage>()];
+  const contacts = new Contacts(self, new PeerTable());
+  contacts.set([{ address: alias }, { address: other }], 0 as Instant, rng, effects);
+  const { number } = effects.take().find((effect) => effect.type === "sendTo")!.message;
+  const reply = { type: "probeReply", number, sender: self, isBusy: false, referrals: [] } as const;
+  expect(contacts.onReply(reply, effects)).toBeUndefined();
+  contacts.onTimeout(true, contacts.deadline, rng, effects);
+  expect(effects.take()).toMatchObject([{ type: "sendTo", address: other }]);
+});

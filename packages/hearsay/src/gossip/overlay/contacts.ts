@@ -1,0 +1,198 @@
+/**
+ * The ways into an overlay: a node's contacts, and the peers that it has lost.
+ *
+ * Views forget unreachable peers, so after a long partition neither side would know the other. A
+ * node therefore keeps probing its contacts and a few lost peers, without a time limit. A probe also
+ * finds the name of a contact that was given by its address alone.
+ * @see docs/protocols/hyparview.md, Contacts and partitions
+ * @module
+ */
+import { checkInteger, DAY_MS, earlier, later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
+import type { Address, Instant, Peers, Rng, TenantEffects } from "../../core/kernel/index.ts";
+import type { ContactMessage, ProbeReply } from "./contact-wire.ts";
+import type { ContactAnswered, ContactReplaced } from "./events.ts";
+import type { PeerEntry } from "./peer-entry.ts";
+
+/** A node through which another node joins an overlay. */
+export interface Contact {
+  readonly address: Address;
+  /** The contact's name. @default the node asks the contact, with a datagram */
+  readonly name?: string;
+  /** The only name that is trusted at this address. @internal */
+  readonly expects?: string;
+}
+
+/** A contact or a lost peer. @internal */
+export interface RememberedPeer extends PeerEntry {
+  readonly isSeed?: boolean;
+}
+
+interface Target {
+  readonly address: Address;
+  name: string | undefined;
+  /** The only name that is trusted at this address, if there is one. */
+  readonly expects: string | undefined;
+  /** The number of the probes that await a reply. */
+  number: number | undefined;
+  unanswered: number;
+}
+
+type Effects = TenantEffects<ContactMessage>;
+
+/** Contacts that an overlay remembers. Further contacts are ignored. One live contact is enough. */
+const MAX_CONTACTS = 16;
+/** Lost peers that an overlay keeps probing. Beyond the limit, a random one is forgotten. */
+const MAX_LOST_PEERS = 8;
+/** A contact was unreachable if it needs this many probes, so one lost datagram changes nothing. */
+const UNREACHABLE_PROBES = 3;
+/** A reachable contact is probed in one of this many rounds, because all nodes may share it. */
+const ROUNDS_PER_CONTACT = 6;
+/** The interval at which a node without any peer probes its contacts. */
+const RETRY_MS = 500;
+
+export class Contacts {
+  readonly #self: PeerEntry;
+  readonly #peers: Peers;
+  readonly #rejoinMs: number;
+  /** The contacts that were given with a name. */
+  named: readonly PeerEntry[] = [];
+  private contacts: Target[] = [];
+  private lost: Target[] = [];
+  private roundAt: Instant = NEVER;
+  private retryAt: Instant = NEVER;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor({ name, address }: PeerEntry, peers: Peers, rejoinMs = 5000) {
+    checkInteger("rejoinMs", rejoinMs, 0, DAY_MS);
+    this.#self = { name, address };
+    this.#peers = peers;
+    this.#rejoinMs = rejoinMs;
+  }
+
+  get deadline(): Instant {
+    return earlier(this.roundAt, this.retryAt);
+  }
+
+  /** The contacts whose names are known, and the lost peers. */
+  get remembered(): RememberedPeer[] {
+    return [...this.contacts, ...this.lost].flatMap((target) => {
+      const { address, expects: name = target.name } = target;
+      return name === undefined ? [] : [{ name, address, isSeed: this.contacts.includes(target) }];
+    });
+  }
+
+  /** Replaces the contacts, and asks new contacts for their names. */
+  set(given: readonly Contact[], now: Instant, rng: Rng, effects: Effects): void {
+    const others = given.slice(0, MAX_CONTACTS).filter(({ name }) => name !== this.#self.name);
+    this.named = others.filter(hasName);
+    const known = new Map(this.contacts.map((one) => [one.address, one]));
+    this.contacts = [];
+    for (const { name, address, expects } of others) {
+      if (address === this.#self.address) continue;
+      let target = known.get(address);
+      if (target === undefined || target.expects !== expects) {
+        target = { name, address, expects, number: undefined, unanswered: 0 };
+      }
+      this.contacts.push(target);
+      if (target.name === undefined) this.#probe(target, rng, effects);
+    }
+    this.retrySoon(now);
+    this.#schedule(now);
+  }
+
+  /** Remembers a peer that has become unreachable. */
+  lose({ name, address }: PeerEntry, now: Instant, rng: Rng): void {
+    if (this.#rejoinMs === 0) return;
+    const contact = this.contacts.find((one) => one.address === address);
+    if (contact !== undefined) {
+      contact.unanswered = UNREACHABLE_PROBES;
+      return;
+    }
+    this.forgetLost(address);
+    const { length } = this.lost;
+    const place = length < MAX_LOST_PEERS ? length : rng.below(length);
+    this.lost[place] = { name, address, expects: name, number: undefined, unanswered: 0 };
+    this.#schedule(now);
+  }
+
+  /** Stops probing a lost peer. */
+  forgetLost(address: Address): void {
+    if (this.lost.length > 0) this.lost = this.lost.filter((one) => one.address !== address);
+  }
+
+  /** Probes all contacts shortly, unless the node has a peer by then. */
+  retrySoon(now: Instant): void {
+    if (this.contacts.length <= this.named.length) return;
+    this.retryAt = earlier(this.retryAt, later(now, RETRY_MS));
+  }
+
+  /** Sends the probes that are due. Returns whether a round of `rejoinMs` has begun. */
+  onTimeout(isAlone: boolean, now: Instant, rng: Rng, effects: Effects): boolean {
+    if (now >= this.retryAt) {
+      this.retryAt = isAlone ? later(now, RETRY_MS) : NEVER;
+      if (isAlone) for (const contact of this.contacts) this.#probe(contact, rng, effects);
+    }
+    if (now < this.roundAt) return false;
+    this.roundAt = later(now, this.#rejoinMs * (0.5 + rng.unit()));
+    const silent = this.contacts.filter(({ unanswered }) => unanswered > 0);
+    const contacts = rng.below(ROUNDS_PER_CONTACT) === 0 ? this.contacts : silent;
+    for (const targets of [contacts, this.lost]) {
+      if (targets.length === 0) continue;
+      this.#probe(targets[rng.below(targets.length)] as Target, rng, effects);
+    }
+    return true;
+  }
+
+  /**
+   * Returns `found` if the sender is new or was unreachable, so that it may be in another overlay,
+   * and `undefined` if the reply must be ignored.
+   */
+  onReply({ number, sender }: ProbeReply, effects: Effects): "found" | "known" | undefined {
+    const lost = this.lost.find((one) => one.number === number);
+    if (lost !== undefined) {
+      this.forgetLost(lost.address);
+      // A node of an unrelated overlay may have taken the address.
+      return lost.name === sender.name ? "found" : undefined;
+    }
+    const contact = this.contacts.find((one) => one.number === number);
+    if (contact === undefined) return void effects.drop("lateReply");
+    const isReplaced = contact.expects !== undefined && contact.expects !== sender.name;
+    if (isReplaced || sender.name === this.#self.name) {
+      const { address } = contact;
+      this.contacts = this.contacts.filter((one) => one !== contact);
+      if (isReplaced)
+        effects.notify({ type: "contactReplaced", address } satisfies ContactReplaced);
+      return undefined;
+    }
+    const isFound = contact.name !== sender.name || contact.unanswered >= UNREACHABLE_PROBES;
+    contact.name = sender.name;
+    contact.number = undefined;
+    contact.unanswered = 0;
+    if (!isFound) return "known";
+    const { name, address } = contact;
+    effects.notify({ type: "contactAnswered", name, address } satisfies ContactAnswered);
+    return "found";
+  }
+
+  #probe(target: Target, rng: Rng, effects: Effects): void {
+    const number = (target.number ??= rng.below(0x1_0000_0000));
+    target.unanswered++;
+    const { address, expects } = target;
+    // Where UDP is blocked, the node needs a peer at this address to send the probe on a link.
+    const peer = expects === undefined ? NO_PEER : this.#peers.intern(expects, address);
+    effects.sendTo(
+      address,
+      { type: "probe", number, sender: this.#self, target: expects },
+      "alone",
+    );
+    if (peer !== NO_PEER) this.#peers.release(peer);
+  }
+
+  #schedule(now: Instant): void {
+    if (this.#rejoinMs > 0 && this.roundAt === NEVER) this.roundAt = later(now, this.#rejoinMs);
+  }
+}
+
+export function hasName(contact: Contact): contact is PeerEntry {
+  return contact.name !== undefined;
+}

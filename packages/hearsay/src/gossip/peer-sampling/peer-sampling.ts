@@ -1,0 +1,367 @@
+/**
+ * Gossip-based peer sampling: a small view of the others that never stops changing.
+ *
+ *     each cycle    a peer of the view ──── request: [me, some of my view] ──▶   keeps c of both
+ *                   keeps c of both      ◀── reply: [you, some of your view] ──
+ *     no answer     out of the view
+ *
+ * Guarantee: `sample` returns peers of the view, which changes with the cycles, so that every node
+ * appears, live ones more often than dead ones. Nodes that left disappear soon. How soon, how
+ * evenly nodes appear, and how random the graph of all views is, depends on the choices in
+ * `config.ts`. It needs neither links nor a full list. With membership beside it, live hearsay
+ * members fill free places, and dead ones leave at once.
+ * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007; Voulgaris, Gavidia, van Steen
+ * 2005 (Cyclon); Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
+ * @module
+ */
+import {
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import type { ProbeReply } from "../overlay/contact-wire.ts";
+import { Contacts, hasName } from "../overlay/contacts.ts";
+import type { Contact, RememberedPeer } from "../overlay/contacts.ts";
+import { entryOf } from "../overlay/peer-entry.ts";
+import type { PeerEntry } from "../overlay/peer-entry.ts";
+import { Referrals } from "../overlay/referrals.ts";
+import { AgedView } from "./aged-view.ts";
+import { resolvePeerSamplingConfig } from "./config.ts";
+import type { PeerSamplingConfig, PeerSamplingOptions } from "./config.ts";
+import { AGED_ENTRY, OLDEST, PEER_SAMPLING_CHANNEL, PEER_SAMPLING_MESSAGES } from "./wire.ts";
+import type { AgedEntry, PeerSamplingMessage, SamplingReply, SamplingRequest } from "./wire.ts";
+
+/** Options of `PeerSampling`. */
+export interface PeerSamplingInit {
+  /** This node's name and address. */
+  readonly self: PeerEntry;
+  readonly peers: Peers;
+  readonly config?: PeerSamplingOptions;
+  /**
+   * Milliseconds between probes of contacts and lost peers, which heal the overlay after a
+   * partition. With 0, there are no such probes, as in the paper.
+   * @default 5000
+   */
+  readonly rejoinMs?: number;
+}
+
+/**
+ * Joins the overlay. The contacts fill the view, and the first 16 refill it whenever it is empty.
+ */
+export interface PeerSamplingCommand {
+  readonly type: "join";
+  readonly contacts: readonly Contact[];
+}
+
+type Effects = TenantEffects<PeerSamplingMessage>;
+
+/** Name of the tenant. */
+export const PEER_SAMPLING = "peerSampling";
+/**
+ * Requests that a node answers between two of its own exchanges; on average, one arrives. More are
+ * not answered (`tooManyRequests`). The limit lets one contact serve many joins at once.
+ */
+const MAX_REQUESTS = 256;
+/**
+ * Bytes of the entries in a message, so that the message fits into memberlist's 1400 bytes with
+ * headers and encryption. Further entries are left out.
+ */
+const MAX_ENTRIES_BYTES = 1280;
+const NUMBERS = 4_294_967_296;
+
+const WIRE: TenantWire<PeerSamplingMessage> = {
+  channel: PEER_SAMPLING_CHANNEL,
+  messages: PEER_SAMPLING_MESSAGES,
+};
+
+interface Offer {
+  readonly entries: readonly AgedEntry[];
+  readonly sent: readonly PeerId[];
+}
+
+const NOTHING: Offer = { entries: [], sent: [] };
+
+/** An exchange that we have begun. */
+interface Pending {
+  readonly peer: PeerId;
+  /** The peer may leave the view, and the table of peers, before the exchange ends. */
+  readonly entry: PeerEntry;
+  readonly number: number;
+  readonly sent: readonly PeerId[];
+  readonly endsAt: Instant;
+}
+
+export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCommand>, PeerSampler {
+  readonly name: string = PEER_SAMPLING;
+  readonly wire: TenantWire<PeerSamplingMessage> = wiring(WIRE);
+  readonly #self: AgedEntry;
+  readonly #peers: Peers;
+  readonly #config: PeerSamplingConfig;
+  private readonly view: AgedView;
+  private readonly contacts: Contacts;
+  private readonly referrals: Referrals;
+  private pending: Pending | undefined;
+  private nextAt: Instant = NEVER;
+  /** Answered since our last exchange. */
+  private requests = 0;
+  /** Until the exchange that follows a join at once. */
+  private isJoining = false;
+
+  /** @throws HearsayError `ERR_OPTION` */
+  constructor({ self, peers, config, rejoinMs }: PeerSamplingInit) {
+    this.#self = { name: self.name, address: self.address, age: 0 };
+    this.#peers = peers;
+    this.#config = resolvePeerSamplingConfig(config);
+    this.contacts = new Contacts(self, peers, rejoinMs);
+    this.referrals = new Referrals(self);
+    this.view = new AgedView(this.#config, peers);
+  }
+
+  get deadline(): Instant {
+    const { endsAt = NEVER } = this.pending ?? {};
+    return earlier(earlier(this.nextAt, endsAt), this.contacts.deadline);
+  }
+
+  /** Peers in the view. */
+  get size(): number {
+    return this.view.size;
+  }
+
+  sample(count: number, except: PeerId, rng: Rng): PeerId[] {
+    return this.view.sample(count, except, rng);
+  }
+
+  /** The view, in no particular order. */
+  get members(): readonly PeerId[] {
+    return this.view.members;
+  }
+
+  /** The age of a member's latest sign of life, in exchanges; only for members. */
+  ageOf(peer: PeerId): number {
+    return this.view.ageOf(peer);
+  }
+
+  /** All known peers outside the view. @internal */
+  get remembered(): RememberedPeer[] {
+    return this.contacts.remembered;
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  handle(
+    input: TenantInput<PeerSamplingMessage, PeerSamplingCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    switch (input.type) {
+      case "message":
+        if (input.message.type === "probe") {
+          return effects.sendTo(
+            input.from,
+            this.referrals.answer(input.message, now, rng),
+            "alone",
+          );
+        }
+        if (input.message.type === "probeReply")
+          return this.#onProbeReply(input.message, now, effects);
+        if (input.message.type === "sampleReply") return this.#onReply(input.message, rng, effects);
+        return this.#onRequest(input.message, input.from, input.peer, rng, effects);
+      case "timeout":
+        if (this.pending !== undefined && now >= this.pending.endsAt) this.#giveUp(now, rng);
+        this.contacts.onTimeout(this.view.size === 0, now, rng, effects);
+        if (now >= this.nextAt) this.#exchange(now, rng, effects);
+        return;
+      case "signal":
+        return this.#onSignal(input.signal);
+      case "command":
+        this.contacts.set(input.command.contacts, now, rng, effects);
+        return this.#join(input.command.contacts.filter(hasName), now);
+      case "start":
+        // At a random time within the first interval: nodes that start together exchange apart.
+        this.nextAt = later(now, rng.unit() * this.#config.intervalMs);
+        return;
+      default:
+        // It uses no links, streams or gossip.
+        return;
+    }
+  }
+
+  /** A cycle: contacts a peer of the view. */
+  #exchange(now: Instant, rng: Rng, effects: Effects): void {
+    const view = this.view;
+    const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
+    // Nodes that enter together exchange apart from then on.
+    const sooner = this.isJoining ? rng.unit() * (intervalMs - timeoutMs) : 0;
+    this.nextAt = later(now, intervalMs - sooner);
+    this.isJoining = false;
+    this.requests = 0;
+    if (view.size === 0) this.#add(this.contacts.named, OLDEST);
+    if (view.size === 0) return this.contacts.retrySoon(now);
+    const peer = peerSelection === "tail" ? view.oldest() : view.any(rng);
+    const entry = entryOf(peer, this.#peers);
+    if (replacesTarget) view.delete(peer);
+    const { entries, sent } = propagation === "pull" ? NOTHING : this.#offer(true, rng);
+    const number = rng.below(NUMBERS);
+    this.pending = { peer, entry, number, sent, endsAt: later(now, timeoutMs) };
+    const wants = propagation !== "push";
+    effects.send(peer, { type: "sampleRequest", number, wants, entries });
+  }
+
+  #onRequest(
+    { number, wants, entries }: SamplingRequest,
+    from: Address,
+    peer: PeerId,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    if (this.requests >= MAX_REQUESTS) return effects.drop("tooManyRequests");
+    // The request is from this node, sent to another of its addresses. Without an answer, that
+    // address leaves the view.
+    if (entries[0]?.name === this.#self.name) return effects.drop("ownRequest");
+    this.requests++;
+    const { answersWithSelf, agesWhenAsked } = this.#config;
+    const { entries: given, sent } = wants ? this.#offer(answersWithSelf, rng) : NOTHING;
+    const reply: SamplingReply = { type: "sampleReply", number, entries: given };
+    if (peer === NO_PEER) effects.sendTo(from, reply, "alone");
+    else effects.send(peer, reply);
+    this.#merge(entries, sent, rng, effects);
+    if (agesWhenAsked) this.view.grow();
+  }
+
+  #onReply({ number, entries }: SamplingReply, rng: Rng, effects: Effects): void {
+    const pending = this.pending;
+    if (pending?.number !== number) return effects.drop("lateReply");
+    this.pending = undefined;
+    this.#merge(entries, pending.sent, rng, effects);
+    this.view.grow();
+  }
+
+  /**
+   * The peer has not answered. It stays in the view if this node's timer was late, because the
+   * answer may be unread.
+   */
+  #giveUp(now: Instant, rng: Rng): void {
+    const { peer, entry, endsAt } = this.pending as Pending;
+    const { removesSilent, timeoutMs } = this.#config;
+    this.pending = undefined;
+    this.view.grow();
+    if (now - endsAt > timeoutMs / 2) return;
+    this.contacts.lose(entry, now, rng);
+    if (removesSilent) this.view.delete(peer);
+  }
+
+  /** Takes one peer into the view. A referral is preferred, so that a contact is not in all views. */
+  #onProbeReply(reply: ProbeReply, now: Instant, effects: Effects): void {
+    const outcome = this.contacts.onReply(reply, effects);
+    if (outcome === undefined) return;
+    const { view } = this;
+    const { sender, referrals, isBusy } = reply;
+    if (view.size === 0) return this.#join(isBusy ? [...referrals, sender] : [sender], now);
+    const entry = outcome === "found" && !isBusy ? sender : (referrals[0] ?? sender);
+    if (view.isFull && !view.hasAddress(entry.address)) view.delete(view.oldest());
+    this.#add([entry], 0);
+  }
+
+  #merge(entries: readonly AgedEntry[], sent: readonly PeerId[], rng: Rng, effects: Effects): void {
+    const { exchangeSize } = this.#config;
+    const isTooLong = entries.length > exchangeSize;
+    if (isTooLong) effects.drop("tooManyEntries");
+    const taken = isTooLong ? entries.slice(0, exchangeSize) : entries;
+    const repeated = this.view.merge(taken, this.#self, sent, rng);
+    if (repeated > 0) effects.drop("repeatedAddress");
+  }
+
+  /** The entries to send beside the own one: as many as fit into a packet. */
+  #offer(withSelf: boolean, rng: Rng): Offer {
+    const view = this.view;
+    const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
+    view.arrange(rng);
+    const entries = view.entries(count);
+    if (withSelf) entries.unshift(this.#self);
+    const fit = fitting(entries);
+    return { entries: fit, sent: view.members.slice(0, fit.length - (withSelf ? 1 : 0)) };
+  }
+
+  /** The first exchange of a node without peers comes at once. */
+  #join(contacts: readonly PeerEntry[], now: Instant): void {
+    const wasEmpty = this.view.size === 0;
+    this.#add(contacts, OLDEST);
+    if (!wasEmpty || this.view.size === 0) return;
+    this.isJoining = true;
+    this.nextAt = earlier(this.nextAt, now);
+  }
+
+  /**
+   * Adds peers as far as there is room. Contacts have the greatest age, because nothing is known of
+   * them.
+   */
+  #add(entries: readonly PeerEntry[], age: number): void {
+    for (const { name, address } of entries) {
+      if (this.view.isFull) return;
+      if (name === this.#self.name || address === this.#self.address) continue;
+      if (this.view.hasAddress(address)) continue;
+      const peer = this.#peers.intern(name, address);
+      this.view.add(peer, age);
+      this.#peers.release(peer);
+    }
+  }
+
+  #onSignal(signal: NodeSignal): void {
+    const peers = this.#peers;
+    switch (signal.type) {
+      case "peerUp":
+      case "channelsLearnt":
+        if (!peers.understands(signal.peer, PEER_SAMPLING_CHANNEL)) return;
+        return this.#add([entryOf(signal.peer, peers)], 0);
+      case "peerDown":
+        return this.view.delete(signal.peer);
+      default:
+    }
+  }
+}
+
+/**
+ * Removes the last ones, until the rest fits into a packet. Short names always fit, and are not
+ * measured.
+ */
+function fitting(entries: AgedEntry[]): AgedEntry[] {
+  let most = 0;
+  for (const { name } of entries) most += UTF8_BYTES * name.length + ENTRY_BYTES;
+  if (most <= MAX_ENTRIES_BYTES) return entries;
+  let bytes = 0;
+  const end = entries.findIndex((entry) => {
+    bytes += AGED_ENTRY.sizeOf(entry);
+    return bytes > MAX_ENTRIES_BYTES;
+  });
+  return end < 0 ? entries : entries.slice(0, end);
+}
+
+/** The most UTF-8 bytes for one UTF-16 unit. */
+const UTF8_BYTES = 3;
+/** What an entry takes beside its name, at most. From the wire format. */
+const ENTRY_BYTES = 26;

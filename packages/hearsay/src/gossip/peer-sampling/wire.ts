@@ -1,0 +1,75 @@
+/**
+ * Peer sampling on the wire: one datagram each way.
+ *
+ *     08 70 01 [number, wants, entries]   request   my entries, if I give some; yours, if I want some
+ *     08 70 02 [number, entries]          reply     always: also one without entries says that I live
+ *
+ * An entry is `[name, address, age]`. The sender's own comes first, with age 0. The number is
+ * random: only a node that sees the request can answer it.
+ * @module
+ */
+import {
+  address,
+  bool,
+  channelMessage,
+  list,
+  record,
+  text,
+  uint16,
+  uint32,
+} from "../../core/codec/index.ts";
+import type { Field } from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import { contactMessages } from "../overlay/contact-wire.ts";
+import type { ContactMessage } from "../overlay/contact-wire.ts";
+import type { PeerEntry } from "../overlay/peer-entry.ts";
+
+export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
+
+/**
+ * Entries in one message: the largest view, plus the sender. A message with more is invalid
+ * (`tooMany`). Entries beyond `exchangeSize` are ignored (`tooManyEntries`).
+ */
+export const MAX_EXCHANGED = 257;
+/** The greatest age; older entries have it, too. The field on the wire has 16 bits. */
+export const OLDEST = 65_535;
+
+/** A peer, and how many exchanges the nodes that passed it on have had since its own message. */
+export interface AgedEntry extends PeerEntry {
+  readonly age: number;
+}
+
+export interface SamplingRequest {
+  readonly type: "sampleRequest";
+  readonly number: number;
+  readonly wants: boolean;
+  readonly entries: readonly AgedEntry[];
+}
+
+export interface SamplingReply {
+  readonly type: "sampleReply";
+  readonly number: number;
+  readonly entries: readonly AgedEntry[];
+}
+
+export type PeerSamplingMessage = SamplingRequest | SamplingReply | ContactMessage;
+
+export const AGED_ENTRY: Field<AgedEntry> = record<AgedEntry>({
+  name: text(MAX_NAME_BYTES),
+  address: address(),
+  age: uint16(),
+});
+
+export const PEER_SAMPLING_MESSAGES: readonly MessageType<PeerSamplingMessage>[] = [
+  channelMessage<SamplingRequest>(PEER_SAMPLING_CHANNEL, 1, "sampleRequest", {
+    number: uint32(),
+    wants: bool(),
+    entries: list(AGED_ENTRY, MAX_EXCHANGED),
+  }),
+  channelMessage<SamplingReply>(PEER_SAMPLING_CHANNEL, 2, "sampleReply", {
+    number: uint32(),
+    entries: list(AGED_ENTRY, MAX_EXCHANGED),
+  }),
+  ...contactMessages(PEER_SAMPLING_CHANNEL),
+];

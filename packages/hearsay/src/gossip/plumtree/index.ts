@@ -1,0 +1,10 @@
+/**
+ * Plumtree: epidemic broadcast trees.
+ * @module
+ */
+export { GOSSIP_PLUMTREE, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "./config.ts";
+export type { PlumtreeConfig } from "./config.ts";
+export { Plumtree } from "./plumtree.ts";
+export type { HeldPublication } from "./payloads.ts";
+export type { PlumtreeOptions } from "./plumtree.ts";
+export { PlumtreeRelay } from "./plumtree-of-0.3.ts";

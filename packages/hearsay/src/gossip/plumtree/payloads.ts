@@ -1,0 +1,88 @@
+/**
+ * The payloads that neighbours may ask for: kept here, or found in the log of a wrapper such as
+ * `Repaired`.
+ * @module
+ */
+import { later } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { KeptPublications } from "../broadcast/kept.ts";
+import { ageSince } from "../broadcast/publication.ts";
+import type { Publication, PublicationId, Stamped } from "../broadcast/publication.ts";
+import type { PlumtreeConfig } from "./config.ts";
+import type { Batch, Gossip } from "./wire.ts";
+
+/** A publication that peers may request. */
+export interface HeldPublication extends Publication {
+  /** Links that it had crossed when it came. */
+  readonly hops: number;
+  /** The approximate time of its publication. */
+  readonly since: Instant;
+}
+
+export class Payloads {
+  private readonly kept: KeptPublications<Gossip>;
+  readonly #held: ((id: PublicationId) => HeldPublication | undefined) | undefined;
+
+  /** @param held looks up payloads in a wrapper's log instead */
+  constructor(
+    { maxKept, maxKeptBytes }: PlumtreeConfig,
+    held: ((id: PublicationId) => HeldPublication | undefined) | undefined,
+  ) {
+    this.kept = new KeptPublications(maxKept, maxKeptBytes);
+    this.#held = held;
+  }
+
+  /** Whether they are kept in this object. */
+  get isKeptHere(): boolean {
+    return this.#held === undefined;
+  }
+
+  keep(gossip: Gossip, now: Instant): void {
+    if (this.isKeptHere) this.kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
+  }
+
+  /** A payload that was asked for, with its age. */
+  answerTo(wanted: PublicationId, now: Instant): Gossip | undefined {
+    if (this.#held !== undefined) {
+      const held = this.#held(wanted);
+      return held && gossipOf(held, held.hops + 1, "", 0, ageSince(held.since, now));
+    }
+    const kept = this.kept.get(wanted);
+    if (kept === undefined) return undefined;
+    const { hops, tree, askAfterMs } = kept.publication;
+    return gossipOf(kept.publication, hops, tree, askAfterMs, ageSince(kept.since, now));
+  }
+}
+
+/** A payload as it is sent. */
+export function gossipOf(
+  publication: Publication & Stamped,
+  hops: number,
+  tree: string,
+  askAfterMs: number,
+  ageMs: number | undefined,
+): Gossip {
+  const { topic, origin, epoch, number, payload, stamp } = publication;
+  return {
+    type: "gossip",
+    origin,
+    epoch,
+    number,
+    topic,
+    hops,
+    payload,
+    tree,
+    askAfterMs,
+    ageMs,
+    stamp,
+  };
+}
+
+/** The publications of a batch, a message each. */
+export function singlesOf(batch: Batch): Gossip[] {
+  const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
+  return batch.payloads.map((payload, i) => {
+    const publication = { origin, epoch, number: number + i, topic, payload, stamp };
+    return gossipOf(publication, hops, tree, askAfterMs, undefined);
+  });
+}

@@ -1,0 +1,502 @@
+import { describe, expect, test } from "vitest";
+import { PeerTable } from "../../core/composition/index.ts";
+import {
+  channelBit,
+  encode,
+  parseAddress,
+  RecordedEffects,
+  Sfc32,
+} from "../../core/kernel/index.ts";
+import type {
+  ChannelSet,
+  Instant,
+  NodeEvent,
+  PeerId,
+  TenantEffect,
+  TenantInput,
+} from "../../core/kernel/index.ts";
+import type { Delivered, PublishCommand } from "../broadcast/publication.ts";
+import type { PlumtreeConfig } from "./config.ts";
+import { Plumtree } from "./plumtree.ts";
+import { GOSSIP, PLUMTREE_MESSAGES } from "./wire.ts";
+import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
+import { PLUMTREE_RUNS } from "./wire.ts";
+
+/** One node called `self` with neighbours by letter, and what it does. */
+class Bench {
+  readonly peers = new PeerTable();
+  readonly machine: Plumtree;
+  readonly #effects = new RecordedEffects<PlumtreeMessage>();
+  readonly #rng = new Sfc32(1);
+  now = 0 as Instant;
+
+  /** @param readers of the neighbours, those that read the messages of bursts @default unknown, as before there were any */
+  constructor(neighbours: string, config: Partial<PlumtreeConfig> = {}, readers?: string) {
+    const { peers } = this;
+    const known = readers === undefined ? {} : { peers };
+    this.machine = new Plumtree({ name: "self", epoch: 1, config, ...known });
+    for (const name of readers ?? "") peers.setChannels(this.peer(name), channelBit(PLUMTREE_RUNS));
+    this.put({ type: "start", channels: 0 as ChannelSet });
+    for (const name of neighbours) this.neighbour("neighbourUp", name);
+  }
+
+  put(input: TenantInput<PlumtreeMessage, PublishCommand>): string[] {
+    this.machine.handle(input, this.now, this.#rng, this.#effects);
+    return this.#effects.take().flatMap((effect) => this.#words(effect));
+  }
+
+  neighbour(type: "neighbourUp" | "neighbourDown", name: string): string[] {
+    const peer = this.peer(name);
+    return this.put({ type: "signal", signal: { type, peer, overlay: "hyparview" } });
+  }
+
+  hears(from: string, message: PlumtreeMessage): string[] {
+    const peer = this.peer(from);
+    const address = this.peers.addressOf(peer);
+    return this.put({ type: "message", message, from: address, peer, carrier: "link" });
+  }
+
+  publish(text: string): string[] {
+    const payload = Uint8Array.from(text, (letter) => letter.charCodeAt(0));
+    return this.put({ type: "command", command: { type: "publish", topic: "t", payload } });
+  }
+
+  at(ms: number): string[] {
+    this.now = ms as Instant;
+    return this.put({ type: "timeout" });
+  }
+
+  peer(name: string): PeerId {
+    return this.peers.intern(name, parseAddress(`10.0.0.${name.charCodeAt(0)}:7946`));
+  }
+
+  get eager(): string {
+    return this.#names(this.machine.eager);
+  }
+
+  get lazy(): string {
+    return this.#names(this.machine.lazy);
+  }
+
+  #names(peers: readonly PeerId[]): string {
+    return peers
+      .map((peer) => this.peers.nameOf(peer))
+      .toSorted()
+      .join("");
+  }
+
+  #words(effect: TenantEffect<PlumtreeMessage>): string[] {
+    switch (effect.type) {
+      case "sendLinked":
+        return [`${this.peers.nameOf(effect.peer)}: ${words(effect.message)}`];
+      case "notify":
+        return [deliveredWords(effect.event)];
+      case "drop":
+        return [`drop ${effect.reason}`];
+      default:
+        return [];
+    }
+  }
+}
+
+function words(message: PlumtreeMessage): string {
+  switch (message.type) {
+    case "gossip":
+      return `gossip ${message.origin}${message.number} at ${message.hops}${of(message.tree)}`;
+    case "batch": {
+      const { origin, number, payloads, hops, tree } = message;
+      return `batch ${origin}${number}-${number + payloads.length - 1} at ${hops}${of(tree)}`;
+    }
+    case "announce":
+      return `announce ${message.announcements.map((one) => `${one.origin}${one.number}`).join(" ")}`;
+    case "graft":
+      return `graft${message.wanted === undefined ? "" : ` ${message.wanted.number}`}${of(message.tree)}`;
+    case "prune":
+      return `prune${of(message.tree)}`;
+  }
+}
+
+function of(tree: string): string {
+  return tree === "" ? "" : ` of ${tree}`;
+}
+
+function deliveredWords(event: NodeEvent): string {
+  const { topic, origin, number, hops } = event as Delivered;
+  return `delivered ${topic} ${origin}${number} at ${hops}`;
+}
+
+function gossip(number: number, hops = 1, origin = "o", tree = ""): Gossip {
+  const payload = new Uint8Array(9);
+  return {
+    type: "gossip",
+    origin,
+    epoch: 1,
+    number,
+    topic: "t",
+    hops,
+    payload,
+    tree,
+    askAfterMs: 0,
+    ageMs: undefined,
+  };
+}
+
+function announce(number: number, hops = 1): PlumtreeMessage {
+  const announcements: Announcement[] = [
+    { origin: "o", epoch: 1, number, hops, tree: "", isLate: false, askAfterMs: 0, more: 0 },
+  ];
+  return { type: "announce", announcements };
+}
+
+const PRUNE: PlumtreeMessage = { type: "prune", tree: "" };
+const GRAFT: PlumtreeMessage = { type: "graft", wanted: undefined, tree: "" };
+
+describe("a publication", () => {
+  test("goes to all neighbours while the tree has not grown", () => {
+    expect(new Bench("ab").publish("x")).toEqual([
+      "delivered t self1 at 0",
+      "a: gossip self1 at 1",
+      "b: gossip self1 at 1",
+    ]);
+  });
+
+  test("goes on to all but the one that it has come from", () => {
+    expect(new Bench("abc").hears("b", gossip(1, 3))).toEqual([
+      "delivered t o1 at 3",
+      "a: gossip o1 at 4",
+      "c: gossip o1 at 4",
+    ]);
+  });
+
+  test("that comes twice is delivered once, and prunes the link that it came by", () => {
+    const bench = new Bench("ab");
+    bench.hears("a", gossip(1));
+    expect(bench.hears("b", gossip(1))).toEqual(["drop repeated", "b: prune"]);
+    expect([bench.eager, bench.lazy]).toEqual(["a", "b"]);
+  });
+
+  test("is announced on lazy links, sent on eager ones", () => {
+    const bench = new Bench("abc");
+    bench.hears("b", PRUNE);
+    expect(bench.publish("x")).toEqual([
+      "delivered t self1 at 0",
+      "a: gossip self1 at 1",
+      "b: announce self1",
+      "c: gossip self1 at 1",
+    ]);
+  });
+
+  test("makes the link that it came by eager again", () => {
+    const bench = new Bench("ab");
+    bench.hears("a", PRUNE);
+    bench.hears("a", gossip(1));
+    expect(bench.lazy).toBe("");
+  });
+
+  test("is taken from a link that is no neighbour's any more, which has no say in the tree", () => {
+    const bench = new Bench("a");
+    expect(bench.hears("z", gossip(1))).toEqual(["delivered t o1 at 1", "a: gossip o1 at 2"]);
+    expect(bench.hears("z", GRAFT)).toEqual(["drop notANeighbour"]);
+  });
+});
+
+describe("a burst", () => {
+  const batch = (number: number, count: number, hops = 1): Batch => {
+    const { origin, epoch, topic, tree, askAfterMs } = gossip(number);
+    const payloads = Array.from({ length: count }, () => new Uint8Array(3));
+    return { type: "batch", origin, epoch, number, topic, hops, tree, askAfterMs, payloads };
+  };
+
+  test("is sent as one message behind its first, to neighbours of earlier versions one by one", () => {
+    const bench = new Bench("ab", {}, "a");
+    expect(bench.publish("1")).toHaveLength(3);
+    expect(bench.publish("2")).toEqual(["delivered t self2 at 0"]);
+    expect(bench.publish("3")).toEqual(["delivered t self3 at 0"]);
+    expect(bench.machine.deadline).toBe(bench.now);
+    expect(bench.at(0)).toEqual([
+      "a: batch self2-3 at 1",
+      "b: gossip self2 at 1",
+      "b: gossip self3 at 1",
+    ]);
+    // The next burst is expected, but not for long.
+    bench.at(10);
+    expect(bench.publish("4")).toEqual(["delivered t self4 at 0"]);
+    expect(bench.at(10)).toEqual(["a: gossip self4 at 1", "b: gossip self4 at 1"]);
+    bench.at(40);
+    expect(bench.publish("5")).toHaveLength(3);
+  });
+
+  test("is cut where the topic changes, and where it becomes large", () => {
+    const bench = new Bench("a", {}, "a");
+    const publish = (topic: string, bytes: number): string[] => {
+      const payload = new Uint8Array(bytes);
+      return bench.put({ type: "command", command: { type: "publish", topic, payload } });
+    };
+    publish("t", 1);
+    publish("t", 1);
+    publish("t", 1);
+    expect(publish("u", 30_000)).toEqual(["delivered u self4 at 0", "a: batch self2-3 at 1"]);
+    expect(publish("u", 30_000)).toEqual(["delivered u self5 at 0", "a: gossip self4 at 1"]);
+    expect(publish("u", 100_000)).toEqual([
+      "delivered u self6 at 0",
+      "a: gossip self5 at 1",
+      "a: gossip self6 at 1",
+    ]);
+    expect(bench.at(0)).toEqual([]);
+    for (let i = 0; i < 64; i++) publish("t", 1);
+    expect(publish("t", 1)).toEqual(["delivered t self71 at 0", "a: batch self7-70 at 1"]);
+  });
+
+  test("goes on as it came, announced in one piece", () => {
+    const bench = new Bench("abc", {}, "abc");
+    bench.hears("c", PRUNE);
+    expect(bench.hears("a", batch(1, 3))).toEqual([
+      "delivered t o1 at 1",
+      "delivered t o2 at 1",
+      "delivered t o3 at 1",
+      "b: batch o1-3 at 2",
+      "c: announce o1",
+    ]);
+    expect(bench.hears("b", batch(1, 3))).toEqual(["drop repeated", "b: prune"]);
+  });
+
+  test("of which a part is known already brings the rest", () => {
+    const bench = new Bench("ab", {}, "ab");
+    bench.hears("a", gossip(2));
+    expect(bench.hears("a", batch(1, 3))).toEqual([
+      "delivered t o1 at 1",
+      "b: gossip o1 at 2",
+      "drop repeated",
+      "a: prune",
+      "delivered t o3 at 1",
+      "b: gossip o3 at 2",
+    ]);
+  });
+});
+
+describe("an announcement", () => {
+  test("of what does not come is grafted after a time, and its link is eager from then on", () => {
+    const bench = new Bench("ab", { graftAfterMs: 100 });
+    bench.hears("b", PRUNE);
+    expect(bench.hears("b", announce(1))).toEqual([]);
+    expect(bench.machine.deadline).toBe(100);
+    expect(bench.at(99)).toEqual([]);
+    expect(bench.at(100)).toEqual(["b: graft 1"]);
+    expect(bench.lazy).toBe("");
+  });
+
+  test("of what comes by the tree is forgotten", () => {
+    const bench = new Bench("ab", { graftAfterMs: 100 });
+    bench.hears("b", announce(1));
+    bench.hears("a", gossip(1));
+    expect(bench.machine.deadline).toBe(Infinity);
+    expect(bench.hears("b", announce(1))).toEqual([]);
+    expect(bench.machine.deadline).toBe(Infinity);
+  });
+
+  test("is followed by the next when the first announcer does not answer, and given up after the last", () => {
+    const bench = new Bench("abc", { graftAfterMs: 100, graftAgainMs: 10 });
+    for (const name of ["c", "a", "c"]) bench.hears(name, announce(1));
+    expect([100, 110, 120].map((ms) => bench.at(ms))).toEqual([["c: graft 1"], ["a: graft 1"], []]);
+    expect(bench.machine.deadline).toBe(Infinity);
+  });
+
+  test("of a neighbour that is gone asks nobody", () => {
+    const bench = new Bench("ab", { graftAfterMs: 100 });
+    bench.hears("b", announce(1));
+    bench.neighbour("neighbourDown", "b");
+    expect(bench.at(100)).toEqual([]);
+  });
+
+  test("is sent at once, and those that follow soon wait for each other, if told to", () => {
+    const bench = new Bench("ab", { announceEveryMs: 50 });
+    bench.hears("b", PRUNE);
+    expect(bench.publish("x")).toContain("b: announce self1");
+    for (const text of "yz") expect(bench.publish(text).join()).not.toContain("announce");
+    expect(bench.at(50)).toEqual(["b: announce self2 self3"]);
+    expect(bench.at(100)).toEqual([]);
+    expect(bench.machine.deadline).toBe(Infinity);
+  });
+
+  test("from much nearer changes the tree", () => {
+    const bench = new Bench("ab", { optimizeHops: 3 });
+    bench.hears("b", PRUNE);
+    bench.hears("b", announce(1, 2));
+    expect(bench.hears("a", gossip(1, 5)).slice(1)).toEqual([
+      "b: announce o1",
+      "b: graft",
+      "a: prune",
+    ]);
+    expect([bench.eager, bench.lazy]).toEqual(["b", "a"]);
+  });
+
+  test("flood is bounded by count, and one neighbour's by a quarter of it", () => {
+    const bench = new Bench("abcde", { maxMissing: 40 });
+    const flood = (name: string, from: number): string[] => {
+      return Array.from({ length: 15 }, (_, i) => bench.hears(name, announce(from + i))).flat();
+    };
+    const five = Array.from({ length: 5 }, () => "drop tooManyMissing");
+    for (const [i, name] of [..."abcd"].entries()) expect(flood(name, 100 * i)).toEqual(five);
+    expect(flood("e", 900)).toHaveLength(15);
+    // What has come, or was given up, makes room.
+    bench.hears("e", gossip(100));
+    expect(bench.hears("e", announce(950))).toEqual([]);
+  });
+});
+
+describe("a neighbour", () => {
+  test("that brought the payloads and is lost is replaced at once by all others, if told to", () => {
+    const bench = new Bench("abc", { replaceParent: true });
+    bench.hears("a", gossip(1));
+    for (const name of "bc") bench.hears(name, gossip(1));
+    expect(bench.lazy).toBe("bc");
+    bench.hears("b", announce(2));
+    expect(bench.neighbour("neighbourDown", "a")).toEqual(["b: graft", "c: graft", "b: graft 2"]);
+    expect([bench.eager, bench.lazy]).toEqual(["bc", ""]);
+    // A neighbour that is not a parent needs no replacement.
+    expect(bench.neighbour("neighbourDown", "c")).toEqual([]);
+  });
+
+  test("that is lost is missed by the announcements alone, in the paper", () => {
+    const bench = new Bench("ab");
+    bench.hears("a", gossip(1));
+    bench.hears("b", gossip(1));
+    bench.hears("b", announce(1));
+    expect(bench.neighbour("neighbourDown", "a")).toEqual([]);
+  });
+});
+
+describe("a graft", () => {
+  test("is answered with what is kept, and makes the link eager", () => {
+    const bench = new Bench("ab");
+    bench.hears("b", PRUNE);
+    bench.publish("x");
+    const wanted = { origin: "self", epoch: 1, number: 1 };
+    expect(bench.hears("b", { type: "graft", wanted, tree: "" })).toEqual(["b: gossip self1 at 1"]);
+    expect(bench.lazy).toBe("");
+  });
+
+  test("for what never was, or is no longer kept, is counted", () => {
+    const bench = new Bench("a", { maxKept: 2 });
+    for (const text of "xyz") bench.publish(text);
+    const graft = (number: number): string[] => {
+      return bench.hears("a", {
+        type: "graft",
+        wanted: { origin: "self", epoch: 1, number },
+        tree: "",
+      });
+    };
+    expect(graft(1)).toEqual(["drop graftOfUnknown"]);
+    expect(graft(99)).toEqual(["drop graftOfUnknown"]);
+    expect(graft(3)).toEqual(["a: gossip self3 at 1"]);
+  });
+});
+
+describe("with a tree for each origin", () => {
+  const each = { trees: "each", graftAfterMs: 100 } as const;
+
+  test("publications of two origins at the same moment prune nothing of each other", () => {
+    const bench = new Bench("ab", each);
+    bench.hears("a", gossip(1, 1, "o"));
+    bench.hears("b", gossip(1, 1, "p"));
+    expect(bench.hears("b", gossip(1, 1, "o"))).toEqual(["drop repeated", "b: prune of o"]);
+    expect(bench.hears("a", gossip(1, 1, "p"))).toEqual(["drop repeated", "a: prune of p"]);
+    expect(bench.hears("a", gossip(2, 1, "o"))).toEqual(["delivered t o2 at 1", "b: announce o2"]);
+    expect(bench.hears("b", gossip(2, 1, "p"))).toEqual(["delivered t p2 at 1", "a: announce p2"]);
+    expect([bench.eager, bench.lazy]).toEqual(["ab", ""]);
+  });
+
+  test("a parent cannot be lost to a payload that is late, nor to a prune that crossed one", () => {
+    const bench = new Bench("ab", each);
+    bench.hears("a", gossip(1));
+    bench.hears("b", gossip(2));
+    expect(bench.hears("b", gossip(1))).toEqual(["drop repeated"]);
+    expect(bench.hears("b", { type: "prune", tree: "o" })).toEqual(["b: graft of o"]);
+    expect(bench.hears("a", gossip(2))).toEqual(["drop repeated", "a: prune of o"]);
+    // It was on its way when the prune was sent, and came first.
+    expect(bench.hears("a", gossip(3))).toContain("a: graft of o");
+  });
+
+  test("a parent that is lost while copies are on their way is replaced by the next that brings one", () => {
+    const bench = new Bench("abc", each);
+    bench.hears("a", gossip(1));
+    bench.neighbour("neighbourDown", "a");
+    bench.hears("b", gossip(1));
+    bench.hears("c", gossip(1));
+    expect([bench.eager, bench.lazy]).toEqual(["b", "c"]);
+  });
+
+  test("what a parent announces is asked for at once: no payload of it is on its way", () => {
+    const bench = new Bench("ab", each);
+    bench.hears("a", gossip(1));
+    expect(bench.hears("b", announce(2))).toEqual([]);
+    expect(bench.hears("a", announce(3))).toEqual(["a: graft 3 of o"]);
+  });
+
+  test("a node that publishes now and then uses the tree of one that publishes often", () => {
+    const bench = new Bench("ab", each);
+    bench.hears("a", gossip(1));
+    bench.hears("b", gossip(1));
+    for (let i = 1; i <= 8; i++) {
+      const sent = [`a: gossip self${i} at 1 of o`, `b: announce self${i}`];
+      expect(bench.publish("x").slice(1)).toEqual(sent);
+    }
+    expect(bench.publish("x").slice(1)).toEqual(["a: gossip self9 at 1", "b: gossip self9 at 1"]);
+    // Only its owner's publications change a tree.
+    bench.hears("a", gossip(1, 1, "p", "o"));
+    expect(bench.hears("b", gossip(1, 1, "p", "o"))).toEqual(["drop repeated"]);
+  });
+
+  test("a neighbour of an earlier version prunes and grafts all trees", () => {
+    const bench = new Bench("ab", each);
+    bench.hears("a", gossip(1, 1, "o"));
+    bench.hears("a", gossip(1, 1, "p"));
+    bench.hears("b", PRUNE);
+    expect(bench.lazy).toBe("b");
+    bench.hears("b", GRAFT);
+    expect(bench.lazy).toBe("");
+  });
+});
+
+test("a neighbour that comes back begins as eager", () => {
+  const bench = new Bench("ab");
+  bench.hears("b", PRUNE);
+  bench.neighbour("neighbourDown", "b");
+  bench.neighbour("neighbourUp", "b");
+  expect([bench.eager, bench.lazy]).toEqual(["ab", ""]);
+});
+
+test("what is kept is bounded by bytes, too", () => {
+  const bench = new Bench("a", { maxKeptBytes: 1024 });
+  for (let i = 0; i < 10; i++) bench.publish("x".repeat(300));
+  const answers = Array.from({ length: 10 }, (_, i) => {
+    const wanted = { origin: "self", epoch: 1, number: i + 1 };
+    return bench.hears("a", { type: "graft", wanted, tree: "" }).join("");
+  });
+  expect(answers.filter((answer) => answer.includes("gossip"))).toHaveLength(2);
+});
+
+test("every message reads as it was written", () => {
+  const id = { origin: "o", epoch: 7, number: 8 };
+  const messages: PlumtreeMessage[] = [
+    gossip(3),
+    {
+      type: "announce",
+      announcements: [{ ...id, hops: 3, tree: "x", isLate: true, askAfterMs: 70, more: 3 }],
+    },
+    { type: "graft", wanted: id, tree: "x" },
+    GRAFT,
+    PRUNE,
+  ];
+  for (const message of messages) {
+    const type = PLUMTREE_MESSAGES.find((one) => one.type === message.type) ?? GOSSIP;
+    const bytes = encode(type, message);
+    expect(bytes.length).toBe(type.sizeOf(message));
+    expect(type.decode(bytes, type.prefix.length, bytes.length)).toEqual(message);
+  }
+});
+
+test("impossible options are refused by name", () => {
+  expect(() => new Bench("", { graftAfterMs: 0 })).toThrow(/graftAfterMs/);
+  expect(() => new Bench("", { announceEveryMs: 2000 })).toThrow(/announceEveryMs/);
+});

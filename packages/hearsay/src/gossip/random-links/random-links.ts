@@ -1,0 +1,331 @@
+/**
+ * Random links: a few lasting links to random members, for nodes that know all members.
+ *
+ *     wanted       ceil(ln n) + c links: asks members, chosen uniformly, until it has as many
+ *     at most      twice as many: a node that has them refuses; a refused one asks another
+ *     renewal      now and then a fresh link in the place of an old one, so that no unlucky graph lasts
+ *
+ * It gives a broadcast tree its links in a cluster with full membership. Members come and go by the
+ * signals of membership. Without links, it sleeps until a command or a neighbour wakes it: a
+ * cluster without publishers has no links.
+ *
+ * Both nodes of a link are neighbours of each other; a node that closes it informs the other. Other
+ * tenants learn of neighbours by `neighbourUp` and `neighbourDown`.
+ * @see Kermarrec, Massoulié, Ganesh 2003, for ln n + c
+ * @module
+ */
+import {
+  assertNever,
+  earlier,
+  later,
+  NEVER,
+  NO_PEER,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type {
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  PeerSampler,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import { reportNeighbour } from "../overlay/events.ts";
+import { PendingRequests } from "../overlay/pending-requests.ts";
+import { View } from "../overlay/view.ts";
+import { RANDOM_LINKS, resolveRandomLinksConfig, wantedLinks } from "./config.ts";
+import type { RandomLinksConfig } from "./config.ts";
+import { RANDOM_LINKS_CHANNEL, RANDOM_LINKS_MESSAGES, WANT } from "./wire.ts";
+import type { RandomLinksMessage } from "./wire.ts";
+
+/** Options of `RandomLinks`. */
+export interface RandomLinksOptions {
+  /** The table of peers, which all protocols of a node share. */
+  readonly peers: Peers;
+  /** The live members to choose from. */
+  readonly sampler: PeerSampler;
+  /** Options that differ from the defaults. */
+  readonly config?: Partial<RandomLinksConfig>;
+  /** Whether it looks for links from the start. @default false: when it is woken, or asked for one */
+  readonly awake?: boolean;
+}
+
+/** Looks for links from now on. */
+export interface WakeCommand {
+  readonly type: "wake";
+}
+
+type Effects = TenantEffects<RandomLinksMessage>;
+
+/**
+ * A node accepts requests until it has so many times the links that it looks for. Newcomers find
+ * room, and no node becomes a hub.
+ */
+const ACCEPT_FACTOR = 2;
+/** Members that are asked at a time. See `#fill`. */
+const PARALLEL_REQUESTS = 2;
+/**
+ * Random links of a node: `ACCEPT_FACTOR` times the upper bound of `maxWanted`. Beyond the limit,
+ * another link is closed.
+ */
+const MAX_RANDOM_LINKS = 128;
+/**
+ * Members drawn to find one that reads this channel and is no neighbour yet. Enough unless most
+ * members are of another kind.
+ */
+const SAMPLE_SIZE = 16;
+
+export class RandomLinks implements Tenant<RandomLinksMessage, WakeCommand> {
+  readonly name: string = RANDOM_LINKS;
+  readonly wire: TenantWire<RandomLinksMessage> = wiring({
+    channel: RANDOM_LINKS_CHANNEL,
+    messages: RANDOM_LINKS_MESSAGES,
+  });
+  readonly #peers: Peers;
+  readonly #sampler: PeerSampler;
+  readonly #config: RandomLinksConfig;
+  private readonly view: View;
+  private readonly requests: PendingRequests;
+  readonly #startsAwake: boolean;
+  private awake = false;
+  private retryAt: Instant = NEVER;
+  private renewAt: Instant = NEVER;
+
+  constructor({ peers, sampler, config, awake = false }: RandomLinksOptions) {
+    this.#peers = peers;
+    this.#sampler = sampler;
+    this.#config = resolveRandomLinksConfig(config);
+    this.view = new View(MAX_RANDOM_LINKS, peers);
+    this.requests = new PendingRequests(this.#config, peers);
+    this.#startsAwake = awake;
+  }
+
+  get deadline(): Instant {
+    return earlier(this.requests.deadline, earlier(this.retryAt, this.renewAt));
+  }
+
+  /** Peers with a link. */
+  get neighbours(): PeerSampler & { readonly members: readonly PeerId[] } {
+    return this.view;
+  }
+
+  /** The number of links that the node currently tries to keep. */
+  get wanted(): number {
+    return this.awake ? wantedLinks(this.#sampler.size, this.#config) : 0;
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  handle(
+    input: TenantInput<RandomLinksMessage, WakeCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    switch (input.type) {
+      case "message":
+        if (input.peer === NO_PEER) return effects.drop("unknownPeer");
+        return this.#onMessage(input.message, input.peer, now, rng, effects);
+      case "timeout":
+        if (now >= this.deadline) this.#onTimeout(now, rng, effects);
+        return;
+      case "linkUp":
+        return this.#onLinkUp(input.peer, effects);
+      case "linkDown":
+        return this.#lose(input.peer, now, rng, effects);
+      case "signal":
+        return this.#onSignal(input.signal, now, rng, effects);
+      case "command":
+        return this.#wake(now, rng, effects);
+      case "start":
+        if (this.#startsAwake) this.#wake(now, rng, effects);
+        return;
+      default:
+        // It uses neither exchanges nor gossip.
+        return;
+    }
+  }
+
+  #onMessage(
+    message: RandomLinksMessage,
+    peer: PeerId,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    switch (message.type) {
+      case "neighbour":
+        this.#onNeighbourRequest(message.priority, peer, rng, effects);
+        return this.#wake(now, rng, effects);
+      case "accepted":
+        // Two nodes that ask each other at once each receive the request before the answer.
+        if (this.view.has(peer)) return;
+        if (!this.requests.end(peer)) return effects.drop("unasked");
+        this.#adopt(peer, rng, effects);
+        return this.#fill(now, rng, effects);
+      case "refused":
+        if (!this.requests.end(peer)) return effects.drop("unasked");
+        effects.unlink(peer);
+        this.#backOff(peer, now);
+        return this.#fill(now, rng, effects);
+      case "disconnect":
+        if (!this.#drop(peer, effects)) return;
+        effects.unlink(peer);
+        this.#backOff(peer, now);
+        return this.#fill(now, rng, effects);
+      default:
+        assertNever(message);
+    }
+  }
+
+  /** A peer asks for a link. */
+  #onNeighbourRequest(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
+    const isNew = !this.view.has(peer);
+    if (isNew && this.view.size >= this.#room()) {
+      if (priority === WANT.low) return effects.sendLinked(peer, { type: "refused" });
+      // A node without any link is never refused, and newcomers ask their seed first.
+      this.#giveUpOne(rng, effects);
+    }
+    this.requests.end(peer);
+    effects.link(peer);
+    effects.sendLinked(peer, { type: "accepted" });
+    if (isNew) this.#take(peer, rng, effects);
+  }
+
+  #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
+    for (;;) {
+      const late = this.requests.takeLate(now);
+      if (late === NO_PEER) break;
+      effects.unlink(late);
+      this.#backOff(late, now);
+    }
+    if (now >= this.retryAt) {
+      this.retryAt = NEVER;
+      this.requests.clearBackoffs();
+    }
+    if (now >= this.renewAt) {
+      this.renewAt = later(now, this.#config.renewMs);
+      this.requests.clearBackoffs();
+      // The first nodes get most requests; they close surplus links in time.
+      if (this.view.size > this.wanted) this.#giveUpOne(rng, effects);
+      else this.#ask(1, now, rng, effects);
+    }
+    this.#fill(now, rng, effects);
+  }
+
+  #onLinkUp(peer: PeerId, effects: Effects): void {
+    if (this.requests.linked(peer) === undefined) return;
+    const priority = this.view.size === 0 ? WANT.high : WANT.low;
+    effects.sendLinked(peer, { type: "neighbour", priority });
+  }
+
+  #onSignal(signal: NodeSignal, now: Instant, rng: Rng, effects: Effects): void {
+    switch (signal.type) {
+      case "peerUp":
+      case "channelsLearnt":
+        return this.#fill(now, rng, effects);
+      case "peerDown":
+        return this.#lose(signal.peer, now, rng, effects);
+      default:
+    }
+  }
+
+  #wake(now: Instant, rng: Rng, effects: Effects): void {
+    if (this.awake) return;
+    this.awake = true;
+    if (this.#config.renewMs > 0) this.renewAt = later(now, 1 + rng.below(this.#config.renewMs));
+    this.#fill(now, rng, effects);
+  }
+
+  /**
+   * Asks for missing links, a few at a time: a node that asks for all at once gets as many
+   * requests, and ends with twice as many links.
+   */
+  #fill(now: Instant, rng: Rng, effects: Effects): void {
+    const missing = this.wanted - this.view.size;
+    const count = Math.min(missing, PARALLEL_REQUESTS) - this.requests.size;
+    if (count > 0) return this.#ask(count, now, rng, effects);
+    // A suspect is not asked, and no signal reports the end of a suspicion.
+    const isAlone = this.view.size === 0 && this.requests.size === 0;
+    if (this.awake && isAlone) this.#retryLater(now);
+  }
+
+  #ask(count: number, now: Instant, rng: Rng, effects: Effects): void {
+    let left = count;
+    for (const peer of this.#sampler.sample(Math.max(SAMPLE_SIZE, count), NO_PEER, rng)) {
+      if (left === 0) return;
+      if (!this.#peers.understands(peer, RANDOM_LINKS_CHANNEL)) continue;
+      if (this.view.has(peer) || this.requests.has(peer)) continue;
+      if (!this.requests.begin(peer, WANT.low, now)) return effects.drop("tooManyPetitions");
+      effects.link(peer);
+      left--;
+    }
+    if (left > 0) this.#retryLater(now);
+  }
+
+  /** Not to be asked until the next retry. */
+  #backOff(peer: PeerId, now: Instant): void {
+    this.requests.backOff(peer);
+    this.#retryLater(now);
+  }
+
+  #retryLater(now: Instant): void {
+    this.retryAt = earlier(this.retryAt, later(now, this.#config.retryMs));
+  }
+
+  /**
+   * A member has accepted the request. If there are enough neighbours already, another one is
+   * dropped.
+   */
+  #adopt(peer: PeerId, rng: Rng, effects: Effects): void {
+    if (this.view.size >= this.wanted) this.#giveUpOne(rng, effects);
+    this.#take(peer, rng, effects);
+  }
+
+  #take(peer: PeerId, rng: Rng, effects: Effects): void {
+    if (this.view.isFull) this.#giveUpOne(rng, effects);
+    this.view.add(peer);
+    reportNeighbour("neighbourUp", RANDOM_LINKS, peer, this.#peers, effects);
+  }
+
+  #giveUpOne(rng: Rng, effects: Effects): void {
+    const peer = this.view.pick(NO_PEER, rng);
+    effects.sendLinked(peer, { type: "disconnect" });
+    this.#drop(peer, effects);
+    effects.unlink(peer);
+  }
+
+  /** The link to a peer is lost, or the peer is. */
+  #lose(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    const asked = this.requests.end(peer);
+    if (asked) this.#backOff(peer, now);
+    if (!this.#drop(peer, effects) && !asked) return;
+    effects.unlink(peer);
+    this.#fill(now, rng, effects);
+  }
+
+  /** Takes a peer out of the neighbours, if it is one. */
+  #drop(peer: PeerId, effects: Effects): boolean {
+    if (!this.view.has(peer)) return false;
+    reportNeighbour("neighbourDown", RANDOM_LINKS, peer, this.#peers, effects);
+    this.view.delete(peer);
+    return true;
+  }
+
+  #room(): number {
+    return Math.max(1, ACCEPT_FACTOR * wantedLinks(this.#sampler.size, this.#config));
+  }
+}

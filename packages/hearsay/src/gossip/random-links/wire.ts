@@ -1,0 +1,41 @@
+/**
+ * Random links on the wire, on links alone.
+ *
+ *     08 6b 01 [priority]   neighbour    be my neighbour: low or high
+ *     08 6b 02 []           accepted
+ *     08 6b 03 []           refused
+ *     08 6b 04 []           disconnect   you are my neighbour no more
+ *
+ * @module
+ */
+import { channelMessage, uint8 } from "../../core/codec/index.ts";
+import type { WireMessage } from "../../core/codec/index.ts";
+import { registeredChannel } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+
+export const RANDOM_LINKS_CHANNEL: Channel = registeredChannel("randomLinks");
+
+/** How urgently a neighbour is needed; a node without any must not be refused. */
+export const WANT = { low: 0, high: 1 } as const;
+
+export interface LinkRequest {
+  readonly type: "neighbour";
+  readonly priority: number;
+}
+
+export interface LinkAnswer {
+  readonly type: "accepted" | "refused" | "disconnect";
+}
+
+export type RandomLinksMessage = LinkRequest | LinkAnswer;
+
+function bare(kind: number, type: LinkAnswer["type"]): WireMessage<LinkAnswer> {
+  return channelMessage<LinkAnswer>(RANDOM_LINKS_CHANNEL, kind, type, {});
+}
+
+export const RANDOM_LINKS_MESSAGES: readonly MessageType<RandomLinksMessage>[] = [
+  channelMessage<LinkRequest>(RANDOM_LINKS_CHANNEL, 1, "neighbour", { priority: uint8() }),
+  bare(2, "accepted"),
+  bare(3, "refused"),
+  bare(4, "disconnect"),
+];

@@ -1,0 +1,26 @@
+/**
+ * What the parts of `ReliableBroadcast` share.
+ * @module
+ */
+import type { Instant, Peers, Rng, RouteEffects, TenantEffects } from "../../core/kernel/index.ts";
+import type { RepairMessage } from "../repair/wire.ts";
+import type { ClusterClock } from "./cluster-clock.ts";
+import type { LinkLeases } from "./link-leases.ts";
+import type { MessageLog } from "./message-log.ts";
+import type { ReliableMessage } from "./wire.ts";
+
+export interface RepairState {
+  readonly log: MessageLog;
+  readonly clock: ClusterClock;
+  readonly links: LinkLeases;
+  readonly peers: Peers;
+  /** The bytes of the lists in one message on a link. */
+  readonly pageBytes: number;
+}
+
+/** The input that is being handled. */
+export interface RepairContext {
+  readonly now: Instant;
+  readonly rng: Rng;
+  readonly effects: TenantEffects<ReliableMessage | RepairMessage> & RouteEffects;
+}

@@ -1,0 +1,335 @@
+/**
+ * Finds a peer that confirms this node's messages, and at the end those that it has confirmed to others.
+ *
+ *     offer: rows ──▶
+ *                 ◀── fetch      if the peer lacks some, and the broadcast has had its chance
+ *     fetched     ──▶
+ *                 ◀── receipt
+ *
+ * Normally the node makes one offer in each round of repair. While the application waits, the node
+ * polls its view, and then all other peers that it knows, until one confirms or all have exited.
+ * @module
+ */
+import {
+  later,
+  NEVER,
+  NO_PEER,
+  OUTAGE_MS,
+  RESPONSE_MS,
+  ROUND_TRIP_MS,
+} from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Instant,
+  PeerId,
+  PeerSampler,
+  StreamFailure,
+} from "../../core/kernel/index.ts";
+import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import type { Losses } from "./losses.ts";
+import { clipped, highestOf } from "./number-ranges.ts";
+import type { Obligations } from "./obligations.ts";
+import type { PeersOf05 } from "./peers-of-0.5.ts";
+import { Page, READS_SUMMARIES, ROW, rowOf } from "./wire.ts";
+import type { Receipt, PublisherRow } from "./wire.ts";
+
+/** A peer that the overlay remembers. */
+export interface KnownPeer {
+  readonly name: string;
+  readonly address: Address;
+  /** Any other run at the address of a seed is a peer, too. */
+  readonly isSeed?: boolean;
+}
+
+export interface HandOverOptions {
+  readonly view: PeerSampler;
+  /** The peers that the overlay remembers beside its view. */
+  readonly remembered: () => readonly KnownPeer[];
+  /** Whether the node has no seeds, and therefore does not wait for a first peer. */
+  readonly isStandalone: boolean;
+}
+
+interface Attempt {
+  /** 0 until the link is up. */
+  ticket: number;
+  rows: readonly PublisherRow[];
+  /** The version of the obligations at the time of the offer. */
+  version: number;
+  startedAt: Instant;
+  /** Whether the peer has just become a neighbour, so that no broadcast is on its way there. */
+  readonly isNew: boolean;
+  readonly isSeed: boolean;
+}
+
+/** Peers that are asked at a time, so that one slow peer does not delay the result. */
+const WITNESSES = 2;
+/** Peers outside the view that are dialed at a time. Most of them may have exited. */
+const DIALS = 8;
+const FIRST_WAIT_MS = 20;
+/** An offer or its receipt can be dropped from a full link. */
+const OFFER_TIMEOUT_MS = 5 * RESPONSE_MS;
+
+export class HandOverSearch {
+  deadline: Instant = NEVER;
+  hasHadPeer = false;
+  /** Whether a seed has neither answered nor refused, so that it may be alive. */
+  hasSilentSeed: boolean;
+  /** Whether the last search has found that all known peers have exited. */
+  isAlone = false;
+  readonly #shared: RepairState;
+  readonly #options: HandOverOptions;
+  readonly #obligations: Obligations;
+  readonly #losses: Losses;
+  readonly #oldPeers: PeersOf05;
+  /** The application waits for the confirmation of the messages up to this number. */
+  private awaited = 0;
+  /** The same for a flush, after which the application may stop the node. */
+  private flushed = 0;
+  private waitMs = FIRST_WAIT_MS;
+  private tickets = 0;
+  private readonly attempts = new Map<PeerId, Attempt>();
+  private exited = new Set<string>();
+
+  constructor(
+    shared: RepairState,
+    options: HandOverOptions,
+    obligations: Obligations,
+    losses: Losses,
+    oldPeers: PeersOf05,
+  ) {
+    this.#shared = shared;
+    this.#options = options;
+    this.#obligations = obligations;
+    this.#losses = losses;
+    this.#oldPeers = oldPeers;
+    this.hasSilentSeed = !options.isStandalone;
+  }
+
+  isRunning(peer: PeerId): boolean {
+    return this.attempts.has(peer);
+  }
+
+  /** The application waits for the confirmation of the messages so far. */
+  hurry(isFlush: boolean, context: RepairContext): void {
+    this.awaited = highestOf(this.#shared.log.own.settled);
+    if (isFlush) {
+      this.flushed = this.awaited;
+      // A peer may have restarted since it was found to have exited.
+      this.exited.clear();
+      this.isAlone = false;
+    }
+    this.waitMs = FIRST_WAIT_MS;
+    this.search(context);
+  }
+
+  /** Makes the next offers. */
+  search(context: RepairContext): void {
+    const { now, rng, effects } = context;
+    const { log, peers } = this.#shared;
+    const obligations = this.#obligations;
+    this.deadline = NEVER;
+    for (const [peer, { ticket, startedAt }] of this.attempts) {
+      if (ticket > 0 && now - startedAt >= OFFER_TIMEOUT_MS) this.attempts.delete(peer);
+    }
+    if (obligations.phase === "closed") return;
+    if (obligations.phase === "closing" && !this.#hasUnconfirmed && obligations.isEmpty) {
+      return this.#finish(context);
+    }
+    const { view, remembered, isStandalone } = this.#options;
+    if (obligations.phase === "open" && log.confirmed >= this.awaited)
+      return this.#offerLazily(context);
+
+    const members = view.sample(view.size, NO_PEER, rng);
+    const inView = members.map((peer) => ({
+      name: peers.nameOf(peer),
+      address: peers.addressOf(peer),
+    }));
+    const others = remembered();
+    const known = [...inView, ...others].map(keyOf);
+    this.exited = new Set(known.filter((key) => this.exited.has(key)));
+    this.hasHadPeer ||= known.length > 0;
+    const mayBeLast = (this.hasHadPeer || isStandalone) && !this.hasSilentSeed;
+    this.isAlone = mayBeLast && known.every((key) => this.exited.has(key));
+    if (this.isAlone && obligations.phase === "closing") return this.#finish(context);
+    if (this.isAlone) return effects.notify({ type: "noPeerLeft" });
+
+    const mayBeAlive = (peer: KnownPeer): boolean => !this.exited.has(keyOf(peer));
+    const near = inView.filter(mayBeAlive);
+    const recent = [...this.attempts.values()].filter(({ ticket, startedAt }) => {
+      return now - startedAt < (ticket > 0 ? RESPONSE_MS : ROUND_TRIP_MS);
+    });
+    const left = this.#offerTo(near, WITNESSES - recent.length, others, context);
+    // The whole view may be closing, too.
+    const isStuck = obligations.phase === "closing" && this.waitMs === ROUND_TRIP_MS;
+    if (near.length === 0 || isStuck) {
+      const far = others.filter(mayBeAlive);
+      const count = near.length === 0 ? DIALS - recent.length : left + WITNESSES;
+      const first = rng.below(far.length + 1);
+      this.#offerTo([...far.slice(first), ...far.slice(0, first)], count, others, context);
+    }
+    this.deadline = later(now, this.waitMs);
+    this.waitMs = Math.min(2 * this.waitMs, ROUND_TRIP_MS);
+  }
+
+  onNeighbour(peer: PeerId, context: RepairContext): void {
+    this.onSignOfLife(peer);
+    if (this.#hasUnconfirmed || this.#obligations.phase === "closing") {
+      this.#begin(peer, { isNew: true, isSeed: false }, context);
+    }
+  }
+
+  onSignOfLife(peer: PeerId): void {
+    this.hasHadPeer = true;
+    this.isAlone = false;
+    if (this.exited.size > 0) this.exited.delete(this.#keyOf(peer));
+  }
+
+  onLinkUp(peer: PeerId, context: RepairContext): void {
+    const attempt = this.attempts.get(peer);
+    if (attempt?.ticket === 0) this.#offer(peer, attempt, context);
+  }
+
+  onLinkDown(peer: PeerId, reason: StreamFailure | "closed", { now }: RepairContext): void {
+    const attempt = this.attempts.get(peer);
+    if (attempt === undefined) return;
+    this.attempts.delete(peer);
+    // A dial ends as `malformed` if another node answers, and as `undecryptable` if that node has another label.
+    const isReplaced =
+      attempt.ticket === 0 && (reason === "malformed" || reason === "undecryptable");
+    if (reason !== "refused" && (!isReplaced || attempt.isSeed)) return;
+    this.exited.add(this.#keyOf(peer));
+    if (this.deadline !== NEVER) this.deadline = now;
+  }
+
+  onReceipt({ ticket, isConfirmed, hasAll }: Receipt, context: RepairContext): void {
+    const [peer, attempt] = [...this.attempts].find(([, one]) => one.ticket === ticket) ?? [];
+    if (peer === undefined || attempt === undefined) return context.effects.drop("lateReply");
+    this.attempts.delete(peer);
+    const { log } = this.#shared;
+    const obligations = this.#obligations;
+    // A publisher whose only peers are short jobs must not stall. It keeps the duty to pass its messages on.
+    const isStalling =
+      obligations.phase === "open" && this.flushed <= log.confirmed && log.confirmed < this.awaited;
+    if (!isConfirmed && !(hasAll && isStalling)) return;
+    const first = attempt.rows[0] as PublisherRow;
+    const isOwn = first.origin === log.own.origin && (first.numbers[0] ?? 0) <= log.confirmed + 1;
+    if (isOwn && highestOf(first.numbers) > log.confirmed) {
+      log.confirm(highestOf(first.numbers));
+      context.effects.notify({ type: "publicationsConfirmed" });
+    }
+    if (!isConfirmed) obligations.owe(first);
+    // With another version, the peer may have passed the same messages back since.
+    else if (attempt.version === obligations.version) obligations.discharge(attempt.rows);
+    this.waitMs = FIRST_WAIT_MS;
+    if (this.deadline !== NEVER) this.deadline = context.now;
+  }
+
+  get #hasUnconfirmed(): boolean {
+    const { own, confirmed } = this.#shared.log;
+    return highestOf(own.settled) > confirmed;
+  }
+
+  #finish({ effects }: RepairContext): void {
+    this.#obligations.phase = "closed";
+    effects.notify({ type: "handedOver" });
+  }
+
+  #offerLazily(context: RepairContext): void {
+    const { own, confirmed } = this.#shared.log;
+    const { since = -Infinity } = own.get(confirmed + 1) ?? {};
+    if (!this.#hasUnconfirmed || context.now - since < IN_FLIGHT_MS) return;
+    const [peer] = this.#options.view.sample(1, NO_PEER, context.rng);
+    if (peer !== undefined) this.#begin(peer, { isNew: false, isSeed: false }, context);
+  }
+
+  /** Begins up to `count` attempts, and returns how many of them are left. */
+  #offerTo(
+    candidates: readonly KnownPeer[],
+    count: number,
+    remembered: readonly KnownPeer[],
+    context: RepairContext,
+  ): number {
+    const { peers } = this.#shared;
+    let left = count;
+    for (const { name, address } of candidates) {
+      if (left <= 0) break;
+      const peer = peers.intern(name, address);
+      const isSeed = remembered.some((one) => one.isSeed === true && one.address === address);
+      if (this.#begin(peer, { isNew: false, isSeed }, context)) left--;
+      peers.release(peer);
+    }
+    return left;
+  }
+
+  #begin(peer: PeerId, kind: Pick<Attempt, "isNew" | "isSeed">, context: RepairContext): boolean {
+    if (this.attempts.has(peer)) return false;
+    const { links } = this.#shared;
+    const attempt: Attempt = { ticket: 0, rows: [], version: 0, startedAt: context.now, ...kind };
+    this.attempts.set(peer, attempt);
+    if (links.isUp(peer)) this.#offer(peer, attempt, context);
+    else links.open(peer, context.now, context.effects);
+    return true;
+  }
+
+  #offer(peer: PeerId, attempt: Attempt, context: RepairContext): void {
+    const { log, peers, pageBytes } = this.#shared;
+    const { own, confirmed } = log;
+    const { now, effects } = context;
+    const isClosing = this.#obligations.phase === "closing";
+    const isAwaited = confirmed < this.awaited;
+    // Later messages of a busy publisher are still in flight, and must not delay the confirmation.
+    const last =
+      attempt.isNew || isClosing ? Infinity : isAwaited ? this.awaited : this.#lastSettled(now);
+    const unconfirmed = clipped(own.settled, confirmed + 1, last);
+    const page = new Page(ROW, pageBytes);
+    if (unconfirmed.length > 0) {
+      const stamp = own.get(highestOf(unconfirmed))?.stamp ?? own.stamp;
+      page.add(rowOf(own, unconfirmed, stamp, pageBytes));
+    }
+    if (isClosing) for (const row of this.#obligations.rows()) if (!page.add(row)) break;
+    if (page.items.length === 0) return void this.attempts.delete(peer);
+
+    const ticket = ++this.tickets;
+    Object.assign(attempt, {
+      ticket,
+      rows: page.items,
+      version: this.#obligations.version,
+      startedAt: now,
+    });
+    if (!peers.understands(peer, READS_SUMMARIES)) {
+      // A node of 0.5 answers for one range of one publisher at a time.
+      attempt.rows = [this.#oldPeers.inquire(peer, ticket, page.items[0] as PublisherRow, context)];
+      return;
+    }
+    const oldest = own.get(confirmed + 1) ?? own.oldest;
+    const unconfirmedSince = unconfirmed.length > 0 ? (oldest?.stamp ?? 0) : 0;
+    const ageMs = now - (oldest?.since ?? now);
+    // A peer remembers a publisher for this time, so it does not drop a younger message.
+    if (unconfirmedSince > 0 && ageMs >= OUTAGE_MS) this.#losses.offeredSince = unconfirmedSince;
+    const isOverdue = ageMs >= RESPONSE_MS;
+    effects.sendLinked(peer, {
+      type: "offer",
+      ticket,
+      fetches: attempt.isNew || isClosing || confirmed < this.flushed || isOverdue,
+      closing: isClosing ? own.origin : "",
+      unconfirmedSince,
+      rows: page.items,
+    });
+  }
+
+  /** The highest number of this node's messages that the broadcast should have delivered by now. */
+  #lastSettled(now: Instant): number {
+    const { log, clock } = this.#shared;
+    return highestOf(log.own.progressAt(clock.stampAt(now - IN_FLIGHT_MS))?.settled ?? []);
+  }
+
+  #keyOf(peer: PeerId): string {
+    const { peers } = this.#shared;
+    return keyOf({ name: peers.nameOf(peer), address: peers.addressOf(peer) });
+  }
+}
+
+function keyOf({ name, address }: KnownPeer): string {
+  return `${address} ${name}`;
+}

@@ -1,0 +1,52 @@
+/**
+ * The links that repair, hand-over and large rumors open on demand.
+ *
+ * A tenant holds a link only once, and the side that dialed closes it. So no user releases a link
+ * by itself, which could end the transfer of another user or of the peer. A link closes when it is idle.
+ * @module
+ */
+import { later, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, TenantEffects } from "../../core/kernel/index.ts";
+
+type Effects = Pick<TenantEffects, "link" | "unlink">;
+
+const IDLE_MS = 3 * RESPONSE_MS;
+
+export class LinkLeases {
+  private readonly up = new Set<PeerId>();
+  /** The links that this tenant holds, and when each becomes idle. */
+  private readonly leases = new Map<PeerId, Instant>();
+
+  isUp(peer: PeerId): boolean {
+    return this.up.has(peer);
+  }
+
+  /** Requests a link. `linkUp` or `linkDown` follows. */
+  open(peer: PeerId, now: Instant, effects: Effects): void {
+    this.leases.set(peer, later(now, IDLE_MS));
+    effects.link(peer);
+  }
+
+  renew(peer: PeerId, now: Instant): void {
+    if (this.leases.has(peer)) this.leases.set(peer, later(now, IDLE_MS));
+  }
+
+  onUp(peer: PeerId, now: Instant): void {
+    this.up.add(peer);
+    this.renew(peer, now);
+  }
+
+  onDown(peer: PeerId): void {
+    this.up.delete(peer);
+    this.leases.delete(peer);
+  }
+
+  /** A dial is not abandoned, because it ends by its own timeout. */
+  releaseIdle(now: Instant, isBusy: (peer: PeerId) => boolean, effects: Effects): void {
+    for (const [peer, idleAt] of this.leases) {
+      if (now < idleAt || !this.up.has(peer) || isBusy(peer)) continue;
+      this.leases.delete(peer);
+      effects.unlink(peer);
+    }
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Decides what a node has lost, and reports it.
+ *
+ *     a peer has settled a message that this node lacks, and the message is
+ *       in the peer's log                        ──▶ fetch it
+ *       evicted, and from before the horizon     ──▶ settle it: the tally of old messages shows a loss
+ *       evicted, and from before this node began ──▶ settle it: history is no loss
+ *       evicted                                  ──▶ report it, unless another peer sends it in time
+ *
+ * A timeout alone proves no loss, because the message may wait behind a partition.
+ * @module
+ */
+import { CONVERGENCE_MS, later, OUTAGE_MS } from "../../core/kernel/index.ts";
+import type { Instant, NodeEvent } from "../../core/kernel/index.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import { lastBefore, lastPerhapsBefore, markOf, numbersOf } from "./eviction-marks.ts";
+import type { EvictionMarks } from "./eviction-marks.ts";
+import {
+  intersection,
+  clipped,
+  countOf,
+  highestOf,
+  NO_RANGES,
+  span,
+  without,
+} from "./number-ranges.ts";
+import type { Ranges } from "./number-ranges.ts";
+import { publisherKey } from "./publisher-record.ts";
+import type { PublisherRecord } from "./publisher-record.ts";
+import { MAX_NUMBER_RANGES, mergedRows } from "./wire.ts";
+import type { PublisherRow } from "./wire.ts";
+
+/** Messages will never be delivered on this node. */
+export interface MessagesMissed extends NodeEvent {
+  readonly type: "messagesMissed";
+  /** Empty if the publishers are unknown. */
+  readonly origin: string;
+  /** `undefined` for a possible loss, of any messages that were published until now. */
+  readonly count: number | undefined;
+}
+
+/** The time in which other peers can send a message that one peer has evicted: five rounds of repair. */
+const GRACE_MS = 2 * CONVERGENCE_MS;
+/** The further time while delayed messages keep arriving: the message may be in the backlog of a slow link. */
+const BACKLOG_MS = 2 * OUTAGE_MS;
+/** Publishers whose lost messages wait for their report. Further losses are found by a later comparison. */
+const MAX_PENDING_LOSSES = 16_384;
+
+interface PendingLoss {
+  readonly row: PublisherRow;
+  readonly dueAt: Instant;
+  /** What peers have said since. It gets its own time, and its only source may have exited by then. */
+  next?: PublisherRow;
+}
+
+export class Losses {
+  /** Messages up to this stamp reached only a part of the cluster. Summaries spread the value. */
+  lostUntil = 0;
+  /** The stamp of the oldest unconfirmed message that this node has last offered, if a peer may drop it. */
+  offeredSince = 0;
+  /** When a message last arrived later than a broadcast should take. */
+  delayedArrivalAt: number = -Infinity;
+  readonly #shared: RepairState;
+  /** The last report of a possible loss covers the messages up to this stamp. */
+  private reportedUntil = 0;
+  /** By publisher, the earliest first. */
+  private readonly pending = new Map<string, PendingLoss>();
+
+  constructor(shared: RepairState) {
+    this.#shared = shared;
+  }
+
+  /** Learns what a peer has settled. Returns the messages that this node still lacks. */
+  learn(row: PublisherRow, { now }: RepairContext): Ranges {
+    const known = this.#shared.log.find(row.origin, row.epoch);
+    // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
+    if (known !== undefined && highestOf(known.settled) === highestOf(row.numbers)) {
+      known.raiseStamp(row.stamp);
+    }
+    if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
+    this.#expectLoss(row, now);
+    return this.lackingOf(row);
+  }
+
+  /** The messages of a row that this node has not settled, and could still deliver. */
+  lackingOf({ origin, epoch, numbers, stamp }: PublisherRow): Ranges {
+    const { log } = this.#shared;
+    const record = log.find(origin, epoch);
+    if (record === undefined) return stamp > log.horizon ? numbers : NO_RANGES;
+    return record === log.own ? NO_RANGES : without(numbers, record.settled);
+  }
+
+  /** Reports the evicted messages that no other peer has sent in time. */
+  reportDue(context: RepairContext): void {
+    const { now } = context;
+    const backlogMs = now - this.delayedArrivalAt < GRACE_MS ? BACKLOG_MS : 0;
+    for (const [key, { row, dueAt, next }] of this.pending) {
+      if (dueAt + backlogMs > now) return;
+      this.pending.delete(key);
+      if (this.#evictedOf(row).length > 0) this.#settleHarmless(row, now);
+      const lost = this.#evictedOf(row);
+      if (lost.length > 0) this.#giveUp(this.#shared.log.open(row, now), lost, row.marks, context);
+      if (next !== undefined) this.#expectLoss(next, now);
+    }
+  }
+
+  /** Gives up the oldest gap of a publisher with too many gaps. */
+  limitGaps(record: PublisherRecord, context: RepairContext): void {
+    while (record.settled.length > 2 * MAX_NUMBER_RANGES) {
+      const [, last = 0, next = 0] = record.settled;
+      this.#giveUp(
+        record,
+        span(last + 1, next - 1),
+        [markOf(last + 1, next - 1, record.stamp)],
+        context,
+      );
+    }
+  }
+
+  /** Messages up to this stamp may be lost for this node. */
+  suspect(stamp: number, origin: string, { now, effects }: RepairContext): void {
+    const { clock } = this.#shared;
+    if (stamp < clock.startStamp || stamp <= this.reportedUntil) return;
+    this.reportedUntil = Math.max(stamp, clock.stampAt(now));
+    effects.notify({ type: "messagesMissed", origin, count: undefined } satisfies MessagesMissed);
+  }
+
+  /** Messages up to this stamp may be lost for any node. */
+  suspectEverywhere(stamp: number, origin: string, context: RepairContext): void {
+    if (stamp <= this.lostUntil) return;
+    this.lostUntil = stamp;
+    // A node has lost nothing if the cluster has dropped that node's own message.
+    if (stamp !== this.offeredSince) this.suspect(stamp, origin, context);
+  }
+
+  #expectLoss(row: PublisherRow, now: Instant): void {
+    const evicted = this.#evictedOf(row);
+    if (evicted.length === 0) return;
+    const key = publisherKey(row.origin, row.epoch);
+    const pending = this.pending.get(key);
+    if (pending !== undefined)
+      pending.next = mergedRows(pending.next, { ...row, numbers: evicted });
+    else if (this.pending.size < MAX_PENDING_LOSSES) {
+      this.pending.set(key, { row, dueAt: later(now, GRACE_MS) });
+    }
+  }
+
+  #evictedOf(row: PublisherRow): Ranges {
+    if (row.marks.length === 0) return NO_RANGES;
+    return intersection(this.lackingOf(row), numbersOf(row.marks));
+  }
+
+  /** Settles the evicted messages from before the horizon or before this node's start. */
+  #settleHarmless(row: PublisherRow, now: Instant): void {
+    const { log, clock } = this.#shared;
+    const { marks } = row;
+    const evicted = this.#evictedOf(row);
+    const record = log.open(row, now);
+
+    const old = clipped(evicted, 1, lastPerhapsBefore(marks, record.horizon + 1));
+    if (old.length > 0) log.recall(record, old, marks, now);
+
+    const certain = Math.max(lastBefore(marks, clock.startStamp), record.lastOfHistory);
+    const perhaps = Math.max(
+      certain,
+      Math.min(lastPerhapsBefore(marks, clock.startStamp), record.firstAfterStart - 1),
+    );
+    let history = clipped(without(evicted, old), 1, perhaps);
+    // A segment spans this node's start. Its last missing message stands for the unknown loss.
+    if (highestOf(history) > certain) history = clipped(history, 1, highestOf(history) - 1);
+    if (history.length > 0) record.skip(history, marks, now);
+  }
+
+  #giveUp(
+    record: PublisherRecord,
+    lost: Ranges,
+    marks: EvictionMarks,
+    context: RepairContext,
+  ): void {
+    record.skip(lost, marks, context.now);
+    const event: MessagesMissed = {
+      type: "messagesMissed",
+      origin: record.origin,
+      count: countOf(lost),
+    };
+    context.effects.notify(event);
+  }
+}

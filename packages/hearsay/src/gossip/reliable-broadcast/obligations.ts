@@ -1,0 +1,133 @@
+/**
+ * Answers the offers of peers, and remembers what this node has confirmed, to pass it on when it closes.
+ *
+ * Nodes that close together would confirm each other's messages and exit. So a closing node confirms
+ * only to closing nodes with a lower origin: the messages move up, and the highest node must find a
+ * peer that stays.
+ * @module
+ */
+import type { PeerId } from "../../core/kernel/index.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import { NO_MARKS, numbersOf, withMarksOf } from "./eviction-marks.ts";
+import type { Losses } from "./losses.ts";
+import { without } from "./number-ranges.ts";
+import { publisherKey } from "./publisher-record.ts";
+import { mergedRows, rowOf } from "./wire.ts";
+import type { OfferMessage, PublisherRow } from "./wire.ts";
+
+export class Obligations {
+  phase: "open" | "closing" | "closed" = "open";
+  /** Counts the confirmations that this node has given. */
+  version = 0;
+  readonly #shared: RepairState;
+  readonly #losses: Losses;
+  /** By publisher. */
+  private readonly owed = new Map<string, PublisherRow>();
+  /** The offers that wait for their messages, with the ticket of the fetch. */
+  private readonly fetching = new Map<PeerId, { offer: OfferMessage; ticket: number }>();
+  /** Odd numbers, because the fetches of comparisons have even numbers. */
+  private tickets = 1;
+
+  constructor(shared: RepairState, losses: Losses) {
+    this.#shared = shared;
+    this.#losses = losses;
+  }
+
+  get isEmpty(): boolean {
+    return this.owed.size === 0;
+  }
+
+  isFetching(peer: PeerId): boolean {
+    return this.fetching.has(peer);
+  }
+
+  /** What this node must pass on, with the latest knowledge of evictions. */
+  *rows(): Iterable<PublisherRow> {
+    const { log, pageBytes } = this.#shared;
+    for (const row of this.owed.values()) {
+      const { marks = NO_MARKS } = log.find(row.origin, row.epoch) ?? {};
+      const all = withMarksOf(row.marks, marks, row.numbers);
+      yield rowOf({ ...row, marks: all }, row.numbers, row.stamp, pageBytes);
+    }
+  }
+
+  onOffer(offer: OfferMessage, peer: PeerId, context: RepairContext): void {
+    this.fetching.delete(peer);
+    const isRefused = offer.closing !== "" && !this.#accepts(offer.closing);
+    if (isRefused) return this.#answer(offer, peer, context);
+    const { unconfirmedSince, rows } = offer;
+    // No peer can confirm these messages any more, and the publisher may exit now.
+    if (unconfirmedSince > 0 && unconfirmedSince <= this.#shared.log.horizon) {
+      this.#losses.suspectEverywhere(unconfirmedSince, rows[0]?.origin ?? "", context);
+    }
+    const wanted = rows.flatMap((row) => {
+      const numbers = this.#losses.learn(row, context);
+      return numbers.length === 0 ? [] : { origin: row.origin, epoch: row.epoch, numbers };
+    });
+    if (!offer.fetches || wanted.length === 0) return this.#answer(offer, peer, context);
+    const ticket = (this.tickets += 2);
+    const isBusy = context.effects.isReceiving?.() === true;
+    this.fetching.set(peer, { offer, ticket });
+    context.effects.sendLinked(peer, { type: "fetch", ticket, isUrgent: true, isBusy, wanted });
+  }
+
+  /** The last answer to a fetch has been delivered. */
+  onFetched(ticket: number, peer: PeerId, context: RepairContext): void {
+    const waiting = this.fetching.get(peer);
+    if (waiting?.ticket !== ticket) return;
+    this.fetching.delete(peer);
+    this.#answer(waiting.offer, peer, context);
+  }
+
+  onLinkDown(peer: PeerId): void {
+    this.fetching.delete(peer);
+  }
+
+  /** Returns whether this node has the messages. If so, it takes over the duty to pass them on. */
+  confirm(rows: readonly PublisherRow[], closing: string): boolean {
+    if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
+    this.version++;
+    for (const row of rows) this.owe(row);
+    return true;
+  }
+
+  owe(row: PublisherRow): void {
+    if (row.numbers.length === 0) return;
+    const key = publisherKey(row.origin, row.epoch);
+    this.owed.set(key, mergedRows(this.owed.get(key), row));
+  }
+
+  /** A peer has confirmed these rows. */
+  discharge(rows: readonly PublisherRow[]): void {
+    for (const { origin, epoch, numbers } of rows) {
+      const key = publisherKey(origin, epoch);
+      const owed = this.owed.get(key);
+      if (owed === undefined) continue;
+      const rest = without(owed.numbers, numbers);
+      if (rest.length === 0) this.owed.delete(key);
+      else this.owed.set(key, { ...owed, numbers: rest });
+    }
+  }
+
+  /** The messages up to this stamp are forgotten, or have had the time to spread. */
+  expire(until: number): void {
+    for (const [key, { stamp }] of this.owed) if (stamp <= until) this.owed.delete(key);
+  }
+
+  /** What the sender has evicted, this node reports, and so do the nodes to which it passes the rows. */
+  #hasAll(rows: readonly PublisherRow[]): boolean {
+    return rows.every(
+      (row) => without(this.#losses.lackingOf(row), numbersOf(row.marks)).length === 0,
+    );
+  }
+
+  #accepts(closing: string): boolean {
+    if (this.phase !== "closing") return this.phase === "open";
+    return closing !== "" && closing < this.#shared.log.own.origin;
+  }
+
+  #answer({ ticket, rows, closing }: OfferMessage, peer: PeerId, { effects }: RepairContext): void {
+    const isConfirmed = this.confirm(rows, closing);
+    effects.sendLinked(peer, { type: "receipt", ticket, isConfirmed, hasAll: this.#hasAll(rows) });
+  }
+}

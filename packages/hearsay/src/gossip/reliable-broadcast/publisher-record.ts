@@ -1,0 +1,204 @@
+/**
+ * What a node knows about one run of a publisher.
+ *
+ *     number     1  2  3  4  5  6  7  8
+ *     settled    ■  ■  ■  ■  ■  □  ■  ■     delivered, reported as lost, or of no concern to this node
+ *     kept                ■  ■     ■  ■     still in the log
+ *     marks      └─ evicted ─┘
+ *
+ * @module
+ */
+import type { Instant } from "../../core/kernel/index.ts";
+import type { Kept } from "../repair/recent-log.ts";
+import { NO_MARKS, latestStampOf, withEviction, withMarksOf } from "./eviction-marks.ts";
+import type { EvictionMarks } from "./eviction-marks.ts";
+import { clipped, countOf, eachRange, highestOf, includes, union } from "./number-ranges.ts";
+import type { Ranges } from "./number-ranges.ts";
+import { addHashes, hashOfPair, hashOfText, subtractHashes } from "./tally.ts";
+import type { Tally } from "./tally.ts";
+
+/** One run of a publisher. */
+export interface PublisherId {
+  readonly origin: string;
+  readonly epoch: number;
+}
+
+export interface LogEntry extends Kept {
+  stamp: number;
+  /** The log evicts the entry with the lowest rank first. */
+  readonly rank: number;
+}
+
+/** The messages of a publisher that a node has settled up to some time. */
+export interface Progress {
+  readonly record: PublisherRecord;
+  readonly settled: Ranges;
+  /** The stamp of the highest of these messages. */
+  readonly stamp: number;
+  /** The place in the order of a comparison: by stamp, and then by a hash of the publisher. */
+  readonly position: number;
+  readonly hash: number;
+}
+
+/** Positions for each stamp. */
+export const POSITIONS_PER_STAMP = 4096;
+
+/** The epoch of all gossip nodes, whose origins are unique. */
+export const RUN_EPOCH = 1;
+
+export function publisherKey(origin: string, epoch: number): string {
+  return epoch === RUN_EPOCH ? origin : `${epoch}\n${origin}`;
+}
+
+export class PublisherRecord implements PublisherId {
+  readonly origin: string;
+  readonly epoch: number;
+  /** Messages up to this stamp may have been forgotten before the record was created. */
+  horizon: number;
+  /** The stamp of the highest settled message. */
+  stamp = 0;
+  /** When `settled` last grew. */
+  changedAt: Instant;
+  marks: EvictionMarks = NO_MARKS;
+  /** The highest received number that was published before this node's start. */
+  lastOfHistory = 0;
+  /** The lowest received number that was published after this node's start. */
+  firstAfterStart: number = Infinity;
+  #settled: number[] = [];
+  /** By number. The slots before `#head` are free. */
+  #kept: (LogEntry | undefined)[] = [];
+  #head = 0;
+  readonly #hash: number;
+  #progress: Progress | undefined;
+
+  constructor({ origin, epoch }: PublisherId, horizon: number, now: Instant) {
+    this.origin = origin;
+    this.epoch = epoch;
+    this.horizon = horizon;
+    this.changedAt = now;
+    this.#hash = hashOfText(publisherKey(origin, epoch));
+  }
+
+  get settled(): Ranges {
+    return this.#settled;
+  }
+
+  /** The kept entry with the lowest number. */
+  get oldest(): LogEntry | undefined {
+    return this.#kept[this.#head];
+  }
+
+  has(number: number): boolean {
+    return includes(this.#settled, number);
+  }
+
+  /** Settles messages that this node will never deliver. The marks must cover them. */
+  skip(numbers: Ranges, marks: EvictionMarks, now: Instant): void {
+    this.marks = withMarksOf(this.marks, marks, numbers);
+    this.#settle(numbers, latestStampOf(marks, highestOf(numbers)), now);
+  }
+
+  raiseStamp(stamp: number): void {
+    this.stamp = Math.max(this.stamp, stamp);
+    this.#progress = undefined;
+  }
+
+  /** Makes all stamps later. Only for messages that no other node has seen. */
+  postpone(ticks: number): void {
+    if (ticks === 0 || this.stamp === 0) return;
+    for (const entry of this.entries()) entry.stamp += ticks;
+    this.marks = this.marks.map(({ first, last, firstStamp, lastStamp }) => {
+      return { first, last, firstStamp: firstStamp + ticks, lastStamp: lastStamp + ticks };
+    });
+    this.raiseStamp(this.stamp + ticks);
+  }
+
+  /** Settles and keeps a new message. */
+  add(entry: LogEntry, now: Instant): void {
+    const { number, stamp } = entry;
+    const settled = this.#settled;
+    const highest = highestOf(settled);
+    if (highest > 0 && number === highest + 1) {
+      settled[settled.length - 1] = number;
+      this.changedAt = now;
+      this.raiseStamp(stamp);
+    } else this.#settle([number, number], stamp, now);
+    // A literal has no spare capacity, and most runs publish only once.
+    if (this.#kept.length === 0) this.#kept = [entry];
+    else if (number > highest) this.#kept.push(entry);
+    else this.#kept.splice(this.#indexOf(number), 0, entry);
+  }
+
+  /** Evicts `oldest`. */
+  shift(): void {
+    const { number, stamp } = this.oldest as LogEntry;
+    this.marks = withEviction(this.marks, number, stamp);
+    this.#kept[this.#head++] = undefined;
+    if (2 * this.#head < this.#kept.length) return;
+    this.#kept = this.#kept.slice(this.#head);
+    this.#head = 0;
+  }
+
+  get(number: number): LogEntry | undefined {
+    const entry = this.#kept[this.#indexOf(number)];
+    return entry?.number === number ? entry : undefined;
+  }
+
+  /** The kept entries with these numbers, by default all. */
+  entries(numbers: Ranges = this.#settled): LogEntry[] {
+    const entries: LogEntry[] = [];
+    eachRange(numbers, (first, last) => {
+      const end = this.#indexOf(last + 1);
+      for (let i = this.#indexOf(first); i < end; i++) entries.push(this.#kept[i] as LogEntry);
+    });
+    return entries;
+  }
+
+  /** What was settled of the messages that were published up to `cutoff`, if anything. */
+  progressAt(cutoff: number): Progress | undefined {
+    if (this.stamp <= cutoff) {
+      return (this.#progress ??= this.#progressOf(this.#settled, this.stamp));
+    }
+    let index = this.#kept.length - 1;
+    while (index >= this.#head && (this.#kept[index] as LogEntry).stamp > cutoff) index--;
+    const { number = 0, stamp = 0 } = this.#kept[index] ?? {};
+    const { last = 0, lastStamp = 0 } = this.marks.findLast((one) => one.lastStamp <= cutoff) ?? {};
+    const settled = clipped(this.#settled, 1, Math.max(number, last));
+    return this.#progressOf(settled, Math.max(stamp, lastStamp));
+  }
+
+  /** The fingerprint of some of this publisher's messages. It is the sum of those of its parts. */
+  tallyOf(numbers: Ranges): Tally {
+    let hash = 0;
+    eachRange(numbers, (first, last) => {
+      const range = subtractHashes(hashOfPair(this.#hash, last), hashOfPair(this.#hash, first - 1));
+      hash = addHashes(hash, range);
+    });
+    return { count: countOf(numbers), hash };
+  }
+
+  #settle(numbers: Ranges, stamp: number, now: Instant): void {
+    // The copy has no spare capacity.
+    this.#settled = union(this.#settled, numbers).slice();
+    this.changedAt = now;
+    this.raiseStamp(stamp);
+  }
+
+  #progressOf(settled: Ranges, stamp: number): Progress | undefined {
+    if (settled.length === 0) return undefined;
+    const position = stamp * POSITIONS_PER_STAMP + (this.#hash % POSITIONS_PER_STAMP);
+    const hash = hashOfPair(this.tallyOf(settled).hash, stamp);
+    return { record: this, settled, stamp, position, hash };
+  }
+
+  /** The index of the first kept entry with this number or a higher one. */
+  #indexOf(number: number): number {
+    let [low, high] = [this.#head, this.#kept.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#kept[middle] as LogEntry).number < number) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

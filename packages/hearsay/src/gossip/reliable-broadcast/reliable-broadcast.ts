@@ -1,0 +1,513 @@
+/**
+ * The broadcast of a gossip node: Plumtree or rumors spread the messages, and this machine makes
+ * that reliable in a cluster of any age.
+ *
+ *     arrival      the log decides whether a message is new              message-log.ts
+ *     each round   a summary goes to one peer; if the peer's differs,   summaries.ts
+ *                  both compare ranges and fetch what they lack          comparison.ts, uploads.ts
+ *     evicted      what no peer can send any more is reported            losses.ts
+ *     published    a peer confirms it, and passes it on when it closes   hand-over.ts, obligations.ts
+ *
+ * Guarantee: no node delivers a message twice, and every connected node delivers each message that a
+ * surviving node has, or reports its loss.
+ * @see docs/protocols/reliable-broadcast.md
+ * @module
+ */
+import { earlier, invariant, later, NEVER, NO_PEER, wiring } from "../../core/kernel/index.ts";
+import type {
+  Carrier,
+  Instant,
+  Message,
+  MessageType,
+  NodeEvent,
+  PeerId,
+  Peers,
+  Rng,
+  Sighting,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import type { Broadcaster } from "../broadcast/broadcaster.ts";
+import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
+import { ageSince, delivered, MAX_HOPS } from "../broadcast/publication.ts";
+import type {
+  Delivered,
+  FetchedPublication,
+  PublicationId,
+  PublishCommand,
+  Stamped,
+} from "../broadcast/publication.ts";
+import type { Sequencer } from "../broadcast/publisher.ts";
+import type { RepairConfig } from "../repair/config.ts";
+import { IN_FLIGHT_MS } from "../repair/delta-sender.ts";
+import { repairWire } from "../repair/wire.ts";
+import type { RepairMessage } from "../repair/wire.ts";
+import { ClusterClock, TICK_MS } from "./cluster-clock.ts";
+import { Comparisons, differencesTo } from "./comparison.ts";
+import type { RepairContext, RepairState } from "./context.ts";
+import { markOf } from "./eviction-marks.ts";
+import { HandOverSearch } from "./hand-over.ts";
+import type { HandOverOptions } from "./hand-over.ts";
+import { LinkLeases } from "./link-leases.ts";
+import { Losses } from "./losses.ts";
+import { MessageLog } from "./message-log.ts";
+import { highestOf, span } from "./number-ranges.ts";
+import { Obligations } from "./obligations.ts";
+import { PeersOf05 } from "./peers-of-0.5.ts";
+import { RUN_EPOCH } from "./publisher-record.ts";
+import type { LogEntry, PublisherId, PublisherRecord } from "./publisher-record.ts";
+import { SummaryExchange } from "./summaries.ts";
+import { Uploads } from "./uploads.ts";
+import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
+import type { Receipt, ReliableMessage } from "./wire.ts";
+
+export interface ReliableBroadcastOptions extends HandOverOptions {
+  /** The origin of this run, which no other run has. */
+  readonly origin: string;
+  readonly peers: Peers;
+  /** The name of an overlay of links. Without one, summaries are datagrams. */
+  readonly overlay: string | undefined;
+  readonly repair: RepairConfig;
+  /** The composition's `maxFrameBytes`. */
+  readonly frameBytes: number;
+  readonly wallMs: number;
+  readonly now: Instant;
+}
+
+export type ReliableCommand =
+  | PublishCommand
+  /** `publicationsConfirmed` or `noPeerLeft` follows. A flush precedes the end of a topic or of the node. */
+  | { readonly type: "confirm"; readonly isFlush: boolean }
+  /** No `publish` follows. The event `handedOver` says that the node can exit. */
+  | { readonly type: "close" }
+  /** A seed has answered with the time of its cluster clock, or with 0. */
+  | { readonly type: "seedAnswered"; readonly time: number; readonly askedAt: Instant }
+  /** An attempt to reach a seed has ended. */
+  | { readonly type: "seedsTried"; readonly hasSilentSeed: boolean }
+  /** The answer to the event `inquiryWanted`. */
+  | Receipt;
+
+type Inner = Broadcaster & { delegate(sequencer: Sequencer): void };
+type OwnMessage = ReliableMessage | RepairMessage;
+type Arrival = FetchedPublication & Stamped;
+
+/**
+ * Summaries and digests in datagrams that a gossip node answers in one round of repair. More are not
+ * answered (`tooManyDigests`). On average, one arrives.
+ */
+const MAX_SUMMARIES = 16;
+/** Rounds without a summary from an established peer, after which a node also asks a seed. */
+const QUIET_ROUNDS = 4;
+/** Larger messages of repair would delay others on their link. */
+const PAGE_BYTES: number = 64 << 10;
+/** The longest pause between two checks for losses, idle links and publishers to forget. */
+const SWEEP_MS = 2000;
+
+export class ReliableBroadcast implements Tenant<Message, ReliableCommand> {
+  readonly name: string;
+  readonly wire: TenantWire;
+  readonly log: MessageLog;
+  readonly clock: ClusterClock;
+  readonly handOver: HandOverSearch;
+  readonly #options: ReliableBroadcastOptions;
+  readonly #inner: Inner;
+  readonly #innerEffects: LeasingEffects;
+  readonly #ownTypes: ReadonlySet<string>;
+  readonly #shared: RepairState;
+  readonly #losses: Losses;
+  readonly #comparisons: Comparisons;
+  readonly #summaries: SummaryExchange;
+  readonly #uploads: Uploads;
+  readonly #obligations: Obligations;
+  readonly #oldPeers: PeersOf05;
+  /** Set for the current input. */
+  #context!: RepairContext;
+  /** The message that the inner protocol is being given to spread. */
+  #spreading: LogEntry | undefined;
+  private roundAt: Instant = NEVER;
+  private sweepAt: Instant = NEVER;
+  private answers = 0;
+  private quietRounds = 0;
+  /** Until the node meets its cluster, its messages stay here, and their stamps can be corrected. */
+  private isIsolated = true;
+
+  constructor(inner: Inner, options: ReliableBroadcastOptions) {
+    const { origin, peers, repair, frameBytes, wallMs, now } = options;
+    const { channel, capabilities = [], messages } = inner.wire;
+    invariant(channel !== undefined, "only a tenant with its own channel letter can be repaired");
+    const own = [
+      ...reliableMessages(channel),
+      ...Object.values(repairWire(channel)),
+    ] as MessageType[];
+    this.name = inner.name;
+    this.wire = wiring({
+      channel,
+      capabilities: [...capabilities, READS_SUMMARIES],
+      messages: [...messages, ...own],
+    });
+    this.log = new MessageLog({ origin, epoch: RUN_EPOCH }, repair, now);
+    this.clock = new ClusterClock(wallMs, now);
+    const { log, clock } = this;
+    const links = new LinkLeases();
+    const shared = { log, clock, links, peers, pageBytes: Math.min(PAGE_BYTES, frameBytes / 2) };
+    this.#options = options;
+    this.#inner = inner;
+    this.#ownTypes = new Set(own.map(({ type }) => type));
+    this.#shared = shared;
+    this.#losses = new Losses(shared);
+    this.#comparisons = new Comparisons(shared, this.#losses);
+    this.#uploads = new Uploads(shared);
+    this.#obligations = new Obligations(shared, this.#losses);
+    this.#summaries = new SummaryExchange(
+      shared,
+      this.#losses,
+      this.#comparisons,
+      this.#obligations,
+      options.overlay !== undefined,
+    );
+    this.#oldPeers = new PeersOf05(shared, this.#losses, repair.packetBytes);
+    this.handOver = new HandOverSearch(
+      shared,
+      options,
+      this.#obligations,
+      this.#losses,
+      this.#oldPeers,
+    );
+    this.#innerEffects = new LeasingEffects(
+      (event) => this.#onInnerEvent(event),
+      (peer) => links.open(peer, this.#context.now, this.#context.effects),
+    );
+    inner.delegate(this.#sequencer());
+  }
+
+  get deadline(): Instant {
+    const own = earlier(earlier(this.roundAt, this.sweepAt), this.handOver.deadline);
+    return earlier(this.#inner.deadline, own);
+  }
+
+  /** Answers a peer of 0.5 that asks whether this node has some of its messages. */
+  confirmRange(range: PublisherId & { first: number; last: number }, now: Instant): boolean {
+    const { origin, epoch, first, last } = range;
+    if (last === 0) return true;
+    const stamp = this.log.find(origin, epoch)?.stamp ?? this.clock.stampAt(now);
+    return this.#obligations.confirm(
+      [{ origin, epoch, numbers: span(Math.max(1, first), last), stamp, marks: [] }],
+      "",
+    );
+  }
+
+  handle(
+    input: TenantInput<Message, ReliableCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: TenantEffects,
+  ): void {
+    const context: RepairContext = { now, rng, effects };
+    const { links } = this.#shared;
+    this.#context = context;
+    this.#innerEffects.to(effects);
+    if (this.#options.view.size > 0) this.handOver.hasHadPeer = true;
+    if (input.type === "command") return this.#onCommand(input.command, context);
+    if (input.type === "message") {
+      links.renew(input.peer, now);
+      if (input.peer !== NO_PEER) this.handOver.onSignOfLife(input.peer);
+      if (this.#ownTypes.has(input.message.type)) {
+        return this.#onMessage(input.message as OwnMessage, input.peer, input.carrier, context);
+      }
+    }
+    this.#inner.handle(input, now, rng, this.#innerEffects);
+    switch (input.type) {
+      case "start":
+        // At a random time, so that nodes which start together do not compare together.
+        this.roundAt = later(now, 1 + rng.below(this.#options.repair.intervalMs));
+        this.sweepAt = earlier(this.roundAt, later(now, SWEEP_MS));
+        return;
+      case "timeout":
+        return this.#onTimeout(context);
+      case "signal":
+        if (input.signal.type !== "neighbourUp" || input.signal.overlay !== this.#options.overlay)
+          return;
+        return this.#onNeighbour(input.signal.peer, context);
+      case "linkUp":
+        links.onUp(input.peer, now);
+        this.handOver.onSignOfLife(input.peer);
+        this.handOver.onLinkUp(input.peer, context);
+        this.#comparisons.onLinkUp(input.peer, context);
+        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+      case "linkFree":
+        links.renew(input.peer, now);
+        this.#uploads.onLinkFree(input.peer, context);
+        return this.#oldPeers.deltas.sendQueued(input.peer, now, this.#innerEffects);
+      case "linkDown":
+        links.onDown(input.peer);
+        this.handOver.onLinkDown(input.peer, input.reason, context);
+        this.#obligations.onLinkDown(input.peer);
+        this.#uploads.onLinkDown(input.peer);
+        this.#comparisons.end(input.peer, context);
+        return this.#oldPeers.deltas.linkDown(input.peer, now, this.#innerEffects);
+      default:
+    }
+  }
+
+  #onCommand(command: ReliableCommand, context: RepairContext): void {
+    switch (command.type) {
+      case "publish":
+        return this.#publish(command, context);
+      case "confirm":
+        return this.handOver.hurry(command.isFlush, context);
+      case "close":
+        this.#obligations.phase = "closing";
+        this.#comparisons.endAll();
+        return this.handOver.hurry(true, context);
+      case "seedAnswered":
+        return this.#meet(command.time, context, command.askedAt);
+      case "seedsTried":
+        this.handOver.hasSilentSeed = command.hasSilentSeed;
+        return;
+      default:
+        return this.handOver.onReceipt(command, context);
+    }
+  }
+
+  #onMessage(message: OwnMessage, peer: PeerId, carrier: Carrier, context: RepairContext): void {
+    const { effects } = context;
+    if (peer === NO_PEER) return effects.drop("stranger");
+    const isDigest = message.type === "summary" || message.type === "digest";
+    if (carrier === "datagram") {
+      if (!isDigest && message.type !== "delta") return effects.drop("misplacedType");
+      if (isDigest && ++this.answers > MAX_SUMMARIES) return effects.drop("tooManyDigests");
+    }
+    switch (message.type) {
+      case "summary":
+        this.#meet(message.time, context);
+        if ((message.time - message.startStamp) * TICK_MS >= this.#options.repair.intervalMs) {
+          this.quietRounds = 0;
+        }
+        return this.#summaries.onSummary(message, peer, context);
+      case "compare":
+        return effects.sendLinked(peer, differencesTo(message, this.#shared));
+      case "differences":
+        return this.#comparisons.onDifferences(message, peer, context);
+      case "fetch":
+        return this.#uploads.onFetch(message, peer, context);
+      case "fetched":
+        for (const one of message.messages) this.#onFetched(one, one.hops, context);
+        if (message.isLast) this.#obligations.onFetched(message.ticket, peer, context);
+        return this.#comparisons.onFetched(message.ticket, message.isLast, peer, context);
+      case "offer":
+        return this.#obligations.onOffer(message, peer, context);
+      case "receipt":
+        return this.handOver.onReceipt(message, context);
+      case "digest":
+        return this.#oldPeers.onDigest(message, peer, { ...context, effects: this.#innerEffects });
+      default:
+        for (const one of message.publications) {
+          this.#onFetched({ ...one, ageMs: one.ageMs ?? IN_FLIGHT_MS }, one.hops, context);
+        }
+    }
+  }
+
+  #onTimeout(context: RepairContext): void {
+    const { now, rng } = context;
+    const { view, repair } = this.#options;
+    if (now >= this.roundAt) {
+      this.roundAt = later(now, repair.intervalMs);
+      this.answers = 0;
+      for (const peer of view.sample(1, NO_PEER, rng)) {
+        if (!this.#isOldNeighbour(peer)) this.#summaries.begin(peer, now - IN_FLIGHT_MS, context);
+      }
+      if (++this.quietRounds > QUIET_ROUNDS) this.#compareWithSeed(context);
+    }
+    if (now >= this.sweepAt) this.#sweep(context);
+    else if (now >= this.handOver.deadline) this.handOver.search(context);
+  }
+
+  /** Short jobs can fill a view without links, so that its random peers have nearly all exited. */
+  #compareWithSeed(context: RepairContext): void {
+    const { overlay, peers, remembered } = this.#options;
+    if (overlay !== undefined) return;
+    const seeds = remembered().filter(({ isSeed }) => isSeed === true);
+    const seed = seeds[context.rng.below(Math.max(1, seeds.length))];
+    if (seed === undefined) return;
+    const peer = peers.intern(seed.name, seed.address);
+    this.#summaries.begin(peer, context.now - IN_FLIGHT_MS, context);
+    peers.release(peer);
+  }
+
+  /** A new neighbour has missed the broadcasts in flight, so the comparison covers them too. */
+  #onNeighbour(peer: PeerId, context: RepairContext): void {
+    this.handOver.onNeighbour(peer, context);
+    if (this.#isOldNeighbour(peer)) this.#oldPeers.onNeighbour(peer, context);
+    else this.#summaries.begin(peer, context.now, context);
+  }
+
+  /** The version of a peer without a link is unknown, but an old peer ignores a summary in a datagram. */
+  #isOldNeighbour(peer: PeerId): boolean {
+    const { overlay, peers } = this.#options;
+    return overlay !== undefined && !peers.understands(peer, READS_SUMMARIES);
+  }
+
+  #sweep(context: RepairContext): void {
+    const { now, effects } = context;
+    this.sweepAt = later(now, SWEEP_MS);
+    this.#losses.reportDue(context);
+    this.log.trim(now);
+    this.#obligations.expire(this.log.horizon);
+    this.#comparisons.endAbandoned(context);
+    this.handOver.search(context);
+    const isBusy = (peer: PeerId): boolean =>
+      this.#comparisons.isRunning(peer) ||
+      this.#uploads.isRunning(peer) ||
+      this.#obligations.isFetching(peer) ||
+      this.handOver.isRunning(peer) ||
+      effects.isReceiving?.(peer) === true;
+    this.#shared.links.releaseIdle(now, isBusy, effects);
+  }
+
+  // Messages: published here, spread by the inner protocol, or fetched.
+
+  #publish({ topic, payload }: PublishCommand, context: RepairContext): void {
+    const { own } = this.log;
+    const { origin, epoch } = own;
+    const stamp = Math.max(own.stamp, this.clock.stampAt(context.now));
+    const number = highestOf(own.settled) + 1;
+    // A seed's answer brings the cluster's time, which the message of another peer may lack.
+    if (this.handOver.hasHadPeer && !this.handOver.hasSilentSeed) this.#meet(0, context);
+    const entry = this.#deliver(
+      own,
+      delivered({ origin, epoch, number, topic, payload, stamp }, 0),
+    );
+    if (!this.isIsolated) this.#spread(entry, context);
+  }
+
+  /** The node is in touch with its cluster, whose clock may be ahead of this host's. */
+  #meet(time: number, context: RepairContext, askedAt = context.now): void {
+    const jump = this.clock.observe(time, context.now, askedAt);
+    if (!this.isIsolated) return;
+    this.isIsolated = false;
+    this.log.own.postpone(jump);
+    for (const entry of this.log.own.entries()) {
+      if (context.now - entry.since < IN_FLIGHT_MS) this.#spread(entry, context);
+    }
+  }
+
+  /** Replaces the inner protocol's own numbering and detection of duplicates by the log. */
+  #sequencer(): Sequencer {
+    return {
+      next: () => this.#spreading as LogEntry,
+      has: (origin, epoch, number) => this.log.find(origin, epoch)?.has(number) === true,
+      see: (arrival: PublicationId & Partial<Arrival>): Sighting => {
+        if (this.#spreading !== undefined) return "new";
+        const sighting = this.#classify(arrival);
+        // An answer to a request may be a message that this node has had and forgotten.
+        if (sighting === "tooManyOrigins" && arrival.ageMs === undefined) {
+          this.#losses.suspect(this.#stampOf(arrival), arrival.origin, this.#context);
+        }
+        return sighting;
+      },
+    };
+  }
+
+  #classify(arrival: PublicationId & Partial<Arrival>): Sighting {
+    const { log, clock } = this;
+    const record = log.find(arrival.origin, arrival.epoch);
+    if (record === log.own || arrival.number === 0 || record?.has(arrival.number))
+      return "repeated";
+    // Without a stamp, the age is doubled, because each hop understates it.
+    const stamp = arrival.stamp ?? clock.stampAt(this.#context.now - 2 * (arrival.ageMs ?? 0));
+    return stamp > (record ?? log).horizon ? "new" : "tooManyOrigins";
+  }
+
+  #stampOf({ stamp, ageMs = 0 }: Partial<Arrival>): number {
+    return stamp ?? this.clock.stampAt(this.#context.now - ageMs);
+  }
+
+  #isHistory(origin: string, stamp: number): boolean {
+    return stamp < this.clock.startStamp && origin !== this.log.own.origin;
+  }
+
+  #onInnerEvent(event: NodeEvent): void {
+    if (event.type !== "delivered") return this.#context.effects.notify(event);
+    if (this.#spreading !== undefined) return;
+    const message = event as Delivered;
+    this.#deliver(this.log.open(message, this.#context.now), message);
+  }
+
+  #onFetched(
+    message: Arrival & { readonly ageMs: number },
+    hops: number,
+    context: RepairContext,
+  ): void {
+    const { log } = this;
+    const { origin, epoch, number, stamp } = message;
+    const sighting = this.#classify(message);
+    if (sighting !== "new") {
+      context.effects.drop(sighting);
+      if (sighting === "repeated" || stamp === undefined) return;
+      const record = log.open({ origin, epoch }, context.now);
+      return log.recall(record, span(number, number), [markOf(number, number, stamp)], context.now);
+    }
+    const record = log.open(message, context.now);
+    const entry = this.#deliver(record, delivered(message, Math.min(hops, MAX_HOPS - 1)));
+    // The rumor of an older message has ended, so repair brings it to the other nodes too.
+    const isSpreadable = this.#options.overlay !== undefined || message.ageMs < IN_FLIGHT_MS;
+    if (isSpreadable && !this.#isHistory(origin, entry.stamp)) this.#spread(entry, context);
+  }
+
+  #deliver(record: PublisherRecord, message: Delivered & Stamped): LogEntry {
+    const context = this.#context;
+    const { now } = context;
+    const { number, topic, payload, hops, ageMs = 0 } = message;
+    const { origin, epoch } = record;
+    const stamp = this.#stampOf(message);
+    // A job with a fast clock may exit without a summary, and no comparison covers future stamps.
+    if (!this.isIsolated && stamp > this.clock.stampAt(now + IN_FLIGHT_MS))
+      this.#meet(stamp, context);
+    const isHistory = this.#isHistory(origin, stamp);
+    if (isHistory) record.lastOfHistory = Math.max(record.lastOfHistory, number);
+    else record.firstAfterStart = Math.min(record.firstAfterStart, number);
+    if (stamp < this.clock.stampAt(now - IN_FLIGHT_MS)) this.#losses.delayedArrivalAt = now;
+    // The history that a newcomer fetches must not evict what it has received since its start.
+    const rank = isHistory ? stamp : this.clock.stampAt(now);
+    const since = later(now, -ageMs);
+    const entry = { origin, epoch, number, topic, payload, hops, since, at: now, stamp, rank };
+    this.log.add(record, entry, now);
+    context.effects.notify(message);
+    this.#losses.limitGaps(record, context);
+    return entry;
+  }
+
+  #spread(entry: LogEntry, { now, rng }: RepairContext): void {
+    const { origin, topic, payload = new Uint8Array(0), hops, since } = entry;
+    const effects = this.#innerEffects;
+    this.#spreading = entry;
+    try {
+      if (origin === this.log.own.origin) {
+        const command = { type: "publish", topic, payload } as const;
+        this.#inner.handle({ type: "command", command }, now, rng, effects);
+      } else this.#inner.takeUp({ ...entry, ageMs: ageSince(since, now) }, hops, now, effects);
+    } finally {
+      this.#spreading = undefined;
+    }
+  }
+}
+
+/** Gives the links of the inner protocol to `LinkLeases`. */
+class LeasingEffects extends InterceptedEffects<Message> {
+  readonly #open: (peer: PeerId) => void;
+
+  constructor(onEvent: (event: NodeEvent) => void, open: (peer: PeerId) => void) {
+    super(onEvent);
+    this.#open = open;
+  }
+
+  override link(peer: PeerId): void {
+    this.#open(peer);
+  }
+
+  override unlink(): void {
+    // The lease ends when the link is idle.
+  }
+}

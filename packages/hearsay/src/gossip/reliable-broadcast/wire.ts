@@ -1,0 +1,297 @@
+/**
+ * Repair and hand-over on the wire, on the channel of the protocol that spreads the messages.
+ *
+ *     08 id e4 [time, cutoff, horizon, recent, old, start, lost until, final]    summary
+ *     08 id e5 [ticket, horizon, cutoff, [[from, to, count, hash], …]]           compare
+ *     08 id e6 [ticket, [[from, to, count, hash], …], [row, …]]                  differences
+ *     08 id e7 [ticket, urgent, busy, [[origin, epoch, ranges], …]]              fetch
+ *     08 id e8 [ticket, last, [[origin, epoch, number, topic, hops, payload, age, stamp], …]]    fetched
+ *     08 id e9 [ticket, fetches, closing origin, unconfirmed since, [row, …]]    offer
+ *     08 id ea [ticket, confirmed, has all]                                      receipt
+ *
+ * A row is `[origin, epoch, ranges, stamp, [[first, last, first stamp, last stamp], …]]`. Only a summary can
+ * be a datagram. A node of 0.5 closes a link at an unknown message, so the others go only to peers
+ * that advertise `READS_SUMMARIES`.
+ * @module
+ */
+import {
+  bool,
+  channelMessage,
+  int,
+  list,
+  optional,
+  record,
+  text,
+  uint32,
+} from "../../core/codec/index.ts";
+import type { Field } from "../../core/codec/index.ts";
+import { DecodeError, MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import {
+  GREATEST_STAMP,
+  PUBLICATION_FIELDS,
+  PUBLICATION_ID_FIELDS,
+} from "../broadcast/publication.ts";
+import type { Publication } from "../broadcast/publication.ts";
+import { MAX_MARKS, NO_MARKS, withMarksOf } from "./eviction-marks.ts";
+import type { EvictionMark, EvictionMarks } from "./eviction-marks.ts";
+import type { LogSummary } from "./message-log.ts";
+import { areRanges, NO_RANGES, union } from "./number-ranges.ts";
+import type { Ranges } from "./number-ranges.ts";
+import type { PublisherId } from "./publisher-record.ts";
+import { HASHES } from "./tally.ts";
+import type { Tally } from "./tally.ts";
+
+/** The capability of gossip nodes since 0.6. No letter is free, and gossip nodes of 0.5 never advertise this one. */
+export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
+
+/**
+ * Ranges of one publisher's sequence numbers that a gossip node tracks. With more gaps, the node
+ * reports the oldest gap as lost.
+ */
+export const MAX_NUMBER_RANGES = 1024;
+/** Items in a list of a gossip node's repair. A message with more is invalid (`tooMany`). */
+export const MAX_REPAIR_ITEMS = 4096;
+
+export interface SummaryMessage extends LogSummary {
+  readonly type: "summary";
+  /** The sender's cluster clock. */
+  readonly time: number;
+  /** Later messages are left out, because they may be in flight. */
+  readonly cutoff: number;
+  readonly horizon: number;
+  /** The stamp of the sender's start. */
+  readonly startStamp: number;
+  /** Messages up to this stamp reached only a part of the cluster before they were forgotten. */
+  readonly lostUntil: number;
+  /** Whether the sender has compared the receiver's summary with its own, and needs no answer. */
+  readonly isFinal: boolean;
+}
+
+/** The tally of the publishers whose position is at least `from` and less than `to`. */
+export interface RangeTally extends Tally {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Some messages of one publisher. */
+export interface Selection extends PublisherId {
+  readonly numbers: Ranges;
+}
+
+/** Messages that the sender has settled. */
+export interface PublisherRow extends Selection {
+  /** The stamp of the highest of these messages. */
+  readonly stamp: number;
+  readonly marks: EvictionMarks;
+}
+
+export interface Compare {
+  readonly type: "compare";
+  readonly ticket: number;
+  readonly horizon: number;
+  readonly cutoff: number;
+  readonly ranges: readonly RangeTally[];
+}
+
+/** The answer to `Compare`: each range that differs is listed in `rows`, or split into `parts`. */
+export interface Differences {
+  readonly type: "differences";
+  readonly ticket: number;
+  readonly parts: readonly RangeTally[];
+  readonly rows: readonly PublisherRow[];
+}
+
+export interface Fetch {
+  readonly type: "fetch";
+  readonly ticket: number;
+  /** Whether it answers an offer, and overtakes an earlier request. */
+  readonly isUrgent: boolean;
+  /** Whether a large message is arriving at the sender. It may be a wanted one, so none is sent. */
+  readonly isBusy: boolean;
+  readonly wanted: readonly Selection[];
+}
+
+export interface FetchedMessage extends Publication {
+  readonly hops: number;
+  readonly ageMs: number;
+  readonly stamp: number;
+}
+
+export interface Fetched {
+  readonly type: "fetched";
+  readonly ticket: number;
+  readonly isLast: boolean;
+  readonly messages: readonly FetchedMessage[];
+}
+
+/** Asks the receiver to confirm that it has these messages. */
+export interface OfferMessage {
+  readonly type: "offer";
+  readonly ticket: number;
+  /** Whether the receiver should fetch what it lacks, instead of waiting for the broadcast. */
+  readonly fetches: boolean;
+  /** The sender's origin if it is closing, and otherwise empty. */
+  readonly closing: string;
+  /** The stamp of the sender's oldest message that no peer has confirmed, or 0. */
+  readonly unconfirmedSince: number;
+  readonly rows: readonly PublisherRow[];
+}
+
+export interface Receipt {
+  readonly type: "receipt";
+  readonly ticket: number;
+  /** Whether the sender has the messages, and will pass them on when it closes. */
+  readonly isConfirmed: boolean;
+  /** A closing node can have the messages without confirming them. */
+  readonly hasAll: boolean;
+}
+
+export type ReliableMessage =
+  | SummaryMessage
+  | Compare
+  | Differences
+  | Fetch
+  | Fetched
+  | OfferMessage
+  | Receipt;
+
+const stamp = (): Field<number> => int(0, GREATEST_STAMP);
+const position = (): Field<number> => int(0);
+const TALLY_FIELDS = { count: int(-HASHES, HASHES), hash: int(0, HASHES - 1) };
+const TALLY = record<Tally>(TALLY_FIELDS);
+const SELECTION_FIELDS = {
+  origin: PUBLICATION_ID_FIELDS.origin,
+  epoch: PUBLICATION_ID_FIELDS.epoch,
+  numbers: ranges(),
+};
+const MARK = record<EvictionMark>({
+  first: uint32(),
+  last: uint32(),
+  firstStamp: stamp(),
+  lastStamp: stamp(),
+});
+
+export const RANGE_TALLY: Field<RangeTally> = record<RangeTally>({
+  from: position(),
+  to: position(),
+  ...TALLY_FIELDS,
+});
+export const SELECTION: Field<Selection> = record<Selection>(SELECTION_FIELDS);
+export const ROW: Field<PublisherRow> = record<PublisherRow>({
+  ...SELECTION_FIELDS,
+  stamp: stamp(),
+  marks: list(MARK, MAX_MARKS),
+});
+export const FETCHED_MESSAGE: Field<FetchedMessage> = record<FetchedMessage>({
+  ...PUBLICATION_FIELDS,
+  ageMs: uint32(),
+  stamp: int(1, GREATEST_STAMP),
+});
+
+export function reliableMessages(channel: Channel): readonly MessageType<ReliableMessage>[] {
+  const ticket = int(0);
+  const [tallies, rows] = [list(RANGE_TALLY, MAX_REPAIR_ITEMS), list(ROW, MAX_REPAIR_ITEMS)];
+  return [
+    channelMessage<SummaryMessage>(channel, 0xe4, "summary", {
+      time: stamp(),
+      cutoff: stamp(),
+      horizon: stamp(),
+      recent: TALLY,
+      old: optional(TALLY),
+      startStamp: int(),
+      lostUntil: stamp(),
+      isFinal: bool(),
+    }),
+    channelMessage<Compare>(channel, 0xe5, "compare", {
+      ticket,
+      horizon: stamp(),
+      cutoff: stamp(),
+      ranges: tallies,
+    }),
+    channelMessage<Differences>(channel, 0xe6, "differences", { ticket, parts: tallies, rows }),
+    channelMessage<Fetch>(channel, 0xe7, "fetch", {
+      ticket,
+      isUrgent: bool(),
+      isBusy: bool(),
+      wanted: list(SELECTION, MAX_REPAIR_ITEMS),
+    }),
+    channelMessage<Fetched>(channel, 0xe8, "fetched", {
+      ticket,
+      isLast: bool(),
+      messages: list(FETCHED_MESSAGE, MAX_REPAIR_ITEMS),
+    }),
+    channelMessage<OfferMessage>(channel, 0xe9, "offer", {
+      ticket,
+      fetches: bool(),
+      closing: text(MAX_NAME_BYTES),
+      unconfirmedSince: stamp(),
+      rows,
+    }),
+    channelMessage<Receipt>(channel, 0xea, "receipt", {
+      ticket,
+      isConfirmed: bool(),
+      hasAll: bool(),
+    }),
+  ];
+}
+
+/** The row for some messages of a publisher. If a page is small, the row omits the last of many ranges. */
+export function rowOf(
+  { origin, epoch, marks }: Pick<PublisherRow, "origin" | "epoch" | "marks">,
+  numbers: Ranges,
+  newest: number,
+  pageBytes: number,
+): PublisherRow {
+  const count = Math.min(MAX_NUMBER_RANGES, Math.floor(pageBytes / 64));
+  return { origin, epoch, numbers: numbers.slice(0, 2 * count), stamp: newest, marks };
+}
+
+/** The messages of two rows of one publisher. */
+export function mergedRows(earlier: PublisherRow | undefined, row: PublisherRow): PublisherRow {
+  const marks = withMarksOf(earlier?.marks ?? NO_MARKS, row.marks, row.numbers);
+  // Old ranges have left the logs long before there are so many.
+  const numbers = union(earlier?.numbers ?? NO_RANGES, row.numbers).slice(-2 * MAX_NUMBER_RANGES);
+  return { ...row, numbers, marks, stamp: Math.max(earlier?.stamp ?? 0, row.stamp) };
+}
+
+/** Collects the items of one message, up to a number of bytes. The first item always fits. */
+export class Page<T> {
+  readonly items: T[] = [];
+  readonly #field: Field<T>;
+  #room: number;
+
+  constructor(field: Field<T>, bytes: number) {
+    this.#field = field;
+    this.#room = bytes;
+  }
+
+  /** Adds the first items of a queue that fit, and removes them from the queue. */
+  take(queue: T[]): T[] {
+    const count = queue.findIndex((item) => !this.add(item));
+    queue.splice(0, count < 0 ? queue.length : count);
+    return this.items;
+  }
+
+  /** Returns false if the page is full. */
+  add(item: T): boolean {
+    const size = this.#field.sizeOf(item);
+    const { length } = this.items;
+    if (length === MAX_REPAIR_ITEMS || (length > 0 && size > this.#room)) return false;
+    this.#room -= size;
+    this.items.push(item);
+    return true;
+  }
+}
+
+function ranges(): Field<Ranges> {
+  const numbers = list(uint32(), 2 * MAX_NUMBER_RANGES);
+  return {
+    ...numbers,
+    read(reader) {
+      const read = numbers.read(reader);
+      if (areRanges(read)) return read;
+      throw new DecodeError("malformed", "expected ascending ranges of sequence numbers");
+    },
+  };
+}

@@ -1,0 +1,207 @@
+/**
+ * Sends publications of the recent log to a node whose digest lacks them.
+ *
+ *     to a new neighbour    at once, on its link: what was published within the last seconds
+ *     to any other node     what came two seconds ago or earlier, since younger ones may be on their way: in packets, or
+ *                           if these are too few or too small, on a link, as fast as the link takes them
+ *
+ * @module
+ */
+import { later, LazyMap } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, TenantEffects } from "../../core/kernel/index.ts";
+import { ageSince } from "../broadcast/publication.ts";
+import type { PublicationId } from "../broadcast/publication.ts";
+import { isWanted } from "./recent-log.ts";
+import type { Kept, OriginDigest, RecentLog } from "./recent-log.ts";
+import { repairedSize, MAX_DIGESTED } from "./wire.ts";
+import type { RepairedPublication, RepairDigest, RepairMessage } from "./wire.ts";
+
+type Effects = TenantEffects<RepairMessage>;
+
+interface Packed {
+  readonly deltas: readonly (readonly RepairedPublication[])[];
+  /** How many of the publications were packed or skipped. */
+  readonly count: number;
+  /** Whether one of them fits no packet. */
+  readonly hasLarge: boolean;
+}
+
+/** A younger publication may still be in flight in the inner protocol. One round of repair. */
+export const IN_FLIGHT_MS = 2000;
+/**
+ * Packets that answer one digest. Further data is sent on a link. Small repairs thus need no
+ * connection, and a digest causes little UDP traffic.
+ */
+const MAX_PACKETS = 4;
+/**
+ * Peers that concurrently get missed publications on a link. Further peers get the publications
+ * that fit into a packet, and the rest after a later comparison (`tooManyRepairs`).
+ */
+const MAX_REPAIR_QUEUES = 8;
+/**
+ * Back-pressure: bytes that go to a link before it must drain. New publications keep their room on
+ * it.
+ */
+const WINDOW_BYTES: number = 256 << 10;
+/**
+ * A new neighbour gets at once the publications up to this age. It covers the time to replace a
+ * lost link.
+ */
+const RECENT_MS = 10_000;
+/**
+ * Recent publications that a new neighbour gets immediately, as many as Plumtree keeps by default.
+ * The others follow at the next comparison.
+ */
+const MAX_RECENT = 1024;
+/**
+ * Bytes of the recent publications that a new neighbour gets immediately, as many as the largest
+ * message has. The other publications follow at the next comparison.
+ */
+const MAX_RECENT_BYTES: number = 1 << 20;
+/** Bytes of a delta or digest without its contents. Rounded up from the wire format. */
+export const OVERHEAD_BYTES = 16;
+
+type Log = Pick<RecentLog, "get" | "delta">;
+
+export class DeltaSender {
+  readonly #log: Log;
+  /** Bytes of the publications in one packet. */
+  readonly #room: number;
+  private readonly queued = new LazyMap<PeerId, readonly PublicationId[]>();
+
+  constructor(log: Log, packetBytes: number) {
+    this.#log = log;
+    this.#room = packetBytes - OVERHEAD_BYTES;
+  }
+
+  /**
+   * Sends a new neighbour the recent publications, also those in flight. If not all fit, it prefers
+   * those next to the neighbour's own numbers, because an ordered topic would wait at a gap.
+   */
+  sendRecent(
+    digest: RepairDigest,
+    to: PeerId,
+    now: Instant,
+    effects: TenantEffects<RepairMessage>,
+  ): void {
+    const theirs = new Map(digest.origins.map((one) => [one.origin, one]));
+    const missed: Kept[] = [];
+    const history: Kept[] = [];
+    this.#log.delta(digest, now, (kept) => {
+      if (now - kept.since > RECENT_MS) return true;
+      (follows(kept, theirs.get(kept.origin)) ? missed : history).push(kept);
+      return true;
+    });
+    const count = countWithinLimits([...missed, ...history.toReversed()], now);
+    const latest = history.slice(history.length - Math.max(0, count - missed.length));
+    for (const kept of [...latest, ...missed.slice(0, count)]) {
+      effects.sendLinked(to, { type: "delta", more: false, publications: [toRepaired(kept, now)] });
+    }
+  }
+
+  /** Sends what a digest lacks: in datagrams if a few are enough, or else on a link. */
+  sendMissing(digest: RepairDigest, to: PeerId, now: Instant, effects: Effects): void {
+    const queued = this.queued.get(to);
+    if (queued !== undefined) return void this.queued.set(to, stillWanted(queued, digest));
+    const missed: PublicationId[] = [];
+    this.#log.delta(digest, later(now, -IN_FLIGHT_MS), ({ origin, epoch, number }) => {
+      missed.push({ origin, epoch, number });
+      return true;
+    });
+    const packed = this.#pack(missed, now, MAX_PACKETS);
+    const fits = packed.count === missed.length && !packed.hasLarge;
+    if (!fits && this.queued.size < MAX_REPAIR_QUEUES) {
+      this.queued.set(to, missed);
+      return effects.link(to);
+    }
+    if (!fits) effects.drop("tooManyRepairs");
+    this.#sendPackets(missed, to, now, effects);
+  }
+
+  /** The link is up, or has drained: sends the next publications. */
+  sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
+    const queued = this.queued.get(peer);
+    if (queued === undefined) return;
+    const { deltas, count } = this.#pack(queued, now);
+    if (count < queued.length) this.queued.set(peer, queued.slice(count));
+    else this.queued.delete(peer);
+    for (const publications of deltas) {
+      effects.sendLinked(peer, { type: "delta", more: false, publications });
+    }
+    if (count < queued.length) effects.awaitLink(peer);
+    else effects.unlink(peer);
+  }
+
+  /** Without a link, what fits a packet still gets through. */
+  linkDown(peer: PeerId, now: Instant, effects: Effects): void {
+    const queued = this.queued.get(peer);
+    if (queued === undefined) return;
+    this.queued.delete(peer);
+    this.#sendPackets(queued, peer, now, effects);
+  }
+
+  /** Sends the first publications that fit a packet, and says whether there are more of them. */
+  #sendPackets(ids: readonly PublicationId[], to: PeerId, now: Instant, effects: Effects): void {
+    const small = ids.filter((id) => {
+      const kept = this.#log.get(id);
+      return kept !== undefined && repairedSize(toRepaired(kept, now)) <= this.#room;
+    });
+    const { deltas, count } = this.#pack(small, now, MAX_PACKETS);
+    for (const [i, publications] of deltas.entries()) {
+      const more = count < small.length && i === deltas.length - 1;
+      effects.send(to, { type: "delta", more, publications });
+    }
+  }
+
+  /** Packs the first publications that the log still holds. Each delta fits a packet, or has a single publication. */
+  #pack(ids: readonly PublicationId[], now: Instant, maxDeltas = Infinity): Packed {
+    const deltas: RepairedPublication[][] = [];
+    let [count, bytes, room, hasLarge] = [0, 0, 0, false];
+    for (; count < ids.length && bytes < WINDOW_BYTES; count++) {
+      const kept = this.#log.get(ids[count] as PublicationId);
+      if (kept === undefined) continue;
+      const repaired = toRepaired(kept, now);
+      const size = repairedSize(repaired);
+      if (size > room || deltas.at(-1)?.length === MAX_DIGESTED) {
+        if (deltas.length >= maxDeltas) break;
+        deltas.push([]);
+        room = this.#room;
+      }
+      deltas.at(-1)?.push(repaired);
+      room -= size;
+      bytes += size;
+      hasLarge ||= size > this.#room;
+    }
+    return { deltas, count, hasLarge };
+  }
+}
+
+/** Those publications that a later digest does not show to have arrived, perhaps from another node. */
+function stillWanted(queued: readonly PublicationId[], digest: RepairDigest): PublicationId[] {
+  const theirs = new Map(digest.origins.map((one) => [one.origin, one]));
+  return queued.filter((id) => {
+    const row = theirs.get(id.origin);
+    return row === undefined || isWanted(row, id);
+  });
+}
+
+/** Whether a node with this digest has had an earlier publication of the same run. */
+function follows({ epoch, number }: Kept, theirs: OriginDigest | undefined): boolean {
+  if (theirs?.epoch !== epoch) return false;
+  return theirs.floor > 0 || (theirs.ranges[0] ?? Infinity) < number;
+}
+
+/** How many of these a new neighbour gets at once. */
+function countWithinLimits(all: readonly Kept[], now: Instant): number {
+  let bytes = 0;
+  const beyond = all.findIndex((kept, i) => {
+    bytes += repairedSize(toRepaired(kept, now));
+    return i === MAX_RECENT || bytes > MAX_RECENT_BYTES;
+  });
+  return beyond === -1 ? all.length : beyond;
+}
+
+function toRepaired(kept: Kept, now: Instant): RepairedPublication {
+  const { topic, origin, epoch, number, payload, hops, since } = kept;
+  return { topic, origin, epoch, number, payload, hops, ageMs: ageSince(since, now) };
+}

@@ -1,0 +1,372 @@
+/**
+ * The latest delivered publications, for nodes that missed some.
+ *
+ *     digest    per origin: from where on it is complete, and which numbers are kept      small
+ *     delta     what a node with that digest lacks                                        as much as is asked for
+ *
+ * Bounded by count, bytes and origins. An evicted publication is not requested again, because the
+ * floor of its origin rises above it.
+ * @module
+ */
+import { utf8Size } from "../../core/codec/index.ts";
+import type { Instant, Saved } from "../../core/kernel/index.ts";
+import { Fifo, LazyMap, restoreState, saveState, stateClass } from "../../core/kernel/index.ts";
+import { NumberTable } from "../broadcast/number-table.ts";
+import { storedSizeOf } from "../broadcast/publication.ts";
+import type { Publication, PublicationId } from "../broadcast/publication.ts";
+
+/**
+ * The interface of anti-entropy. A digest summarises what a replica has, and a delta contains what
+ * another replica lacks.
+ */
+export interface Reconcilable<D, P> {
+  /** A digest of at most `maxBytes`. */
+  digest(maxBytes: number): D;
+  /**
+   * The publications up to the time `until` that a node with this digest lacks, as many as `take`
+   * accepts; false if it has not accepted all. Younger ones may still be on their way.
+   */
+  delta(theirs: D, until: Instant, take: (part: P) => boolean): boolean;
+  /** Whether a node with this digest has something that this one lacks. */
+  isBehind(theirs: D): boolean;
+}
+
+/** Limits of a `RecentLog`. */
+export interface RecentLogLimits {
+  /** Publications in the log. */
+  readonly maxCount: number;
+  /** Bytes of their payloads. */
+  readonly maxBytes: number;
+  /** Publishers that are remembered. */
+  readonly maxOrigins: number;
+}
+
+export interface Kept extends Publication {
+  /** Hops that it had crossed when it came. */
+  readonly hops: number;
+  /** The approximate time of its publication, and when it came here. */
+  readonly since: Instant;
+  readonly at: Instant;
+}
+
+export interface OriginDigest {
+  readonly origin: string;
+  readonly epoch: number;
+  /** No number up to this one is needed. */
+  readonly floor: number;
+  /** Ranges beyond it: first, last, first, last … */
+  readonly ranges: readonly number[];
+}
+
+/** Which publications a log holds, in short. */
+export interface LogDigest {
+  /** Whether it lists all known origins. */
+  readonly complete: boolean;
+  readonly origins: readonly OriginDigest[];
+}
+
+/**
+ * Ranges of sequence numbers of one publisher in a digest. Lower ranges are not requested. A digest
+ * with more is invalid (`tooMany`). One publisher fills at most a third of a packet.
+ */
+export const MAX_RUNS = 32;
+/**
+ * Bytes that an origin without runs takes in a digest, beside its name, and each run, at most. From
+ * the wire format.
+ */
+const ORIGIN_BYTES = 16;
+const RUN_BYTES = 10;
+/** Numbers above the floor that `lowest` tries before it scans all. Most gaps are shorter. */
+const LINEAR_STEPS = 64;
+/** Below this size, `order` is not compacted. It would save little memory. */
+const MIN_ORDER = 1024;
+
+class OriginLog {
+  static {
+    stateClass("OriginLog", this);
+  }
+
+  readonly epoch: number;
+  floor = 0;
+  readonly kept = new NumberTable<Kept>();
+
+  constructor(epoch: number) {
+    this.epoch = epoch;
+  }
+
+  wants(number: number): boolean {
+    return number > this.floor && this.kept.get(number) === undefined;
+  }
+
+  lowest(): Kept | undefined {
+    // With few gaps, it is just above the floor.
+    for (let number = this.floor + 1; number <= this.floor + LINEAR_STEPS; number++) {
+      const kept = this.kept.get(number);
+      if (kept !== undefined) return kept;
+    }
+    let lowest = Infinity;
+    for (const { number } of this.kept.values()) lowest = Math.min(lowest, number);
+    return this.kept.get(lowest);
+  }
+
+  runs(): number[] {
+    const numbers = this.kept.values().map(({ number }) => number);
+    numbers.sort((a, b) => a - b);
+    const runs: number[] = [];
+    for (const number of numbers) {
+      if (runs.at(-1) === number - 1) runs[runs.length - 1] = number;
+      else runs.push(number, number);
+    }
+    return runs.slice(-2 * MAX_RUNS);
+  }
+}
+
+export class RecentLog implements Reconcilable<LogDigest, Kept> {
+  readonly #limits: RecentLogLimits;
+  /** The origin that has been silent longest first. */
+  private readonly origins = new LazyMap<string, OriginLog>();
+  /**
+   * The previous run of each origin. An origin may restart while peers still lack its last
+   * publications.
+   */
+  private readonly former = new LazyMap<string, OriginLog>();
+  /** In the order of arrival. Some entries are evicted already. */
+  private readonly order = new Fifo<Kept>();
+  private count = 0;
+  private byteCount = 0;
+  /** The last entry of `origins`, if it is known. */
+  private latest: OriginLog | undefined;
+  /** Where the next digest begins, if they cannot hold all origins. */
+  private next = 0;
+
+  constructor(limits: RecentLogLimits) {
+    this.#limits = limits;
+  }
+
+  /** Publications that the log holds. */
+  get size(): number {
+    return this.count;
+  }
+
+  /** Bytes of their payloads. */
+  get bytes(): number {
+    return this.byteCount;
+  }
+
+  /** Whether the log holds this publication. */
+  has(id: PublicationId): boolean {
+    return this.get(id) !== undefined;
+  }
+
+  /** Whether this publication was certainly never added. */
+  lacks(id: PublicationId): boolean {
+    const { maxOrigins, maxCount } = this.#limits;
+    // With fewer origins than publications, it can have forgotten an origin whose publications other logs still hold.
+    if (this.origins.size >= maxOrigins && maxOrigins < maxCount) return false;
+    return this.#logOf(id)?.wants(id.number) ?? false;
+  }
+
+  get(id: PublicationId): Kept | undefined {
+    return this.#logOf(id)?.kept.get(id.number);
+  }
+
+  /** Adds a publication, and drops the oldest ones beyond the limits. */
+  add(publication: Publication, hops: number, now: Instant, since: Instant = now): void {
+    const { topic, origin, epoch, number, payload } = publication;
+    const log = this.#open(origin, epoch);
+    if (log === undefined || !log.wants(number)) return;
+    const kept: Kept = { topic, origin, epoch, number, payload, hops, since, at: now };
+    log.kept.set(kept);
+    this.order.push(kept);
+    this.count++;
+    this.byteCount += storedSizeOf(kept.payload);
+    const { maxCount, maxBytes } = this.#limits;
+    while (this.count > maxCount || this.byteCount > maxBytes) {
+      const oldest = this.order.first;
+      if (oldest === undefined) return;
+      const its = this.#logOf(oldest);
+      if (its?.kept.get(oldest.number) !== oldest) this.order.shift();
+      // The lowest number of its origin is removed, whenever it came: the floor must not rise above
+      // remaining ones.
+      else this.#drop(its, its.lowest() ?? oldest);
+    }
+    if (this.order.size > 2 * (this.count + MIN_ORDER)) {
+      this.order.retain((one) => this.#isKept(one));
+    }
+  }
+
+  digest(maxBytes: number): LogDigest {
+    const logs = [...this.origins];
+    const origins: OriginDigest[] = [];
+    let room = maxBytes;
+    for (let i = 0; i < logs.length; i++) {
+      const [origin, log] = logs[(this.next + i) % logs.length] as [string, OriginLog];
+      const row = rowOf(origin, log);
+      room -= sizeOfRow(row);
+      if (room < 0 && i > 0) {
+        this.next = (this.next + i) % logs.length;
+        return { complete: false, origins };
+      }
+      origins.push(row);
+    }
+    this.next = 0;
+    return { complete: true, origins };
+  }
+
+  delta({ complete, origins }: LogDigest, until: Instant, take: (kept: Kept) => boolean): boolean {
+    const theirs = new Map(origins.map((one) => [one.origin, one]));
+    for (const kept of this.order) {
+      if (kept.at > until) return true;
+      if (!this.#isKept(kept)) continue;
+      const row = theirs.get(kept.origin);
+      if (row === undefined ? !complete : !isWanted(row, kept)) continue;
+      if (!take(kept)) return false;
+    }
+    return true;
+  }
+
+  isBehind({ origins }: LogDigest): boolean {
+    return origins.some((theirs) => this.#isBehindIn(theirs));
+  }
+
+  /**
+   * A digest of only those origins in which another log is ahead. It includes origins that this log
+   * has never seen, which an incomplete digest could not otherwise request.
+   */
+  request({ origins }: LogDigest, maxBytes: number): LogDigest {
+    const rows: OriginDigest[] = [];
+    let room = maxBytes;
+    for (const { origin, epoch } of origins.filter((theirs) => this.#isBehindIn(theirs))) {
+      const row = rowOf(origin, this.origins.get(origin) ?? new OriginLog(epoch));
+      room -= sizeOfRow(row);
+      if (room < 0 && rows.length > 0) break;
+      rows.push(row);
+    }
+    return { complete: false, origins: rows };
+  }
+
+  /** The state, for a recording. */
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  #isBehindIn({ origin, epoch, ranges }: OriginDigest): boolean {
+    const log = this.origins.get(origin);
+    if (log === undefined || log.epoch < epoch) return ranges.length > 0;
+    if (log.epoch > epoch) return false;
+    for (let i = 0; i + 1 < ranges.length; i += 2) {
+      if (this.#lacksAny(log, ranges[i] as number, ranges[i + 1] as number)) return true;
+    }
+    return false;
+  }
+
+  #isKept(kept: Kept): boolean {
+    return this.get(kept) === kept;
+  }
+
+  #logOf({ origin, epoch }: PublicationId): OriginLog | undefined {
+    const log = this.origins.get(origin);
+    if (log === undefined || log.epoch === epoch) return log;
+    const former = this.former.get(origin);
+    return former?.epoch === epoch ? former : undefined;
+  }
+
+  /** Whether any number of a range is wanted: a digest may claim more than can be counted. */
+  #lacksAny(log: OriginLog, first: number, last: number): boolean {
+    const from = Math.max(first, log.floor + 1);
+    if (last - from >= this.#limits.maxCount) return true;
+    for (let number = from; number <= last; number++) {
+      if (log.kept.get(number) === undefined) return true;
+    }
+    return false;
+  }
+
+  /** The log of a run, created if needed; `undefined` for runs before the last two. */
+  #open(origin: string, epoch: number): OriginLog | undefined {
+    const known = this.origins.get(origin);
+    if (known !== undefined && known.epoch > epoch) return this.#openFormer(origin, epoch);
+    if (known?.epoch === epoch) {
+      if (this.latest !== known) {
+        this.origins.delete(origin);
+        this.origins.set(origin, known);
+        this.latest = known;
+      }
+      return known;
+    }
+    if (known === undefined && this.origins.size >= this.#limits.maxOrigins) {
+      const [silent] = this.origins.keys();
+      if (silent !== undefined) this.#close(silent);
+    }
+    const log = new OriginLog(epoch);
+    this.#begin(origin, log);
+    this.latest = log;
+    return log;
+  }
+
+  #openFormer(origin: string, epoch: number): OriginLog | undefined {
+    const former = this.former.get(origin);
+    if (former !== undefined && former.epoch >= epoch)
+      return former.epoch === epoch ? former : undefined;
+    const log = new OriginLog(epoch);
+    this.#replaceFormer(origin, log);
+    return log;
+  }
+
+  /** A new run of an origin: the present one is the one before. */
+  #begin(origin: string, log: OriginLog): void {
+    const known = this.origins.get(origin);
+    if (known !== undefined) this.#replaceFormer(origin, known);
+    this.origins.delete(origin);
+    this.origins.set(origin, log);
+  }
+
+  #replaceFormer(origin: string, log: OriginLog): void {
+    this.#empty(this.former.get(origin));
+    this.former.set(origin, log);
+  }
+
+  #close(origin: string): void {
+    this.#empty(this.origins.get(origin));
+    this.#empty(this.former.get(origin));
+    this.origins.delete(origin);
+    this.former.delete(origin);
+  }
+
+  #empty(log: OriginLog | undefined): void {
+    if (log === undefined) return;
+    for (const kept of log.kept.values()) this.#drop(log, kept);
+  }
+
+  #drop(log: OriginLog, kept: Kept): void {
+    log.kept.delete(kept.number);
+    log.floor = Math.max(log.floor, kept.number);
+    this.count--;
+    this.byteCount -= storedSizeOf(kept.payload);
+  }
+}
+
+function rowOf(origin: string, log: OriginLog): OriginDigest {
+  const ranges = log.runs();
+  const lowest = ranges.length < 2 * MAX_RUNS ? 0 : (ranges[0] as number) - 1;
+  return { origin, epoch: log.epoch, floor: Math.max(log.floor, lowest), ranges };
+}
+
+function sizeOfRow({ origin, ranges }: OriginDigest): number {
+  return utf8Size(origin) + ORIGIN_BYTES + (ranges.length / 2) * RUN_BYTES;
+}
+
+/** Whether the sender of a digest wants a publication of this origin. */
+export function isWanted({ epoch, floor, ranges }: OriginDigest, kept: PublicationId): boolean {
+  if (epoch !== kept.epoch) return epoch < kept.epoch;
+  if (kept.number <= floor) return false;
+  for (let i = 0; i + 1 < ranges.length; i += 2) {
+    if (kept.number >= (ranges[i] as number) && kept.number <= (ranges[i + 1] as number)) {
+      return false;
+    }
+  }
+  return true;
+}

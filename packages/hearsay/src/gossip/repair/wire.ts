@@ -1,0 +1,90 @@
+/**
+ * Repair on the wire: beside the messages of the machine that is repaired, on its channel.
+ *
+ *     08 id e0 [asks, complete, [[origin, epoch, floor, [first, last, …]], …], new]       digest
+ *     08 id e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
+ *
+ * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with
+ * our own.
+ * @module
+ */
+import {
+  bool,
+  channelMessage,
+  int,
+  list,
+  optional,
+  record,
+  uint32,
+} from "../../core/codec/index.ts";
+import type { WireMessage } from "../../core/codec/index.ts";
+import type { Channel, Message } from "../../core/kernel/index.ts";
+import { PUBLICATION_FIELDS, PUBLICATION_ID_FIELDS } from "../broadcast/publication.ts";
+import type { Publication } from "../broadcast/publication.ts";
+import { MAX_RUNS } from "./recent-log.ts";
+import type { LogDigest, OriginDigest } from "./recent-log.ts";
+
+/**
+ * Origins in one digest, and publications in one delta. Others go in another message. A message
+ * with more is invalid (`tooMany`). The limit bounds the work for one message.
+ */
+export const MAX_DIGESTED = 256;
+
+export interface RepairDigest extends Message, LogDigest {
+  readonly type: "digest";
+  readonly asks: boolean;
+  /**
+   * Whether its sender has just become a neighbour: new publications are sent at once, on the link.
+   */
+  readonly isNew: boolean;
+}
+
+/** A publication in a delta. */
+export interface RepairedPublication extends Publication {
+  readonly hops: number;
+  /** Its approximate age. */
+  readonly ageMs: number | undefined;
+}
+
+export interface RepairDelta extends Message {
+  readonly type: "delta";
+  /** Whether there is more than this. */
+  readonly more: boolean;
+  readonly publications: readonly RepairedPublication[];
+}
+
+export type RepairMessage = RepairDigest | RepairDelta;
+
+const KINDS = { digest: 0xe0, delta: 0xe1 };
+const REPAIRED = record<RepairedPublication>({ ...PUBLICATION_FIELDS, ageMs: optional(uint32()) });
+const ORIGIN = record<OriginDigest>({
+  origin: PUBLICATION_ID_FIELDS.origin,
+  epoch: PUBLICATION_ID_FIELDS.epoch,
+  floor: uint32(),
+  ranges: list(int(0, 0xffff_ffff), 2 * MAX_RUNS),
+});
+
+export interface RepairWire {
+  readonly digest: WireMessage<RepairDigest>;
+  readonly delta: WireMessage<RepairDelta>;
+}
+
+export function repairWire(channel: Channel): RepairWire {
+  return {
+    digest: channelMessage<RepairDigest>(channel, KINDS.digest, "digest", {
+      asks: bool(),
+      complete: bool(),
+      origins: list(ORIGIN, MAX_DIGESTED),
+      isNew: bool(),
+    }),
+    delta: channelMessage<RepairDelta>(channel, KINDS.delta, "delta", {
+      more: bool(),
+      publications: list(REPAIRED, MAX_DIGESTED),
+    }),
+  };
+}
+
+/** Bytes of a publication in a delta. */
+export function repairedSize(repaired: RepairedPublication): number {
+  return REPAIRED.sizeOf(repaired);
+}

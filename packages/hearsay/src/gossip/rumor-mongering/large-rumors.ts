@@ -1,0 +1,198 @@
+/**
+ * Rumor mongering for payloads of any size that a link carries.
+ *
+ *     small payload    rumor ──▶
+ *     large payload    rumor without its payload ──▶    ◀── want    body, on a link ══▶
+ *
+ * A node spreads a large rumor only when it has the payload, and normally receives the payload once.
+ * The guarantee is that of `RumorMongering`.
+ * @module
+ */
+import { later, LazyMap, NO_PEER, RESPONSE_MS } from "../../core/kernel/index.ts";
+import { restoreState, saveState, wiring } from "../../core/kernel/index.ts";
+import type {
+  Instant,
+  NodeEvent,
+  PeerId,
+  Rng,
+  RouteEffects,
+  Saved,
+} from "../../core/kernel/index.ts";
+import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
+import type { Broadcaster } from "../broadcast/broadcaster.ts";
+import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
+import { keyOf } from "../broadcast/publication.ts";
+import type {
+  Delivered,
+  FetchedPublication,
+  PublicationId,
+  PublishCommand,
+  Stamped,
+} from "../broadcast/publication.ts";
+import type { Sequencer } from "../broadcast/publisher.ts";
+import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
+import { resolveRumorConfig } from "./config.ts";
+import type { RumorConfig } from "./config.ts";
+import { RumorMongering } from "./rumor-mongering.ts";
+import type { RumorOptions } from "./rumor-mongering.ts";
+import { transferMessages, Transfers } from "./transfers.ts";
+import type { TransferMessage } from "./transfers.ts";
+import type { RumorMessage, Rumors } from "./wire.ts";
+
+/** Options of `LargeRumors`. */
+export interface LargeRumorsOptions extends RumorOptions {
+  /** The composition's `maxFrameBytes`, which limits the size of a payload. @default 1 MiB */
+  readonly frameBytes?: number;
+}
+
+type LargeRumorMessage = RumorMessage | TransferMessage;
+type Input = TenantInput<LargeRumorMessage, PublishCommand>;
+type Effects = TenantEffects<LargeRumorMessage>;
+
+/** An empty payload in a rumor means that the real payload, even an empty one, is requested. */
+const OMITTED = new Uint8Array(0);
+/** Room in a packet for an origin, a topic and some numbers. */
+const PACKET_MARGIN_BYTES = 320;
+
+/** Rumor mongering that sends large payloads on links. Use it on every node. */
+export class LargeRumors implements Broadcaster<LargeRumorMessage> {
+  readonly name: string = "rumor";
+  readonly wire: TenantWire<LargeRumorMessage>;
+  private readonly inner: RumorMongering;
+  private readonly transfers: Transfers;
+  /** Until when each requested payload is not requested again; the earliest first. */
+  private readonly requested = new LazyMap<string, Instant>();
+  readonly #config: RumorConfig;
+  readonly #maxPayloadBytes: number;
+
+  constructor({ frameBytes, ...options }: LargeRumorsOptions) {
+    this.#config = resolveRumorConfig(options.config);
+    this.#maxPayloadBytes = maxLinkedPayload(frameBytes);
+    this.inner = new RumorMongering(options);
+    this.transfers = new Transfers(this.#config.maxHot);
+    const { wire } = this.inner;
+    this.wire = wiring({ ...wire, messages: [...wire.messages, ...transferMessages()] });
+  }
+
+  get deadline(): Instant {
+    return this.inner.deadline;
+  }
+
+  /** Rumors that this node still spreads. */
+  get hotCount(): number {
+    return this.inner.hotCount;
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  /** @internal */
+  delegate(sequencer: Sequencer): void {
+    this.inner.delegate(sequencer);
+  }
+
+  consult(isUndelivered: (id: PublicationId) => boolean): void {
+    this.inner.consult(isUndelivered);
+  }
+
+  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+    const { payload = OMITTED } = publication;
+    this.requested.delete(keyOf(publication));
+    // A rumor without a stamp has no age, so a repaired publication would look new if it were spread again.
+    if (publication.ageMs !== undefined && (publication as Stamped).stamp === undefined)
+      return this.inner.deliverOnly(publication, hops, now, effects);
+    const rumor = { ...publication, payload: this.#inRumor(payload) };
+    return this.inner.takeUp(rumor, hops, now, this.#delivering(payload, now, effects));
+  }
+
+  handle(input: Input, now: Instant, rng: Rng, effects: Effects): void {
+    switch (input.type) {
+      case "command":
+        return this.#publish(input.command, now, rng, effects);
+      case "message":
+        return this.#onMessage(input, now, rng, effects);
+      case "linkUp":
+      case "linkFree":
+        return this.transfers.sendQueued(input.peer, now, effects);
+      case "linkDown":
+        return this.transfers.linkDown(input.peer);
+      default:
+        return this.inner.handle(input, now, rng, effects);
+    }
+  }
+
+  #publish(given: PublishCommand, now: Instant, rng: Rng, effects: Effects): void {
+    const { payload } = given;
+    if (refuses(given, payload.length > this.#maxPayloadBytes && "payloadTooLarge", effects))
+      return;
+    const command = { ...given, payload: this.#inRumor(payload) };
+    this.inner.handle(
+      { type: "command", command },
+      now,
+      rng,
+      this.#delivering(payload, now, effects),
+    );
+  }
+
+  #onMessage(
+    input: Extract<Input, { type: "message" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { from, peer, carrier } = input;
+    let { message } = input;
+    if (peer === NO_PEER) return effects.drop("stranger");
+    if (message.type === "want") return this.transfers.onWant(message.ids, peer, effects);
+    if (message.type === "body") return void this.takeUp(message, message.hops, now, effects);
+    if (message.type === "rumors") message = this.#requestOmitted(message, peer, now, effects);
+    this.inner.handle({ type: "message", message, from, peer, carrier }, now, rng, effects);
+  }
+
+  /** Requests the payloads of new large rumors, and returns the message without these rumors. */
+  #requestOmitted(
+    message: Rumors,
+    from: PeerId,
+    now: Instant,
+    effects: Effects & RouteEffects,
+  ): Rumors {
+    for (const [key, until] of this.requested) {
+      // A payload that is still arriving is not requested again.
+      if (until > now || effects.isReceiving?.() === true) break;
+      this.requested.delete(key);
+    }
+    const omitted = message.rumors.filter(
+      (one) => (one.payload?.length ?? 0) === 0 && !this.inner.hasSeen(one),
+    );
+    if (omitted.length === 0) return message;
+    const ids: PublicationId[] = [];
+    for (const { origin, epoch, number } of omitted) {
+      const id = { origin, epoch, number };
+      if (this.requested.has(keyOf(id)) || this.requested.size >= this.#config.maxHot) continue;
+      this.requested.set(keyOf(id), later(now, RESPONSE_MS));
+      ids.push(id);
+    }
+    if (ids.length > 0) effects.send(from, { type: "want", ids });
+    return { ...message, rumors: message.rumors.filter((one) => !omitted.includes(one)) };
+  }
+
+  /** A cycle sends one packet to a peer, so a payload may take only a part of that packet. */
+  #inRumor(payload: Uint8Array): Uint8Array {
+    return 2 * payload.length <= this.#config.packetBytes - PACKET_MARGIN_BYTES ? payload : OMITTED;
+  }
+
+  /** Effects that put the real payload into the inner machine's events. */
+  #delivering(payload: Uint8Array, now: Instant, effects: Effects): TenantEffects<RumorMessage> {
+    return new InterceptedEffects<RumorMessage>((event: NodeEvent) => {
+      if (event.type !== "delivered") return effects.notify({ ...event, bytes: payload.length });
+      const whole = { ...(event as Delivered), payload };
+      if (this.#inRumor(payload).length === 0) this.transfers.keep(whole, now);
+      effects.notify(whole);
+    }).to(effects);
+  }
+}

@@ -1,0 +1,384 @@
+/**
+ * Rumor mongering: a node sends something new to one peer after another, until enough of them know
+ * it.
+ *
+ *     susceptible ── receives it ──▶ infective ── peers knew it already, k times or 1 time in k ──▶ removed
+ *                                    sends it to one peer a cycle, or when asked                   knows it, sends nothing
+ *
+ *     push      rumors ──▶      feedback ◀──
+ *     pull      ask ──▶         rumors ◀──         feedback ──▶
+ *     pushpull  rumors, ask ──▶ rumors, feedback ◀── feedback ──▶
+ *
+ * Guarantee: best effort. A rumor reaches nearly all nodes; the option k sets how many it misses,
+ * and its cost. The order is not guaranteed, and later joiners get nothing; `Repaired` adds what is
+ * missing.
+ *
+ * It runs in synchronous rounds or on each node's own clock. The state "at the start of the cycle"
+ * is what a node knew before this instant, and a round is one instant.
+ * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
+ * @module
+ */
+import {
+  assertNever,
+  later,
+  NEVER,
+  NO_PEER,
+  ORIGIN_SILENT_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../core/kernel/index.ts";
+import type {
+  Instant,
+  PeerId,
+  PeerSampler,
+  Rng,
+  Saved,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import type { Broadcaster } from "../broadcast/broadcaster.ts";
+import { withTraceOf, delivered } from "../broadcast/publication.ts";
+import type {
+  FetchedPublication,
+  Publication,
+  PublicationId,
+  PublishCommand,
+  Stamped,
+} from "../broadcast/publication.ts";
+import { Publisher } from "../broadcast/publisher.ts";
+import type { Sequencer } from "../broadcast/publisher.ts";
+import { refuses } from "../broadcast/refusal.ts";
+import { ConnectionLimit } from "./connection-limit.ts";
+import { resolveRumorConfig } from "./config.ts";
+import type { RumorConfig } from "./config.ts";
+import { HotRumors } from "./hot-rumors.ts";
+import { PACKET_OVERHEAD, RUMOR_CHANNEL, RUMOR_MESSAGES, rumorSize, VERDICT } from "./wire.ts";
+import type { Call, Rumor, RumorMessage, Rumors, Verdict } from "./wire.ts";
+
+/** Options of `RumorMongering`. */
+export interface RumorOptions {
+  /** The name of this node. */
+  readonly name: string;
+  /**
+   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
+   * one.
+   */
+  readonly epoch: number;
+  /** Peers to contact. */
+  readonly sampler: PeerSampler;
+  /** Options that differ from the defaults. */
+  readonly config?: Partial<RumorConfig>;
+}
+
+type Effects = TenantEffects<RumorMessage>;
+
+const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR_MESSAGES };
+/**
+ * Peers whose feedback on a rumor counts: the latest peers to which the rumor was sent. Other
+ * feedback is ignored (`notAsked`). With the default fanout of 1, the limit covers many cycles.
+ */
+const MAX_RECIPIENTS = 16;
+
+/**
+ * A hot rumor of up to this age is a duplicate without a look-up: its origin cannot be forgotten
+ * yet.
+ */
+const RECENTLY_MS = ORIGIN_SILENT_MS / 4;
+
+const NOTHING: readonly PublicationId[] = [];
+const ASK: Rumors = { type: "rumors", asks: true, rumors: [] };
+const CALL: Call = { type: "call" };
+const ACCEPT: Call = { type: "accept" };
+const REFUSE: Call = { type: "refuse" };
+
+export class RumorMongering implements Broadcaster<RumorMessage> {
+  readonly name: string = "rumor";
+  readonly wire: TenantWire<RumorMessage> = wiring(WIRE);
+  deadline: Instant = NEVER;
+  readonly #config: RumorConfig;
+  readonly #sampler: PeerSampler;
+  private readonly publisher: Publisher;
+  /** Made when first needed, so that a node without rumors costs nearly nothing. */
+  private rumors: HotRumors | undefined;
+  private recipients: PeerId[] | undefined;
+  private connections: ConnectionLimit | undefined;
+  /** Start of the own cycle. */
+  private cycleAt: Instant = -Infinity as Instant;
+
+  constructor({ name, epoch, sampler, config }: RumorOptions) {
+    this.#config = resolveRumorConfig(config);
+    this.#sampler = sampler;
+    this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
+  }
+
+  /** Rumors that are being spread. */
+  get hot(): readonly Publication[] {
+    return (this.rumors?.all ?? []).map(({ rumor }) => rumor);
+  }
+
+  /** Rumors that this node still spreads. */
+  get hotCount(): number {
+    return this.rumors?.size ?? 0;
+  }
+
+  /** Whether this publication has arrived, and may still be spread. */
+  hasSeen(id: PublicationId): boolean {
+    return this.publisher.hasSeen(id);
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  /** @internal */
+  delegate(sequencer: Sequencer): void {
+    this.publisher.delegate(sequencer);
+  }
+
+  consult(isUndelivered: (id: PublicationId) => boolean): void {
+    this.publisher.isUndelivered = isUndelivered;
+  }
+
+  handle(
+    input: TenantInput<RumorMessage, PublishCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    switch (input.type) {
+      case "message":
+        // A cycle ends at its time, with the timeout or the next message.
+        if (now >= this.deadline) this.#endCycle(now, rng);
+        return this.#onMessage(input.message, input.peer, now, rng, effects);
+      case "timeout":
+        return this.#onTimeout(now, rng, effects);
+      case "command":
+        return this.#publish(input.command, now, effects);
+      case "signal":
+        return this.publisher.onSignal(input.signal);
+      case "start":
+        // A node that pulls starts at a random moment of a cycle, so that nodes started together do
+        // not ask together.
+        if (this.#config.direction !== "push") {
+          this.deadline = later(now, 1 + rng.below(this.#config.intervalMs));
+        }
+        return;
+      default:
+        return;
+    }
+  }
+
+  /** Like `takeUp`, but the publication is not spread. @internal */
+  deliverOnly(publication: Publication, hops: number, now: Instant, effects: Effects): boolean {
+    const sighting = this.publisher.see(publication, now);
+    if (sighting === "new") effects.notify(delivered(publication, hops));
+    else effects.drop(sighting);
+    return this.publisher.hasSeen(publication);
+  }
+
+  /**
+   * Accepts a publication that came another way: it is delivered and spread as if a peer had sent
+   * it.
+   */
+  takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
+    const { topic, origin, epoch, number, payload, ageMs } = publication;
+    const { stamp } = publication as Stamped;
+    const rumor = { topic, origin, epoch, number, payload, ageMs, stamp, hops, counter: 0 };
+    this.#see(rumor, now, effects);
+    return this.publisher.hasSeen(rumor);
+  }
+
+  /** Returns whether the rumor is new. If so, this node begins to spread it. */
+  #see(rumor: Rumor, now: Instant, effects: Effects): boolean {
+    const sighting = this.publisher.see(rumor, now);
+    if (sighting !== "new") {
+      effects.drop(sighting);
+      return false;
+    }
+    const bytes = rumorSize(rumor);
+    if (this.#fits(bytes)) this.#learn(rumor, rumor.hops, bytes, now, effects);
+    else effects.drop("rumorTooLarge");
+    return true;
+  }
+
+  #publish(command: PublishCommand, now: Instant, effects: Effects): void {
+    const { topic, payload, trace } = command;
+    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0, trace });
+    if (refuses(command, !this.#fits(bytes) && "rumorTooLarge", effects)) return;
+    this.#learn(withTraceOf(command, this.publisher.publish(command, now)), 0, bytes, now, effects);
+  }
+
+  /** Delivers it here and spreads it from the next cycle on. */
+  #learn(
+    publication: Publication,
+    hops: number,
+    bytes: number,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    effects.notify(delivered(publication, hops));
+    this.rumors ??= new HotRumors(this.#config);
+    if (!this.rumors.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
+    if (this.deadline === NEVER) this.deadline = later(now, this.#config.intervalMs);
+  }
+
+  #fits(bytes: number): boolean {
+    return PACKET_OVERHEAD + bytes <= this.#config.packetBytes;
+  }
+
+  #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
+    if (now < this.deadline) return;
+    this.#endCycle(now, rng);
+    const { direction, fanout, intervalMs } = this.#config;
+    if (direction === "push" && this.hotCount === 0) {
+      this.deadline = NEVER;
+      return;
+    }
+    this.deadline = later(now, intervalMs);
+    if (this.#isLimited) (this.connections ??= new ConnectionLimit(this.#config)).begin();
+    for (const peer of this.#sampler.sample(fanout, NO_PEER, rng)) {
+      this.#contact(peer, now, rng, effects);
+    }
+  }
+
+  #endCycle(now: Instant, rng: Rng): void {
+    if (this.cycleAt === now) return;
+    this.cycleAt = now;
+    this.rumors?.endCycle(now, rng);
+  }
+
+  get #isLimited(): boolean {
+    return this.#config.connectionLimit !== Infinity;
+  }
+
+  /**
+   * With a connection limit, calls first, so that a refusal wastes no rumors. A pull needs no call.
+   */
+  #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
+    this.connections?.calls(peer);
+    effects.send(peer, this.#config.direction === "pull" ? ASK : CALL);
+  }
+
+  #sendRumors(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    const { direction } = this.#config;
+    if (direction === "pull") return effects.send(peer, ASK);
+    const asks = direction === "pushpull";
+    const packet = this.#packet(peer, asks, NOTHING, now, rng) ?? (asks ? ASK : undefined);
+    if (packet !== undefined) effects.send(peer, packet);
+  }
+
+  /** The packet for a peer; without feedback, sending it is a contact that counts. */
+  #packet(
+    peer: PeerId,
+    asks: boolean,
+    received: readonly PublicationId[],
+    now: Instant,
+    rng: Rng,
+  ): Rumors | undefined {
+    const hot = this.rumors;
+    const packet = hot?.packet(asks, received, now);
+    if (hot === undefined || packet === undefined) return undefined;
+    if (this.#config.response === "feedback") {
+      if (this.recipients === undefined) this.recipients = [peer];
+      else if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
+      return packet;
+    }
+    for (const rumor of packet.rumors) {
+      const sent = hot.find(rumor);
+      if (sent !== undefined) hot.count(sent, false, rng);
+    }
+    return packet;
+  }
+
+  #onMessage(message: RumorMessage, from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    switch (message.type) {
+      case "rumors":
+        return this.#onRumors(message, from, now, rng, effects);
+      case "feedback":
+        return this.#onFeedback(message.verdicts, from, rng, effects);
+      case "call":
+        if (from === NO_PEER) return effects.drop("stranger");
+        return effects.send(from, this.#accepts(now) ? ACCEPT : REFUSE);
+      case "accept":
+        if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
+        return this.#sendRumors(from, now, rng, effects);
+      case "refuse":
+        return this.#onRefuse(from, now, rng, effects);
+      default:
+        assertNever(message);
+    }
+  }
+
+  #accepts(now: Instant): boolean {
+    if (!this.#isLimited) return true;
+    return (this.connections ??= new ConnectionLimit(this.#config)).accept(now);
+  }
+
+  #onRefuse(from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
+    if (!this.connections.mayHunt()) return;
+    for (const peer of this.#sampler.sample(1, from, rng)) this.#contact(peer, now, rng, effects);
+  }
+
+  #onRumors(
+    { asks, rumors }: Rumors,
+    from: PeerId,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const verdicts: Verdict[] = [];
+    for (const rumor of rumors) {
+      const { origin, epoch, number } = rumor;
+      const verdict = this.#receive(rumor, now, rng, effects);
+      verdicts.push({ origin, epoch, number, verdict });
+    }
+    const { response, direction } = this.#config;
+    // A rumor from a sender that cannot be answered is accepted all the same.
+    if (from === NO_PEER) return effects.drop("stranger");
+    if (asks) {
+      // With `pull`, no call came first, so the limit applies here.
+      if (direction === "pull" && !this.#accepts(now)) return effects.send(from, REFUSE);
+      const packet = this.#packet(from, false, rumors, now, rng);
+      if (packet !== undefined) effects.send(from, packet);
+    }
+    if (response === "feedback" && verdicts.length > 0) {
+      effects.send(from, { type: "feedback", verdicts });
+    }
+  }
+
+  /** Accepts one rumor, and decides whether it was needed. */
+  #receive(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
+    const hot = this.rumors;
+    const known = hot?.find(rumor);
+    // Rumors being spread were seen, so they need no other look-up.
+    if (known !== undefined && now - known.learntAt < RECENTLY_MS) effects.drop("repeated");
+    else if (this.#see(rumor, now, effects)) return VERDICT.needed;
+    if (hot === undefined || known === undefined) return VERDICT.needless;
+    if (!hot.isOld(known, now)) return VERDICT.needed;
+    const { direction, minimization } = this.#config;
+    // With push-pull, the contact was unnecessary for both nodes.
+    if (direction !== "pushpull") return VERDICT.needless;
+    const { counter } = known;
+    if (!minimization || counter <= rumor.counter) hot.count(known, false, rng);
+    return minimization && counter < rumor.counter ? VERDICT.excused : VERDICT.needless;
+  }
+
+  #onFeedback(verdicts: readonly Verdict[], from: PeerId, rng: Rng, effects: Effects): void {
+    const hot = this.rumors;
+    const place = this.recipients?.indexOf(from) ?? -1;
+    if (hot === undefined || place < 0) return effects.drop("notAsked");
+    this.recipients?.splice(place, 1);
+    for (const verdict of verdicts) {
+      const known = verdict.verdict === VERDICT.excused ? undefined : hot.find(verdict);
+      if (known !== undefined) hot.count(known, verdict.verdict === VERDICT.needed, rng);
+    }
+  }
+}

@@ -1,0 +1,355 @@
+/**
+ * `node.state`: each member has keys of its own, and reads those of all others.
+ *
+ *     set ── encoding ──▶ here, at once ──▶ all others, eventually
+ *     of(member) ◀── encoding ── what this node knows of the member
+ *                                   └──▶ watchers
+ *
+ * The state ends with its member: see docs/guides/members.md#member-state.
+ * @module
+ */
+import {
+  checkOptions,
+  HearsayError,
+  option,
+  optionError,
+  callOptionTable,
+} from "../../../core/kernel/index.ts";
+import type { Instant, NodeEvent, OptionTable } from "../../../core/kernel/index.ts";
+import { utf8Size } from "../../../core/codec/index.ts";
+import { entryBytes, resolveStateConfig } from "../protocol/index.ts";
+import type {
+  StateChanged,
+  StateCommand,
+  StateConfig,
+  StateDefended,
+  StateLoss,
+  ThreeWayExchange,
+} from "../protocol/index.ts";
+import { Emitter } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import { checkPayload, copyOf } from "../../../runtime/encoding/payload.ts";
+import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
+import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
+import type { StateOptions } from "./state-options.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+
+/** A change of a member's state: a key was set or removed. */
+export type StateChange<T> =
+  | { readonly type: "set"; readonly member: string; readonly key: string; readonly value: T }
+  | {
+      readonly type: "delete";
+      readonly member: string;
+      readonly key: string;
+      readonly reason: StateLoss;
+    };
+
+/** Options of `node.state.set`. */
+export interface StateSetOptions {
+  /** Milliseconds after which the key expires on all nodes. @default no expiry */
+  readonly ttlMs?: number;
+}
+
+/** Selects the part of the members' state to watch. */
+export interface StateWatchOptions {
+  /** The name of the member to watch. @default all members */
+  readonly member?: string;
+  /** The key to watch. @default all keys */
+  readonly key?: string;
+}
+
+/** A member that has state. */
+export interface StateView {
+  readonly member: string;
+  readonly keys: number;
+  readonly bytes: number;
+  /**
+   * Identifies the member's current process. It is the start time in seconds since 1970, or
+   * slightly more.
+   */
+  readonly generation: number;
+  /** The number of the member's writes in this generation. */
+  readonly version: number;
+}
+
+/** What the state needs of its node. */
+export interface NodeStatePorts {
+  /** @internal @deprecated Internal. */
+  readonly calls: Calls;
+  /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
+  machine(): ThreeWayExchange;
+  now(): Instant;
+  command(command: StateCommand): void;
+  undecodable(member: string, key: string, error: unknown): void;
+  /** This node's state has begun a new generation. */
+  defended(generation: number): void;
+  onError(error: unknown): void;
+  readonly buffer: EventBuffer;
+}
+
+// 2^40, about 35 years, so that sums with times stay exact.
+/** Time to live of a key in `node.state`, in ms. A longer time is refused. */
+const MAX_TTL_MS = 0x100_0000_0000;
+
+export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = callOptionTable<{
+  ttlMs: number | undefined;
+}>({ ttlMs: option.integer(1, MAX_TTL_MS, undefined) }, { group: "options" });
+
+/**
+ * Per-member state, available as `node.state`. Each member writes its own keys, and reads the keys
+ * of all other members. See docs/guides/members.md#member-state.
+ */
+export class NodeState implements Subsystem {
+  readonly #config: StateConfig;
+  readonly #encoding: TopicEncoding<unknown>;
+  readonly #ports: NodeStatePorts;
+  readonly #emitter: Emitter<StateChange<unknown>>;
+  /** Encoded size of the change that is being reported. */
+  #bytes = 0;
+  #watchers = 0;
+
+  constructor({ encoding = jsonEncoding(), ...config }: StateOptions, ports: NodeStatePorts) {
+    this.#config = resolveStateConfig(config);
+    this.#encoding = encoding;
+    this.#ports = ports;
+    this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
+  }
+
+  /** @internal */
+  capacities(self: string): Capacity[] {
+    const rows = this.#ports.machine().of(self, this.#ports.now());
+    return [
+      { kind: "stateKeys", used: rows.length, limit: this.#config.maxKeys },
+      {
+        kind: "stateBytes",
+        used: rows.reduce((sum, row) => sum + entryBytes(row), 0),
+        limit: this.#config.maxOwnerBytes,
+      },
+    ];
+  }
+
+  /**
+   * Sets a key in this node's state. Other members see the value within a second or two.
+   * @throws HearsayError `ERR_OPTION` if the key is not a string or is too long, or the value
+   *   cannot be encoded; `ERR_MESSAGE_TOO_LARGE` if the value is too large; `ERR_QUEUE_FULL` if
+   *   there are too many keys or bytes; `ERR_STATE`
+   */
+  set(key: string, value: unknown, options: StateSetOptions = {}): void {
+    const { ttlMs } = STATE_SET_OPTIONS.resolve(options);
+    const { maxKeyBytes, maxValueBytes } = this.#config;
+    checkKey(key, maxKeyBytes);
+    const bytes = this.#encode(key, value);
+    checkPayload(
+      bytes,
+      maxValueBytes,
+      "store the value elsewhere, and put a reference to it into the state",
+    );
+    const refusal = this.#ports.machine().refusal(key, bytes, this.#ports.now());
+    if (refusal !== undefined) {
+      const { maxKeys, maxOwnerBytes } = this.#config;
+      const limit = refusal === "tooManyKeys" ? `${maxKeys} keys` : `${maxOwnerBytes} bytes`;
+      throw this.#ports.calls.refused(
+        new HearsayError(
+          "ERR_QUEUE_FULL",
+          `this node's state is at its limit of ${limit}: delete keys first`,
+        ),
+      );
+    }
+    this.#ports.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });
+  }
+
+  /**
+   * Deletes a key from this node's state, if the key exists.
+   * @throws HearsayError `ERR_OPTION`, `ERR_STATE`
+   */
+  delete(key: string): void {
+    checkKey(key, this.#config.maxKeyBytes);
+    this.#ports.machine();
+    this.#ports.command({ type: "delete", key });
+  }
+
+  /**
+   * Returns the value of a member's key as far as this node knows, or `undefined` if the key is
+   * missing or the member is gone.
+   */
+  get<T = unknown>(member: string, key: string): T | undefined {
+    const bytes = this.#ports.machine().get(member, key, this.#ports.now());
+    return bytes === undefined ? undefined : (this.#decode(member, key, bytes)?.value as T);
+  }
+
+  /**
+   * Returns all keys and values of a member, in the order in which the member set them. The result
+   * is empty if the member is gone.
+   */
+  of(member: string | { readonly name: string }): ReadonlyMap<string, unknown> {
+    const name = typeof member === "string" ? member : member.name;
+    const values = new Map<string, unknown>();
+    for (const { key, value } of this.#ports.machine().of(name, this.#ports.now())) {
+      const decoded = this.#decode(name, key, value);
+      if (decoded !== undefined) values.set(key, decoded.value);
+    }
+    return values;
+  }
+
+  /** Returns the members that have state, including this node. */
+  members(): StateView[] {
+    return [...this.eachMember()];
+  }
+
+  /** @internal The same one by one, because each reads all keys of its member. @deprecated Internal. */
+  *eachMember(): IterableIterator<StateView> {
+    const exchange = this.#ports.machine();
+    for (const { owner: member, generation, version } of exchange.digests()) {
+      const rows = exchange.of(member, this.#ports.now());
+      const bytes = rows.reduce((sum, { key, value }) => sum + utf8Size(key) + value.length, 0);
+      yield { member, keys: rows.length, bytes, generation, version };
+    }
+  }
+
+  /** @internal The keys of a member, without reading their values. @deprecated Internal. */
+  keysOf(member: string): string[] {
+    return this.#ports
+      .machine()
+      .of(member, this.#ports.now())
+      .map(({ key }) => key);
+  }
+
+  /** Calls `handler` for every future change, until you call the returned function. */
+  watch<T = unknown>(
+    handler: (change: StateChange<T>) => void,
+    options: StateWatchOptions = {},
+  ): Unsubscribe {
+    checkOptions(options);
+    const filtered = (change: StateChange<unknown>): unknown =>
+      isWatched(change, options) && handler(change as StateChange<T>);
+    const offs = [this.#emitter.on("set", filtered), this.#emitter.on("delete", filtered)];
+    this.#watchers++;
+    let watches = true;
+    return () => {
+      if (!watches) return;
+      watches = false;
+      this.#watchers--;
+      for (const off of offs) off();
+    };
+  }
+
+  /**
+   * Returns an async iterator over all future changes. If the reader is too slow and the buffer
+   * overflows, the oldest changes are dropped, and a `missed` item reports their number. Read the
+   * state again with `of()` after such an item.
+   */
+  changes<T = unknown>(
+    options: StateWatchOptions & Partial<EventBuffer> = {},
+  ): AsyncIterableIterator<StateChange<T> | MissedEvents> {
+    const { member, key, ...buffer } = checkOptions(options);
+    this.#watchers++;
+    const all = this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => {
+      this.#watchers--;
+    });
+    const watched = { ...(member !== undefined && { member }), ...(key !== undefined && { key }) };
+    return new WatchedChanges<T>(all, watched);
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<StateChange<unknown> | MissedEvents> {
+    return this.changes();
+  }
+
+  /** @internal @deprecated Internal. */
+  start(): void {}
+
+  /** @internal @deprecated Internal. */
+  deliver(event: NodeEvent): boolean {
+    if (event.type === "stateDefended") {
+      this.#ports.defended((event as StateDefended).generation);
+      return true;
+    }
+    if (event.type !== "stateChanged") return false;
+    if (this.#watchers > 0) this.#emitChange(event as StateChanged);
+    return true;
+  }
+
+  #emitChange({ owner: member, key, value: bytes, reason }: StateChanged): void {
+    this.#bytes = key.length + (bytes?.length ?? 0);
+    if (bytes === undefined) {
+      this.#emitter.emit({ type: "delete", member, key, reason: reason as StateLoss });
+      return;
+    }
+    const decoded = this.#decode(member, key, bytes);
+    if (decoded !== undefined) this.#emitter.emit({ type: "set", member, key, ...decoded });
+  }
+
+  /** @internal Ends every iterator. @deprecated Internal. */
+  close(): void {
+    this.#emitter.close();
+  }
+
+  #decode(member: string, key: string, bytes: Uint8Array): { readonly value: unknown } | undefined {
+    try {
+      return { value: this.#encoding.decode(bytes) };
+    } catch (error) {
+      this.#ports.undecodable(member, key, error);
+      return undefined;
+    }
+  }
+
+  #encode(key: string, value: unknown): Uint8Array {
+    let bytes: unknown;
+    try {
+      bytes = this.#encoding.encode(value);
+    } catch (error) {
+      const why = error instanceof Error ? `: ${error.message}` : "";
+      const message = `the encoding of the state cannot encode the value of ${key}${why}`;
+      throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
+    }
+    if (bytes instanceof Uint8Array) return copyOf(bytes);
+    const message = `the encoding of the state returned ${typeof bytes} instead of bytes`;
+    throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
+  }
+}
+
+/** The changes that match. */
+class WatchedChanges<T> implements AsyncIterableIterator<StateChange<T> | MissedEvents> {
+  readonly #all: AsyncIterableIterator<StateChange<unknown> | MissedEvents>;
+  readonly #options: StateWatchOptions;
+
+  constructor(
+    all: AsyncIterableIterator<StateChange<unknown> | MissedEvents>,
+    options: StateWatchOptions,
+  ) {
+    this.#all = all;
+    this.#options = options;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async next(): Promise<IteratorResult<StateChange<T> | MissedEvents>> {
+    for (;;) {
+      const result = await this.#all.next();
+      const { done, value } = result;
+      if (done === true || value.type === "missed" || isWatched(value, this.#options)) {
+        return result as IteratorResult<StateChange<T> | MissedEvents>;
+      }
+    }
+  }
+
+  return(): Promise<IteratorResult<StateChange<T> | MissedEvents>> {
+    return (this.#all.return as () => Promise<IteratorResult<MissedEvents>>).call(this.#all);
+  }
+}
+
+function isWatched(change: StateChange<unknown>, { member, key }: StateWatchOptions): boolean {
+  return (
+    (member === undefined || change.member === member) && (key === undefined || change.key === key)
+  );
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+function checkKey(key: unknown, maxBytes: number): void {
+  const expected = `a string of 1 to ${maxBytes} bytes`;
+  if (typeof key !== "string" || key === "") throw optionError("key", expected, key);
+  if (utf8Size(key) > maxBytes) throw optionError("key", expected, key);
+}

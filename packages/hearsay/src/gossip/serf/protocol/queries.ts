@@ -1,0 +1,291 @@
+/**
+ * Queries of this node, and those that it answers and passes on.
+ *
+ *     ask ─▶ OwnQueries ─────────────────────────────▶ answers, until all have answered
+ *      └──▶ take ─▶ passed on once ─▶ do filters match? ─▶ open ─▶ respond ─▶ send
+ *
+ * Answers only go to members. Otherwise a forged query could make a whole cluster send to a
+ * stranger.
+ * @module
+ */
+import { decodeUtf8, NO_BYTES } from "../../../core/codec/index.ts";
+import {
+  addressBytes,
+  addressPort,
+  DAY_MS,
+  Deadlines,
+  DecodeError,
+  earlier,
+  formatAddress,
+  later,
+  LazyMap,
+  NO_PEER,
+} from "../../../core/kernel/index.ts";
+import type { Address, Instant, Rng, TenantEffects } from "../../../core/kernel/index.ts";
+import type { SerfCommand } from "./commands.ts";
+import type { SerfLayerOptions } from "./config.ts";
+import { encodeConflictAnswer } from "./conflict.ts";
+import { encodeFilters, matchFilters } from "./filters.ts";
+import { LamportClock } from "./lamport-clock.ts";
+import type { LayerMessage } from "./multicast-wire.ts";
+import { done, fits, refuse } from "./outcomes.ts";
+import { MAX_OWN_QUERIES, OwnQueries } from "./own-queries.ts";
+import type { OwnQueriesEffects } from "./own-queries.ts";
+import { SeenBuffer } from "./seen-buffer.ts";
+import type { Spreader } from "./spreader.ts";
+import {
+  ANSWER,
+  ANSWER_IS_ACK,
+  CONFLICT_QUERY,
+  INTERNAL_PREFIX,
+  payloadOf,
+  PING_QUERY,
+  QUERY,
+  QUERY_FLAG,
+} from "./wire.ts";
+import type { Query, QueryAnswer, Relayed } from "./wire.ts";
+
+/** Longest timeout of a received query, in ms. It is one day, so that every open query expires. */
+const MAX_QUERY_MS = DAY_MS;
+
+/** Serf's query ids are random numbers of 31 bits. */
+const QUERY_IDS = 0x8000_0000;
+
+/** The part of a query that is remembered after it has passed. */
+interface SeenQuery {
+  readonly ltime: number;
+  readonly id: number;
+}
+
+/**
+ * Received queries that can still be answered, like Serf's `MaxQueueDepth`. Beyond the limit, the
+ * query that expires first is dropped.
+ */
+export const MAX_OPEN_QUERIES = 4096;
+
+/** A received query that this node has not answered yet. */
+interface OpenQuery extends SeenQuery {
+  /** The address for the answer. */
+  readonly asker: Address;
+  readonly relayFactor: number;
+}
+
+type Effects = TenantEffects<LayerMessage>;
+
+export class Queries {
+  readonly clock: LamportClock = new LamportClock();
+  readonly #options: SerfLayerOptions;
+  readonly #maxBytes: number;
+  readonly #spreader: Spreader;
+  private readonly seen = new SeenBuffer<SeenQuery>(this.clock, { isSame: isSameQuery });
+  private readonly open = new LazyMap<string, OpenQuery>();
+  private readonly openUntil = new Deadlines<string>();
+  private readonly own = new OwnQueries();
+
+  constructor(options: SerfLayerOptions, maxBytes: number, spreader: Spreader) {
+    this.#options = options;
+    this.#maxBytes = maxBytes;
+    this.#spreader = spreader;
+  }
+
+  get deadline(): Instant {
+    return earlier(this.own.deadline, this.openUntil.next);
+  }
+
+  ask(
+    command: Extract<SerfCommand, { type: "query" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { id, name, payload, filter, acks, relayFactor } = command;
+    const { address, members, matchPattern } = this.#options;
+    if (this.own.size >= MAX_OWN_QUERIES) {
+      return refuse(
+        id,
+        "ERR_QUEUE_FULL",
+        `query: ${MAX_OWN_QUERIES} queries are already in flight`,
+        effects,
+      );
+    }
+    const timeoutMs = command.timeoutMs || this.#spreader.queryTimeoutMs;
+    const query: Query = {
+      type: "query",
+      ltime: this.clock.time,
+      id: rng.below(QUERY_IDS),
+      addr: addressBytes(address),
+      port: addressPort(address),
+      sourceNode: this.#options.name,
+      filters: encodeFilters(filter),
+      flags: acks ? QUERY_FLAG.ack : 0,
+      relayFactor,
+      timeoutNs: timeoutMs * 1_000_000,
+      name,
+      payload: payload.length === 0 ? undefined : payload,
+    };
+    if (!fits("query", QUERY.sizeOf(query), this.#maxBytes, id, effects)) return;
+    const match = matchFilters(query.filters, matchPattern);
+    const asked = members.living().filter((member) => match(member) !== "differs");
+    const names = asked.map((member) => member.name);
+    this.own.start(id, query, names, now, timeoutMs);
+    this.take(query, false, now, rng, effects);
+  }
+
+  /**
+   * Handles a query of another member or of this node.
+   * @param isSpread whether other nodes bring it to all members already
+   */
+  take(query: Query, isSpread: boolean, now: Instant, rng: Rng, effects: Effects): void {
+    const { ltime, id, name, flags, timeoutNs } = query;
+    if (isHarmful(query)) return effects.drop("malformed");
+    this.clock.witness(ltime);
+    const sighting = this.seen.see({ ltime, id });
+    if (sighting === "old") effects.drop("oldQuery");
+    if (sighting !== "new") return;
+    if ((flags & QUERY_FLAG.noBroadcast) === 0) {
+      if (isSpread) this.#spreader.gossipToPlain(query, effects);
+      else this.#spreader.spread(query, now, rng, effects);
+    }
+    const { members, matchPattern } = this.#options;
+    const result = matchFilters(query.filters, matchPattern)(members.self());
+    if (result === "unknown") effects.drop("unreadableFilter");
+    if (result !== "matches") return;
+    const address = formatAddress(query.addr, query.port);
+    if (address === undefined) return effects.drop("badAddress");
+    const deadline = later(now, Math.min(Math.max(timeoutNs, 0) / 1_000_000, MAX_QUERY_MS));
+    const key = `${ltime}-${id}`;
+    this.open.set(key, { ltime, id, asker: address, relayFactor: query.relayFactor });
+    this.openUntil.set(key, deadline);
+    if (this.open.size > MAX_OPEN_QUERIES) this.#expire(this.openUntil.next);
+    if ((flags & QUERY_FLAG.ack) !== 0) {
+      const ack = this.#answerTo(query, undefined, ANSWER_IS_ACK);
+      this.#send(ack, address, query.relayFactor, rng, effects);
+    }
+    if (name === PING_QUERY) return;
+    if (name === CONFLICT_QUERY) return this.#describe(query, address, rng, effects);
+    const from = query.sourceNode;
+    const asked = { name, payload: payloadOf(query), ltime, from, address, deadline, at: now };
+    effects.notify({ type: "serfQuery", key, ...asked });
+  }
+
+  respond(
+    { id, query: key, payload }: Extract<SerfCommand, { type: "respond" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    this.#expire(now);
+    const query = this.open.get(key);
+    if (query === undefined) {
+      const message = "respond: the query was already answered, or has timed out";
+      return refuse(id, "ERR_TIMEOUT", message, effects);
+    }
+    const answer = this.#answerTo(query, payload, 0);
+    if (!fits("respond", ANSWER.sizeOf(answer), this.#maxBytes, id, effects)) return;
+    this.open.delete(key);
+    this.openUntil.delete(key);
+    this.#send(answer, query.asker, query.relayFactor, rng, effects);
+    done(id, effects);
+  }
+
+  /** Queries up to this time were handled by an earlier run. */
+  resume(ltime: number): void {
+    this.clock.witness(ltime);
+    this.seen.ignoreBefore(ltime + 1);
+  }
+
+  handleAnswer(answer: QueryAnswer, effects: Effects): void {
+    this.own.handleAnswer(answer, this.#ownEffects(effects));
+  }
+
+  handleTimeout(now: Instant, effects: Effects): void {
+    this.own.handleTimeout(now, this.#ownEffects(effects));
+    this.#expire(now);
+  }
+
+  /** Answers with the address of a name. The node with that name does not answer about itself. */
+  #describe(query: Query, address: Address, rng: Rng, effects: Effects): void {
+    const name = textOf(payloadOf(query));
+    if (name === undefined) return effects.drop("notUtf8");
+    if (name === this.#options.name) return;
+    const payload = encodeConflictAnswer(this.#options.members.describe(name));
+    this.#send(this.#answerTo(query, payload, 0), address, query.relayFactor, rng, effects);
+  }
+
+  #answerTo(
+    { ltime, id }: Pick<Query, "ltime" | "id">,
+    payload: Uint8Array | undefined,
+    flags: number,
+  ): QueryAnswer {
+    return { type: "answer", ltime, id, from: this.#options.name, flags, payload };
+  }
+
+  /** Sends an answer. If the query wants it, other members relay it, too. */
+  #send(answer: QueryAnswer, to: Address, relayFactor: number, rng: Rng, effects: Effects): void {
+    const { address, peers, sampler } = this.#options;
+    if (to === address) return this.handleAnswer(answer, effects);
+    const peer = peers.at(to);
+    if (!this.#isMember(to)) return effects.drop("answerToStranger");
+    effects.send(peer, answer);
+    if (relayFactor === 0 || sampler.size < relayFactor) return;
+    const target = { ip: addressBytes(to), port: addressPort(to), zone: "" };
+    const message: Relayed = {
+      type: "relay",
+      to: { address: target, name: peers.nameOf(peer) },
+      answer,
+    };
+    for (const relay of sampler.sample(relayFactor, peer, rng)) effects.send(relay, message);
+  }
+
+  /** Relays an answer for another member. */
+  passOn({ to, answer }: Relayed, effects: Effects): void {
+    const { address, peers } = this.#options;
+    const target = formatAddress(to.address.ip, to.address.port);
+    if (target === address) return this.handleAnswer(answer, effects);
+    if (target === undefined || !this.#isMember(target)) return effects.drop("relayToStranger");
+    effects.send(peers.at(target), answer);
+  }
+
+  #ownEffects(effects: Effects): OwnQueriesEffects {
+    return {
+      notify: (event) => effects.notify(event),
+      drop: (reason) => effects.drop(reason),
+      askAgain: (name, query) => {
+        const member = this.#options.members.describe(name);
+        const at = member && formatAddress(member.addr, member.port);
+        if (at === undefined || !this.#isMember(at)) return;
+        this.#spreader.sendToMember(this.#options.peers.at(at), query, effects);
+      },
+    };
+  }
+
+  #isMember(address: Address): boolean {
+    const { peers, members } = this.#options;
+    const peer = peers.at(address);
+    return peer !== NO_PEER && members.stateOf(peers.nameOf(peer)) !== undefined;
+  }
+
+  #expire(now: Instant): void {
+    for (let key; (key = this.openUntil.takeDue(now)) !== undefined;) this.open.delete(key);
+  }
+}
+
+/** Queries that crash Serf agents. They are not passed on. */
+function isHarmful({ name, filters = [], payload }: Query): boolean {
+  const isKeyQuery = name.startsWith(INTERNAL_PREFIX) && name.endsWith("-key");
+  const isEmpty = payload === undefined || payload.length === 0;
+  return filters.some((filter = NO_BYTES) => filter.length === 0) || (isKeyQuery && isEmpty);
+}
+
+function textOf(bytes: Uint8Array): string | undefined {
+  try {
+    return decodeUtf8(bytes);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+function isSameQuery({ id }: SeenQuery, other: SeenQuery): boolean {
+  return id === other.id;
+}

@@ -1,0 +1,194 @@
+/**
+ * Sends messages of Serf's layer to all members, and computes how long that takes.
+ *
+ *     events, queries    to hearsay nodes along a tree; to other members by gossip, too
+ *     intents            by gossip
+ *
+ * The first multicast goes at once. Those that follow within 20 ms go together, so that many cost few
+ * packets. Packets can be lost: the digests of `UserEvents` bring what was in them.
+ * @module
+ */
+import { MAX_COMPOUND_PARTS } from "../../../core/codec/index.ts";
+import { later, NEVER, retransmitLimit } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId, Rng, TenantEffects } from "../../../core/kernel/index.ts";
+import { SERF_DEFAULTS } from "./config.ts";
+import type { SerfConfig, SerfLayerOptions } from "./config.ts";
+import { encodeNews, pack } from "./multicast-wire.ts";
+import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
+import { NameRing } from "./name-ring.ts";
+import { done } from "./outcomes.ts";
+import { SERF_MESSAGES } from "./wire.ts";
+import type { SerfMessage } from "./wire.ts";
+
+/** Serf's `QueryTimeoutMult`. */
+const QUERY_TIMEOUT_MULT = 16;
+
+/**
+ * These are sent more often than other messages. No state exchange repairs a query, and a Serf
+ * agent that misses a leave intent reports a failure. Twice memberlist's `RetransmitMult`.
+ */
+const URGENT: ReadonlySet<SerfMessage["type"]> = new Set(["query", "leaveIntent"]);
+const URGENT_RETRANSMIT_MULT = 8;
+
+/**
+ * Rounds of gossip for each digit of the number of members. A fanout of 3 multiplies the informed
+ * members by more than ten in three rounds.
+ */
+const SPREADING_ROUNDS = 3;
+
+/** Ms between two rounds of sending. Longer packs more messages together, and delays them more. */
+const ROUND_MS = 20;
+
+/** Packets of one round. Each goes to a dozen members, and more could overflow socket buffers. */
+const ROUND_PACKETS = 16;
+
+/**
+ * Queued messages above which a program's commands wait (back-pressure). A short burst never waits.
+ */
+const MAX_QUEUED = 1024;
+
+/**
+ * Bytes of a packet beside its messages, at most: two names of `MAX_NAME_BYTES`, and 16 of headers.
+ */
+const HEADER_BYTES = 272;
+
+/** The length prefix of a message in a compound. */
+const LENGTH_BYTES = 2;
+
+type Effects = TenantEffects<LayerMessage>;
+
+export class Spreader {
+  readonly ring: NameRing;
+  readonly #config: SerfConfig;
+  readonly #options: SerfLayerOptions;
+  readonly #packetBytes: number;
+  private waiting: Uint8Array[] = [];
+  /** Commands that wait until there is room. */
+  private commands: number[] = [];
+  /** Nothing is sent before this time. */
+  private nextRound = 0 as Instant;
+
+  constructor(config: SerfConfig, options: SerfLayerOptions) {
+    this.ring = new NameRing(options);
+    this.#config = config;
+    this.#options = options;
+    this.#packetBytes = config.datagramBytes - HEADER_BYTES;
+  }
+
+  get deadline(): Instant {
+    return this.waiting.length > 0 ? this.nextRound : NEVER;
+  }
+
+  /**
+   * Ms for which a message can still travel from member to member after this node has sent it for
+   * the last time.
+   */
+  get spreadingMs(): number {
+    return this.#config.gossipIntervalMs * this.#transmits(SPREADING_ROUNDS);
+  }
+
+  /** Ms that a query waits for answers, unless the application sets it. */
+  get queryTimeoutMs(): number {
+    return this.#config.gossipIntervalMs * this.#transmits(QUERY_TIMEOUT_MULT);
+  }
+
+  /** Spreads an event or a query that no hearsay node has spread yet. */
+  spread(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
+    if (sizeOf(message) + LENGTH_BYTES > this.#packetBytes) return this.gossip(message, effects);
+    this.waiting.push(encodeNews(message));
+    this.handleTimeout(now, rng, effects);
+    this.gossipToPlain(message, effects);
+  }
+
+  /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
+  gossipToPlain(message: SerfNews, effects: Effects): void {
+    if (this.ring.hasPlain) this.gossip(message, effects);
+  }
+
+  /** Sends a query to one member, which does not spread it. */
+  sendToMember(peer: PeerId, message: SerfNews, effects: Effects): void {
+    if (!this.ring.reads(peer)) return effects.send(peer, message);
+    this.sendPackets(peer, [encodeNews(message)], 1, effects);
+  }
+
+  /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */
+  gossip(message: SerfMessage, effects: Effects, key = ""): void {
+    if (sizeOf(message) > this.#config.datagramBytes) return effects.drop("tooLargeToPassOn");
+    const least = URGENT.has(message.type) ? URGENT_RETRANSMIT_MULT : SERF_DEFAULTS.retransmitMult;
+    const times = this.#transmits(Math.max(this.#config.retransmitMult, least));
+    effects.offer(message, times, key);
+  }
+
+  /** Back-pressure: a command finishes at once unless the queue is too long. */
+  admit(id: number, effects: Effects): void {
+    if (this.waiting.length <= MAX_QUEUED) done(id, effects);
+    else this.commands.push(id);
+  }
+
+  handleTimeout(now: Instant, rng: Rng, effects: Effects): void {
+    if (now < this.deadline) return;
+    this.nextRound = later(now, ROUND_MS);
+    for (let packets = 0; packets < ROUND_PACKETS && this.waiting.length > 0; packets++) {
+      const messages = this.waiting.splice(0, this.#fitting(this.waiting, 0));
+      this.#send(pack(messages), this.#options.name, rng, effects);
+    }
+    if (this.waiting.length > MAX_QUEUED) return;
+    for (const id of this.commands.splice(0, MAX_QUEUED)) done(id, effects);
+  }
+
+  /** Passes on what another node has sent. */
+  passOn({ until, packet }: Multicast, rng: Rng, effects: Effects): void {
+    if (until !== undefined) this.#send(packet, until, rng, effects);
+  }
+
+  /** Sends messages to one member, in so many packets at most. */
+  sendPackets(
+    peer: PeerId,
+    messages: readonly Uint8Array[],
+    packets: number,
+    effects: Effects,
+  ): void {
+    const to = this.#options.peers.nameOf(peer);
+    for (let at = 0, sent = 0; at < messages.length && sent < packets; sent++) {
+      const end = at + this.#fitting(messages, at);
+      const packet = pack(messages.slice(at, end));
+      effects.send(peer, { type: "multicast", to, until: undefined, packet });
+      at = end;
+    }
+  }
+
+  #send(packet: Uint8Array, until: string, rng: Rng, effects: Effects): void {
+    for (const receiver of this.ring.receivers(until, rng)) {
+      const { peer, isPlain } = receiver;
+      if (isPlain) {
+        // With news in each packet, too, Serf agents would get more than they can handle, and drop some.
+        const address = this.#options.peers.addressOf(peer);
+        effects.sendTo(address, { type: "bundle", packet }, "alone");
+      } else {
+        const to = this.#options.peers.nameOf(peer);
+        effects.send(peer, { type: "multicast", to, until: receiver.until, packet });
+      }
+    }
+  }
+
+  /** How many messages from `first` on go into a packet; at least one. */
+  #fitting(messages: readonly Uint8Array[], first: number): number {
+    const most = Math.min(messages.length, first + MAX_COMPOUND_PARTS);
+    let left = this.#packetBytes;
+    let at = first;
+    while (at < most) {
+      left -= (messages[at] as Uint8Array).length + LENGTH_BYTES;
+      if (left < 0 && at > first) break;
+      at++;
+    }
+    return at - first;
+  }
+
+  #transmits(times: number): number {
+    return retransmitLimit(times, this.#options.sampler.size + 1);
+  }
+}
+
+function sizeOf(message: SerfMessage): number {
+  return SERF_MESSAGES.find(({ type }) => type === message.type)?.sizeOf(message) ?? 0;
+}

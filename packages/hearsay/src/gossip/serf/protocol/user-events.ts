@@ -1,0 +1,242 @@
+/**
+ * User events: each is delivered here once, and passed on.
+ *
+ *     of the program, or by gossip    this node spreads it
+ *     by multicast                    on its way already
+ *     of a state, or of a digest      members that lack it find out by digests
+ *
+ * Lost events are found by digests:
+ *
+ *     a ── digest: times 40 to 44 have 7 3 · 9 1 ─▶ b     b lacks 41, and a lacks 42
+ *     a ◀── event 42 ─────────────────────────────── b
+ *     a ◀── digest: 7 · 5 9 1 ────────────────────── b
+ *     a ── event 41 ──────────────────────────────▶ b
+ *
+ * A node that has learnt of events compares them with some members, one each round. With the tree this
+ * is Bimodal Multicast: nearly all events come at once, and the others within some rounds.
+ * @see Birman et al. 1999, "Bimodal Multicast"
+ * @module
+ */
+import { later, NEVER, NO_PEER, ROUND_TRIP_MS } from "../../../core/kernel/index.ts";
+import type { Instant, PeerId, Rng, TenantEffects } from "../../../core/kernel/index.ts";
+import type { SerfCommand } from "./commands.ts";
+import { LamportClock } from "./lamport-clock.ts";
+import { encodeNews, MAX_DIGEST_TIMES } from "./multicast-wire.ts";
+import type { Digest, LayerMessage } from "./multicast-wire.ts";
+import { fits } from "./outcomes.ts";
+import { SeenBuffer } from "./seen-buffer.ts";
+import { SHARED_EVENT_TIMES } from "./shared-state.ts";
+import type { EventSlot } from "./shared-state.ts";
+import type { Spreader } from "./spreader.ts";
+import { payloadOf, USER_EVENT } from "./wire.ts";
+import type { UserEvent } from "./wire.ts";
+
+/** Ms between two rounds. Shorter repairs sooner, and sends more digests. */
+const ROUND_MS = ROUND_TRIP_MS;
+
+/**
+ * Rounds in which an event is compared, starting after its arrival. More miss fewer events, and
+ * send more digests.
+ */
+const ROUNDS = 6;
+
+/**
+ * Packets with events that answer one digest. The limit bounds the burst; later rounds send the
+ * rest.
+ */
+const MAX_ANSWER_PACKETS = 8;
+
+/**
+ * Bytes of new events in one packet that trigger a ping. Half a packet suggests that more are
+ * queued.
+ */
+const FETCH_THRESHOLD_BYTES = 700;
+
+type Effects = TenantEffects<LayerMessage>;
+
+export class UserEvents {
+  readonly clock: LamportClock = new LamportClock();
+  readonly #maxBytes: number;
+  readonly #spreader: Spreader;
+  private readonly seen = new SeenBuffer<UserEvent>(this.clock, {
+    isSame: isSameEvent,
+    sizeOf: (event) => payloadOf(event).length,
+    hashOf: hashOfEvent,
+  });
+  /** The next round of digests. */
+  deadline: Instant = NEVER;
+  /**
+   * For each of the last rounds, the lowest Lamport time of its new events. The current round is
+   * last.
+   */
+  private lowestTimes: number[] = [];
+  /** Events from this time on may still be on their way. */
+  private settled = 0;
+  /** Rounds since the timer was started. */
+  private round = 0;
+  /** Bytes of the new events that Serf agents gossiped at the time `gossipedAt`. */
+  private gossipedBytes = 0;
+  private gossipedAt = 0 as Instant;
+
+  constructor(maxBytes: number, spreader: Spreader) {
+    this.#maxBytes = maxBytes;
+    this.#spreader = spreader;
+  }
+
+  send(
+    { id, name, payload, coalesce }: Extract<SerfCommand, { type: "event" }>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const event: UserEvent = {
+      type: "userEvent",
+      ltime: this.clock.time,
+      name,
+      payload: payload.length === 0 ? undefined : payload,
+      coalesce,
+    };
+    if (!fits("event", USER_EVENT.sizeOf(event), this.#maxBytes, id, effects)) return;
+    this.handle(event, NO_PEER, now, rng, effects);
+    this.#spreader.admit(id, effects);
+  }
+
+  /** An event of this node, or of a member that does not multicast. */
+  handle(event: UserEvent, peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.#take(event, now, effects)) return;
+    this.#spreader.spread(event, now, rng, effects);
+    this.#fetchBacklog(USER_EVENT.sizeOf(event), peer, now, effects);
+  }
+
+  /** An event that other nodes bring to all members. */
+  handleMulticast(event: UserEvent, now: Instant, effects: Effects): void {
+    if (this.#take(event, now, effects)) this.#spreader.gossipToPlain(event, effects);
+  }
+
+  handleTimeout(now: Instant, effects: Effects): void {
+    if (now < this.deadline) return;
+    const since = Math.min(...this.lowestTimes);
+    const peer = this.#spreader.ring.partner(++this.round);
+    if (peer !== undefined) this.#sendDigest(peer, since, this.settled, false, effects);
+    this.settled = this.seen.end;
+    this.lowestTimes.push(Infinity);
+    if (this.lowestTimes.length > ROUNDS + 1) this.lowestTimes.shift();
+    const isOver = peer === undefined || this.lowestTimes.every((ltime) => ltime === Infinity);
+    this.deadline = isOver ? NEVER : later(now, ROUND_MS);
+  }
+
+  /** Sends what the other node lacks, and asks for what this one lacks. */
+  handleDigest({ since, marks, isAnswer }: Digest, peer: PeerId, effects: Effects): void {
+    if (peer === NO_PEER || !this.#spreader.ring.reads(peer)) return;
+    const missing: Uint8Array[] = [];
+    let isBehind = false;
+    for (const [i, theirs] of marks.entries()) {
+      if (this.seen.isOld(since + i)) continue;
+      if (this.seen.markAt(since + i) === theirs) continue;
+      for (const event of this.seen.at(since + i)) missing.push(encodeNews(event));
+      if (theirs !== 0) isBehind = true;
+    }
+    this.#spreader.sendPackets(peer, missing, MAX_ANSWER_PACKETS, effects);
+    if (isBehind && !isAnswer) this.#sendDigest(peer, since, since + marks.length, true, effects);
+  }
+
+  /** The latest events, for a state exchange. */
+  share(): EventSlot[] {
+    const slots = new Map<number, UserEvent[]>();
+    for (const event of this.seen.latest(SHARED_EVENT_TIMES)) {
+      const slot = slots.get(event.ltime);
+      if (slot === undefined) slots.set(event.ltime, [event]);
+      else slot.push(event);
+    }
+    return [...slots].map(([ltime, some]) => {
+      return { ltime, events: some.map(({ name, payload }) => ({ name, payload })) };
+    });
+  }
+
+  /** Handles the events of another member's state. */
+  merge(slots: readonly (EventSlot | undefined)[], now: Instant, effects: Effects): void {
+    for (const slot of slots) {
+      if (slot === undefined) continue;
+      const { ltime } = slot;
+      for (const event of slot.events) {
+        this.handleMulticast({ type: "userEvent", ltime, ...event, coalesce: false }, now, effects);
+      }
+    }
+  }
+
+  /** Events up to this time were delivered by an earlier run. */
+  resume(ltime: number): void {
+    this.clock.witness(ltime);
+    this.ignoreBefore(ltime + 1);
+  }
+
+  /** From now on, events older than `ltime` count as seen. */
+  ignoreBefore(ltime: number): void {
+    this.seen.ignoreBefore(ltime);
+  }
+
+  /** Delivers an event that is new. */
+  #take(event: UserEvent, at: Instant, effects: Effects): boolean {
+    this.clock.witness(event.ltime);
+    const sighting = this.seen.see(event);
+    if (sighting === "old") effects.drop("oldEvent");
+    if (sighting !== "new") return false;
+    const { name, ltime, coalesce } = event;
+    effects.notify({ type: "serfEvent", name, payload: payloadOf(event), ltime, coalesce, at });
+    this.#scheduleDigests(ltime, at);
+    return true;
+  }
+
+  #scheduleDigests(ltime: number, now: Instant): void {
+    if (this.deadline === NEVER) {
+      this.deadline = later(now, ROUND_MS);
+      this.lowestTimes = [Infinity];
+      this.settled = ltime + 1;
+      this.round = 0;
+    }
+    const present = this.lowestTimes.length - 1;
+    this.lowestTimes[present] = Math.min(this.lowestTimes[present] as number, ltime);
+  }
+
+  #sendDigest(peer: PeerId, from: number, end: number, isAnswer: boolean, effects: Effects): void {
+    for (let since = from; since < end; since += MAX_DIGEST_TIMES) {
+      const marks = new Uint8Array(Math.min(MAX_DIGEST_TIMES, end - since));
+      for (let i = 0; i < marks.length; i++) marks[i] = this.seen.markAt(since + i);
+      effects.send(peer, { type: "digest", since, marks, isAnswer });
+    }
+  }
+
+  /**
+   * Pings a Serf agent that has sent a packet full of new events. An agent gossips only a few packets
+   * a second, and events that wait too long are too old for the others, but it also fills its acks.
+   */
+  #fetchBacklog(bytes: number, peer: PeerId, now: Instant, effects: Effects): void {
+    if (peer === NO_PEER || this.#spreader.ring.reads(peer)) return;
+    if (now !== this.gossipedAt) this.gossipedBytes = 0;
+    this.gossipedAt = now;
+    this.gossipedBytes += bytes;
+    if (this.gossipedBytes < FETCH_THRESHOLD_BYTES) return;
+    this.gossipedBytes = 0;
+    effects.signal({ type: "backlog", peer });
+  }
+}
+
+function isSameEvent(event: UserEvent, other: UserEvent): boolean {
+  if (event.name !== other.name) return false;
+  const [bytes, others] = [payloadOf(event), payloadOf(other)];
+  return bytes.length === others.length && bytes.every((byte, i) => byte === others[i]);
+}
+
+/** FNV-1a over name and payload. */
+function hashOfEvent(event: UserEvent): number {
+  const { name } = event;
+  let hash = 0x811c_9dc5;
+  for (let i = 0; i < name.length; i++) {
+    hash = Math.imul(hash ^ name.charCodeAt(i), 0x0100_0193);
+  }
+  const payload = payloadOf(event);
+  for (let i = 0; i < payload.length; i++) {
+    hash = Math.imul(hash ^ (payload[i] as number), 0x0100_0193);
+  }
+  return hash >>> 0;
+}

@@ -1,0 +1,867 @@
+/**
+ * SWIM's rules: which claims about members are accepted, how they change a member's state, and how
+ * they are disseminated.
+ *
+ *     alive    an unknown name                    joins
+ *              a higher incarnation               the member refutes, has other tags, or is back
+ *              a known name at another address    a move, or a name conflict: see `takeovers.ts`
+ *     suspect  a failed probe, or an accusation   suspect; further accusers shorten the suspicion
+ *              suspect or dead in a state         suspect
+ *     dead     the suspicion expires              dead
+ *              another member declares it dead    dead
+ *              its process has exited             dead
+ *              by the member or an operator       left
+ *     any      a wrong claim about this node      is refuted, with a higher incarnation
+ *
+ * A claim with an older incarnation than the known one is ignored. That is not counted as a drop,
+ * because most gossip arrives more than once.
+ *
+ * With `piggyback`, every accepted claim waits in a queue and is added to packets. Without it, the
+ * node that has made the claim sends it to every member, once. A member also gets the claims about
+ * itself directly if it may have missed them, so that it can refute.
+ * @see SWIM §3, §4.1 and §4.2; docs/protocols/swim.md
+ * @module
+ */
+import { utf8Size } from "../../../core/codec/index.ts";
+import {
+  addressPort,
+  formatAddress,
+  HearsayError,
+  retransmitLimit,
+  Throttle,
+  shortenedValue,
+} from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  Incarnation,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  ProbeSeq,
+} from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { CurrentCall } from "../current-call.ts";
+import type { Declarations } from "../degradation/declarations.ts";
+import type { Symptoms } from "../degradation/symptoms.ts";
+import type { MemberEvent, MembershipEvent } from "../events.ts";
+import { candidateOf } from "../hooks.ts";
+import type { MembershipHooks } from "../hooks.ts";
+import { Forgotten } from "../members/forgotten.ts";
+import { GoneMembers } from "../members/gone-members.ts";
+import { History } from "../members/history.ts";
+import type { LocalMember } from "../members/local-member.ts";
+import { LostMembers } from "../members/lost-members.ts";
+import { isSilentChange, NO_META, viewOf } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
+import type { MemberTable } from "../members/member-table.ts";
+import type { LocalHealth } from "../probing/local-health.ts";
+import type { Pinger } from "../probing/pinger.ts";
+import type { ProbeRound } from "../probing/prober.ts";
+import type { ClaimSource, Informant, Reason } from "../reasons.ts";
+import { channelsIn, clusterIn } from "../tags.ts";
+import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
+import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
+import { Suspicions } from "./suspicion.ts";
+import type { Suspicion, SuspicionEffects } from "./suspicion.ts";
+import { Takeovers } from "./takeovers.ts";
+import type { Takeover } from "./takeovers.ts";
+
+/**
+ * Name conflicts reported in one `conflictIntervalMs`. `nameConflict` counts all. The limit bounds
+ * memory and events.
+ */
+const MAX_CONFLICTS = 256;
+
+/**
+ * Members informed in one `probeIntervalMs` that others consider them dead. The others are informed
+ * later. The limit bounds the packets that stale or forged claims can cause.
+ */
+const MAX_NOTICES = 16;
+
+/**
+ * Alive claims that are sent ahead of gossip in one `probeIntervalMs`. Further joins spread by
+ * gossip alone. The limit bounds the packets when many nodes start at once.
+ */
+const MAX_INTRODUCTIONS = 32;
+
+/** A second node that uses a member's name. */
+export interface Conflict {
+  readonly name: string;
+  readonly claimed: Address;
+  /** Time of the latest report. */
+  readonly at: Instant;
+}
+
+/** The options of `Membership` that decide which nodes may be members. */
+interface Admission extends MembershipHooks {
+  readonly allows?: ((address: Address) => boolean) | undefined;
+  readonly cluster?: string | undefined;
+}
+
+/** memberlist retransmits a claim 12 times among 100 to 999 members: four rounds of three. */
+const EXIT_ROUNDS = 4;
+
+export class Claims implements SuspicionEffects {
+  readonly suspicions: Suspicions;
+  readonly takeovers: Takeovers;
+  readonly forgotten: Forgotten;
+  readonly gone: GoneMembers;
+  readonly lost: LostMembers;
+  readonly history: History;
+  /** Whether the current input has sent a claim about this node directly to every member. */
+  hasSentOwnClaim = false;
+  private readonly notices: Throttle;
+  /** When this node last joined another. */
+  private joinedAt = -Infinity;
+  private readonly introductions: Throttle;
+  private readonly reportedConflicts: Throttle;
+  readonly #config: MembershipConfig;
+  readonly #admission: Admission;
+  readonly #peers: Peers;
+  readonly #call: CurrentCall;
+  readonly #table: MemberTable;
+  readonly #local: LocalMember;
+  readonly #health: Pick<LocalHealth, "change">;
+  readonly #pinger: Pinger;
+  readonly #declarations: Declarations | undefined;
+  readonly #symptoms: Symptoms | undefined;
+  #lastInformant: Informant | undefined;
+  #lastAliveReason: Extract<Reason, { readonly type: "heardAlive" }> | undefined;
+
+  constructor(
+    config: MembershipConfig,
+    { peers, admit, admitMerge, allows, cluster }: Admission & { readonly peers: Peers },
+    call: CurrentCall,
+    table: MemberTable,
+    local: LocalMember,
+    health: Pick<LocalHealth, "change">,
+    pinger: Pinger,
+    declarations?: Declarations,
+    symptoms?: Symptoms,
+  ) {
+    this.#config = config;
+    this.#admission = { admit, admitMerge, allows, cluster };
+    this.#peers = peers;
+    this.#call = call;
+    this.#table = table;
+    this.#local = local;
+    this.#health = health;
+    this.#pinger = pinger;
+    this.#declarations = declarations;
+    this.#symptoms = symptoms;
+    this.suspicions = new Suspicions(config);
+    this.takeovers = new Takeovers(config, pinger);
+    this.forgotten = new Forgotten(config);
+    this.gone = new GoneMembers(config);
+    this.lost = new LostMembers(config);
+    this.history = new History(config);
+    this.notices = new Throttle(config.probeIntervalMs, MAX_NOTICES);
+    this.introductions = new Throttle(config.probeIntervalMs, MAX_INTRODUCTIONS);
+    this.reportedConflicts = new Throttle(config.conflictIntervalMs, MAX_CONFLICTS);
+  }
+
+  // Claims that a member is alive.
+
+  handleAlive(claim: Alive, source: ClaimSource): void {
+    const { member: self, isLeaving } = this.#local;
+    if (claim.node === self.name && isLeaving) return;
+    if (!areValidVersions(claim.versions)) return this.drop("badVersions");
+    // In a simulator that passes messages as objects, most repeated claims are the same object.
+    const member = this.#table.get(claim.node);
+    if (member?.aliveClaim === claim && member !== self && !isGone(member)) return;
+    const address = this.#addressIn(claim, member);
+    if (address === undefined) return this.drop("badAddress");
+    // Claims about this node must reach it, so that it can refute them.
+    const isAllowed = this.#admission.allows?.(address) ?? true;
+    if (!isAllowed && claim.node !== self.name) return this.drop("notAllowed");
+    if (member === undefined) return this.#addMember(claim, address, source);
+    if (member.address !== address) {
+      return this.#handleOtherAddress(member, claim, address, source);
+    }
+    if (member === self) return this.#handleOwnName(claim, source);
+    if (claim.incarnation <= member.incarnation) {
+      if (isGone(member)) this.#answerStaleClaim(claim, address, member.incarnation);
+      return;
+    }
+    const refusal = this.#refusalOf(claim, address);
+    if (refusal !== undefined) return this.drop(refusal);
+    const reason = this.#aliveReason(source);
+    this.#renew(member, claim, source, reason);
+  }
+
+  /**
+   * Handles the first state that this node receives in a join. A row with its own name is from an
+   * earlier run. If that run's incarnation is not lower (a restart within a second, or a clock that
+   * was set back), this node refutes it.
+   */
+  handleFirstState(rows: readonly PushNodeState[], from: Address): void {
+    const local = this.#local;
+    if (local.hasFirstState) return;
+    local.hasFirstState = true;
+    const own = rows.find(({ name }) => name === local.member.name);
+    if (own === undefined || local.isLeaving || own.incarnation < local.member.incarnation) return;
+    this.#refute("alive", own.incarnation, undefined, { via: "pushPull", address: from });
+  }
+
+  /** The claim's address. Usually it is the member's known one, so no string is built. */
+  #addressIn({ addr, port }: Alive, member: Member | undefined): Address | undefined {
+    if (member?.aliveClaim.isAt(addr, port) === true) return member.address;
+    return formatAddress(addr, port === 0 ? addressPort(this.#local.member.address) : port);
+  }
+
+  #addMember(claim: Alive, address: Address, source: ClaimSource): void {
+    // memberlist keeps a dead record of a node that claims incarnation 0. That has no use, so
+    // hearsay keeps none.
+    if (claim.incarnation === 0) return this.drop("zeroIncarnation");
+    const { node: name } = claim;
+    if (name === "" || utf8Size(name) > this.#config.maxNameBytes) return this.drop("badName");
+    const last = this.forgotten.incarnationOf(name, this.#call.now);
+    if (last !== undefined && claim.incarnation <= last) {
+      this.drop("forgotten");
+      return this.#answerStaleClaim(claim, address, last);
+    }
+    if (this.#table.isFull) return this.drop("tooManyMembers");
+    const refusal = this.#refusalOf(claim, address);
+    if (refusal !== undefined) return this.drop(refusal);
+    if (!this.#admitsFrom(claim, address, source)) return this.drop("mergeVetoed");
+    this.forgotten.remove(name);
+    this.#join(claim, address, source);
+  }
+
+  /**
+   * The claim is about a gone member, and its incarnation is too low. It may be from a restarted
+   * node: memberlist's start at 1. That node gets a suspicion, so that it refutes with a higher
+   * incarnation.
+   */
+  #answerStaleClaim({ node }: Alive, address: Address, last: Incarnation): void {
+    if (!this.notices.passes(node, this.#call.now)) return;
+    this.#call.effects.sendTo(address, this.#local.suspicionOf(node, last));
+  }
+
+  /** The drop reason, if this node may not be a member. */
+  #refusalOf(claim: Alive, address: Address): "otherCluster" | "vetoed" | undefined {
+    const ours = this.#admission.cluster;
+    if (ours !== undefined && (clusterIn(claim.meta) ?? ours) !== ours) return "otherCluster";
+    if (this.#admission.admit === undefined) return undefined;
+    return this.#admission.admit(candidateOf({ ...claim, name: claim.node }, address))
+      ? undefined
+      : "vetoed";
+  }
+
+  /**
+   * Applies `admitMerge` when a non-member gossips about an unknown member: clusters can merge that
+   * way, too.
+   */
+  #admitsFrom(claim: Alive, address: Address, { via, address: from }: ClaimSource): boolean {
+    if (this.#admission.admitMerge === undefined || via === "pushPull") return true;
+    if (this.#table.at(from) !== undefined) return true;
+    return this.#admission.admitMerge([candidateOf({ ...claim, name: claim.node }, address)], from);
+  }
+
+  #handleOwnName(claim: Alive, source: ClaimSource): void {
+    const self = this.#local.member;
+    if (claim.incarnation < self.incarnation) return;
+    const isOurs =
+      claim.incarnation === self.incarnation &&
+      equalBytes(claim.meta, self.meta) &&
+      equalBytes(claim.versions, self.versions);
+    if (isOurs) return;
+    this.#refute("alive", claim.incarnation, undefined, source);
+  }
+
+  // A known name at another address.
+
+  /**
+   * A claim with an old incarnation proves nothing: gossip has a moved member's old address for a
+   * while. A higher incarnation means a restart elsewhere or a name conflict, and is verified.
+   */
+  #handleOtherAddress(member: Member, claim: Alive, claimed: Address, source: ClaimSource): void {
+    if (member === this.#local.member) {
+      return this.#verify({ claim, claimed, asked: claimed, source });
+    }
+    const isNews = claim.incarnation > member.incarnation;
+    const refusal = isNews ? this.#refusalOf(claim, claimed) : undefined;
+    if (refusal !== undefined) return this.drop(refusal);
+    if (this.#mayMove(member, claim)) {
+      return this.#move(member, claim, claimed, source);
+    }
+    if (claim.incarnation > member.incarnation) {
+      const asked = member.address;
+      return this.#verify({ claim, claimed, asked, source });
+    }
+    if (isGone(member)) {
+      return this.#answerStaleClaim(claim, claimed, member.incarnation);
+    }
+    this.drop("nameConflict");
+    if (claim.incarnation === member.incarnation) {
+      this.#reportConflict(member, claimed, source);
+    }
+  }
+
+  /**
+   * Whether another address may take the name without a ping. It needs a higher incarnation,
+   * because stale gossip must not revive a member.
+   */
+  #mayMove(member: Member, { incarnation }: Alive): boolean {
+    const { deadNodeReclaimMs } = this.#config;
+    if (incarnation <= member.incarnation) return false;
+    if (member.state === "left") return true;
+    if (member.state !== "dead" || deadNodeReclaimMs === 0) return false;
+    return this.#call.now - member.stateChangedAt > deadNodeReclaimMs;
+  }
+
+  #verify(takeover: Takeover): void {
+    if (!this.takeovers.verify(takeover, this.#call.now)) this.drop("takeoverWaits");
+  }
+
+  /** Returns whether the ack answers the ping of a takeover. */
+  handleAck(seq: ProbeSeq): boolean {
+    const takeover = this.takeovers.takeAnswered(seq);
+    if (takeover !== undefined) this.#handleVerified(takeover, true);
+    return takeover !== undefined;
+  }
+
+  handleTakeoverTimeout(): void {
+    for (;;) {
+      const takeover = this.takeovers.takeUnanswered(this.#call.now);
+      if (takeover === undefined) return;
+      this.#handleVerified(takeover, false);
+    }
+  }
+
+  /**
+   * A takeover was verified. `answered`: a node with this name has answered at the pinged address.
+   */
+  #handleVerified(takeover: Takeover, answered: boolean): void {
+    const { claim, claimed, asked, source } = takeover;
+    const member = this.#table.get(claim.node);
+    if (member === undefined) return;
+    if (answered) return this.#reportConflict(member, claimed, source);
+    if (member === this.#local.member) {
+      // The claim is about an earlier run of this node, from before its clock was set back.
+      if (claim.incarnation >= member.incarnation && !this.#local.isLeaving) {
+        const was = claim.incarnation;
+        this.#refute("alive", was, undefined, source);
+      }
+      return;
+    }
+    if (member.address !== asked || claim.incarnation <= member.incarnation) return;
+    this.#move(member, claim, claimed, source);
+  }
+
+  /** Reports a name conflict, once an interval. No state changes, and both nodes keep running. */
+  #reportConflict(member: Member, claimed: Address, source: ClaimSource): void {
+    if (!this.reportedConflicts.passes(`${member.name} ${claimed}`, this.#call.now)) return;
+    const reason = { type: "nameTaken", from: this.#informant(source) } as const;
+    const fields = this.#record("conflict", member, reason);
+    this.#call.effects.notify({ type: "conflict", address: member.address, claimed, ...fields });
+  }
+
+  /** The conflicts of about the last `conflictIntervalMs`. */
+  conflicts(): readonly Conflict[] {
+    return [...this.reportedConflicts.save()].map(([key, at]) => {
+      const split = key.lastIndexOf(" ");
+      return { name: key.slice(0, split), claimed: key.slice(split + 1) as Address, at };
+    });
+  }
+
+  // Claims that a member is suspect or dead, or has left.
+
+  /** This node's probe of `target` has failed. */
+  handleUnreachable(target: Member, round: ProbeRound): void {
+    const claim = this.#local.suspicionOf(target.name, round.incarnation);
+    if (this.#memberToSuspect(claim) !== target) return;
+    const { incarnation: _, ...facts } = round;
+    const relays = round.relays.map((relay) => relay.name);
+    const reason = { type: "probeFailed", ...facts, relays } as const;
+    this.#suspect(target, claim, reason);
+  }
+
+  /** Another member suspects it. */
+  handleSuspect(claim: Suspect, source: ClaimSource): void {
+    const { node, incarnation, from: by } = claim;
+    const isUs = node === this.#local.member.name;
+    if (isUs) return this.#refuteAccusation("suspect", incarnation, by, source);
+    this.#repeatExit(claim, source);
+    const member = this.#memberToSuspect(claim);
+    if (member === undefined) return;
+    const from = this.#informant(source);
+    const reason = { type: "accused", by, from } as const;
+    this.#suspect(member, claim, reason);
+  }
+
+  /**
+   * The sender has missed the news of an exit, and no node would confirm its suspicion. A death by
+   * timeout is not repeated, because that member may be alive and must get time to refute.
+   */
+  #repeatExit({ node, incarnation }: Suspect, { address }: ClaimSource): void {
+    const member = this.#table.get(node);
+    if (member?.reason.type !== "exited" || incarnation > member.incarnation) return;
+    const from = this.#local.member.name;
+    const claim = { type: "dead", incarnation: member.incarnation, node, from } as const;
+    this.#call.effects.sendTo(address, claim);
+  }
+
+  /**
+   * A state exchange reports that `claim.node` is suspect or dead. Both count as a suspicion by
+   * this node, so that a living member gets time to refute.
+   */
+  handleStateRow(
+    claim: Pick<Suspect, "node" | "incarnation">,
+    state: "suspect" | "dead",
+    source: ClaimSource,
+  ): void {
+    const { node, incarnation } = claim;
+    const isUs = node === this.#local.member.name;
+    if (isUs) return this.#refuteAccusation(state, incarnation, undefined, source);
+    const own = this.#local.suspicionOf(node, incarnation);
+    const member = this.#memberToSuspect(own);
+    if (member === undefined) return;
+    const from = this.#informant(source);
+    const reason = { type: "toldByState", state, from } as const;
+    this.#suspect(member, own, reason);
+  }
+
+  /** The member has restarted with another cluster name. It still answers pings, which carry none, but it cannot refute. */
+  handleOtherCluster(member: Member): void {
+    const claim = this.#local.suspicionOf(member.name, member.incarnation);
+    if (this.#memberToSuspect(claim) !== member) return;
+    this.#suspect(member, claim, { type: "otherCluster" });
+  }
+
+  /** The member has not refuted in time: it is dead. */
+  expired(member: Member, suspicion: Suspicion): void {
+    const { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs } = suspicion;
+    const facts = { startedAt, by, confirmedBy, confirmationsNeeded, timeoutMs, excusedMs };
+    const { incarnation, name: node } = member;
+    const claim = { type: "dead", incarnation, node, from: this.#local.member.name } as const;
+    const reason = { type: "suspicionExpired", ...facts } as const;
+    this.#fail(member, claim, reason);
+  }
+
+  /** The member's process has certainly exited. It has made no claim above `last`. */
+  handleExited(member: Member, last: Incarnation, hasLeft: boolean): void {
+    if (member.state === "left" || (member.state === "dead" && !hasLeft)) return;
+    const { name: node, address } = member;
+    const incarnation = Math.max(member.incarnation, last) as Incarnation;
+    if (hasLeft) {
+      const claim = { type: "dead", incarnation, node, from: node } as const;
+      return this.handleDead(claim, { via: "gossip", address });
+    }
+    const claim = { type: "dead", incarnation, node, from: this.#local.member.name } as const;
+    this.#fail(member, claim, { type: "exited" });
+  }
+
+  /** Another member has declared it dead, or it says itself that it leaves. */
+  handleDead(claim: Dead, source: ClaimSource): void {
+    const { node, incarnation, from: by } = claim;
+    const isUs = node === this.#local.member.name;
+    if (isUs) return this.#refuteAccusation("dead", incarnation, by, source);
+    const member = this.#table.get(node);
+    if (member === undefined) return this.#handleUnknownLeave(claim, source);
+    if (incarnation < member.incarnation || member.state === "left") return;
+    // A dead member that is now reported to have left, by itself or by an operator, counts as left,
+    // and the node no longer tries to reach it.
+    if (member.state === "dead" && node !== by) return;
+    const from = this.#informant(source);
+    if (node === by) {
+      return this.#depart(member, claim, { type: "left", from });
+    }
+    const reason = { type: "declaredDead", by, from } as const;
+    this.#fail(member, claim, reason);
+  }
+
+  /**
+   * The member that this claim makes suspect. For one that is already suspect, the claim is a
+   * confirmation.
+   */
+  #memberToSuspect(claim: Suspect): Member | undefined {
+    const member = this.#table.get(claim.node);
+    if (member === undefined || claim.incarnation < member.incarnation) return undefined;
+    if (this.suspicions.has(member)) {
+      if (this.suspicions.confirm(member, claim.from, this.#call.now)) this.#spread(claim);
+      return undefined;
+    }
+    return member.state === "alive" ? member : undefined;
+  }
+
+  /** A claim that this node is suspect or dead. While it leaves, it does not refute. */
+  #refuteAccusation(
+    claim: "suspect" | "dead",
+    was: Incarnation,
+    by: string | undefined,
+    source: ClaimSource,
+  ): void {
+    if (this.#local.isLeaving || was < this.#local.member.incarnation) return;
+    this.#refute(claim, was, by, source);
+  }
+
+  /**
+   * A node that is not in the table has left. This node stops trying to reach it, and keeps a
+   * tombstone, so that a late claim of its join does not add it.
+   */
+  #handleUnknownLeave(claim: Dead, source: ClaimSource): void {
+    const { node, from, incarnation } = claim;
+    if (node !== from || utf8Size(node) > this.#config.maxNameBytes) return;
+    const lost = this.lost.get(node);
+    const last =
+      lost === undefined ? this.forgotten.incarnationOf(node, this.#call.now) : undefined;
+    if (incarnation < (lost?.incarnation ?? 0) || incarnation <= (last ?? -1)) return;
+    this.lost.remove(node);
+    const reason = { type: "left", from: this.#informant(source) } as const;
+    this.gone.depart(node, incarnation, reason, this.#call.now);
+    if (this.forgotten.remember(node, incarnation, this.#call.now)) this.drop("forgottenGivenUp");
+    if (lost !== undefined) this.#spread(claim);
+  }
+
+  /**
+   * Sends a leave on behalf of a member. memberlist's nodes then list it as left if they consider
+   * it suspect or alive; hearsay nodes also if they consider it dead.
+   * @throws HearsayError `ERR_UNKNOWN_MEMBER`
+   */
+  declareLeft(name: string): void {
+    const { now } = this.#call;
+    const member = this.#table.get(name);
+    const known = member ?? this.lost.get(name) ?? this.gone.get(name, now);
+    if (known === undefined) {
+      throw new HearsayError(
+        "ERR_UNKNOWN_MEMBER",
+        `forceLeave: no member is named ${shortenedValue(name)}`,
+      );
+    }
+    const { incarnation } = known;
+    const claim = { type: "dead", incarnation, node: name, from: name } as const;
+    if (member === undefined) {
+      this.lost.remove(name);
+      this.gone.depart(name, incarnation, { type: "forcedOut" }, now);
+      if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
+      this.#spread(claim);
+    } else if (member.state !== "left") this.#depart(member, claim, { type: "forcedOut" });
+  }
+
+  /** Moves forgotten members to the gone list and the tombstones, and releases their peers. */
+  releaseForgotten(): void {
+    const { now } = this.#call;
+    for (const member of this.#table.takeForgotten()) {
+      const { name, incarnation, peer } = member;
+      if (this.gone.add(member, now)) this.drop("goneGivenUp");
+      if (this.forgotten.remember(name, incarnation, now)) this.drop("forgottenGivenUp");
+      this.#declarations?.handleForgotten(name);
+      this.#peerDown(peer, "forgotten");
+      this.#peers.release(peer);
+    }
+  }
+
+  // This node's claims about itself.
+
+  /** Announces this node to all members. */
+  announceSelf(): void {
+    const self = this.#local.member;
+    this.#learnFeatures(self);
+    this.#spread(self.aliveClaim);
+    this.#emit("join", self, self.reason);
+  }
+
+  /** Sets this node's metadata. Returns false if the incarnations are exhausted. */
+  updateSelf(meta: Uint8Array): boolean {
+    const self = this.#local.member;
+    if (!this.#local.raiseAbove(0)) return false;
+    const isNews = !isSilentChange(self.meta, meta);
+    this.#local.setMeta(meta);
+    this.#declarations?.handleMember(self);
+    this.#learnFeatures(self);
+    this.#spread(self.aliveClaim);
+    if (isNews) this.#emit("update", self, { type: "tagsSet" });
+    return true;
+  }
+
+  /** Announces that this node leaves. */
+  leave(): void {
+    const self = this.#local.member;
+    const { incarnation, name } = self;
+    this.#local.isLeaving = true;
+    this.#table.setState(self, "left", { type: "leaving" }, this.#call.now);
+    this.#declarations?.handleMember(self);
+    this.#spread({ type: "dead", incarnation, node: name, from: name });
+    this.#emit("leave", self, self.reason);
+  }
+
+  /** Sends the leave to as many members as several rounds of gossip would. They spread it further. */
+  leaveAtExit(): void {
+    if (!this.#local.isLeaving) this.leave();
+    const { now, rng, effects } = this.#call;
+    const count = EXIT_ROUNDS * this.#config.gossipNodes;
+    for (const { peer } of this.#table.gossipTargets(count, now, rng)) {
+      effects.send(peer, this.#local.leaveClaim as Dead);
+    }
+  }
+
+  // Changes of state. Each first updates the row, the peer and the timers, and reports last: to
+  // other members by gossip, to other tenants by a signal, to the application by an event.
+
+  /** Adds an unknown member. */
+  #join(claim: Alive, address: Address, source: ClaimSource): void {
+    const reason = this.#aliveReason(source);
+    const member = this.#table.add(claim, address, reason, this.#call.now, this.#call.rng);
+    this.#declarations?.handleMember(member);
+    this.#symptoms?.start(this.#call.now);
+    this.#learnFeatures(member);
+    this.lost.remove(member.name);
+    this.gone.remove(member.name);
+    this.#spread(member.aliveClaim);
+    this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+    this.#emit("join", member, reason);
+  }
+
+  /** The member has restarted or returned at another address. */
+  #move(member: Member, claim: Alive, address: Address, source: ClaimSource): void {
+    const previous = member.address;
+    // The informant is looked up first: the claim may have come from the address that is now given up.
+    const reason = { type: "moved", previous, from: this.#informant(source) } as const;
+    this.#countEvicted(this.history.beforeChange(member));
+    const peer = this.#table.move(member, address);
+    this.#peerDown(peer, "moved");
+    this.#peers.release(peer);
+    this.#renew(member, claim, source, reason);
+  }
+
+  /** Accepts the claim of an alive member about itself; `cause` is the reason. */
+  #renew(member: Member, claim: Alive, source: ClaimSource, cause: Reason): void {
+    const { state: previous, incarnation: was } = member;
+    const from = this.#informant(source);
+    const aliveClaim = this.#table.internClaim(claim, member.peer);
+    const meta = aliveClaim.meta ?? NO_META;
+    const hasNewTags = !equalBytes(meta, member.meta) && !isSilentChange(member.meta, meta);
+    const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
+    this.suspicions.cancel(member);
+    this.#countEvicted(this.history.beforeChange(member));
+    member.setClaim(aliveClaim);
+    this.#learnFeatures(member);
+    const refuted = { type: "refuted", was, from } as const;
+    const hasMoved = cause.type === "moved";
+    const reason = previous === "suspect" && !hasMoved ? refuted : cause;
+    if (previous !== "alive") this.#table.setState(member, "alive", reason, this.#call.now);
+    this.#declarations?.handleMember(member);
+    this.lost.remove(member.name);
+    this.gone.remove(member.name);
+    this.#spread(aliveClaim);
+    if (previous === "dead" || previous === "left") {
+      this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+      return this.#emit("join", member, reason);
+    }
+    if (hasMoved) this.#call.effects.signal({ type: "peerUp", peer: member.peer });
+    else if (hasNewChannels)
+      this.#call.effects.signal({ type: "channelsLearnt", peer: member.peer });
+    if (previous === "suspect") this.#emit("alive", member, reason);
+    if (hasMoved && previous === "alive") this.#emit("update", member, reason);
+    else if (hasNewTags) this.#emit("update", member, { type: "tagsChanged", from });
+  }
+
+  #suspect(member: Member, claim: Suspect, reason: Reason): void {
+    this.#countEvicted(this.history.beforeChange(member));
+    member.setIncarnation(claim.incarnation);
+    this.#table.setState(member, "suspect", reason, this.#call.now);
+    this.suspicions.start(member, claim.from, this.#table.living, this.#call.now);
+    this.#spread(claim);
+    this.#call.effects.signal({ type: "peerSuspected", peer: member.peer });
+    this.#emit("suspect", member, reason);
+  }
+
+  #fail(member: Member, claim: Dead, reason: Reason): void {
+    this.#markGone(member, "dead", claim, reason);
+    if (this.lost.add(member, this.#call.now)) this.drop("lostGivenUp");
+    this.#spread(claim);
+    this.#peerDown(member.peer, "failed");
+    this.#emit("fail", member, reason);
+  }
+
+  #depart(member: Member, claim: Dead, reason: Reason): void {
+    const wasDead = member.state === "dead";
+    this.#markGone(member, "left", claim, reason);
+    this.lost.remove(member.name);
+    this.#spread(claim);
+    if (!wasDead) this.#peerDown(member.peer, "left");
+    this.#emit("leave", member, reason);
+  }
+
+  /** A wrong claim about this node: it refutes with a higher incarnation. */
+  #refute(
+    claim: "suspect" | "dead" | "alive",
+    was: Incarnation,
+    by: string | undefined,
+    source: ClaimSource,
+  ): void {
+    const self = this.#local.member;
+    const isOfEarlierRun = claim === "alive" || was > self.incarnation;
+    if (!this.#local.raiseAbove(was)) return this.drop("incarnationsExhausted");
+    this.#spread(self.aliveClaim);
+    if (isOfEarlierRun) {
+      this.#call.effects.signal({ type: "outdated", peer: self.peer, epoch: self.incarnation });
+    }
+    // A refutation is a sign that this node is slow.
+    this.#health.change(1);
+    if (!isOfEarlierRun) this.#symptoms?.handleRefutation(this.#call.now);
+    const reason = { type: "refuting", claim, was, by, from: this.#informant(source) } as const;
+    this.#emit("alive", self, reason);
+  }
+
+  #markGone(member: Member, state: "dead" | "left", claim: Dead, reason: Reason): void {
+    this.suspicions.cancel(member);
+    this.#countEvicted(this.history.beforeChange(member));
+    member.setIncarnation(claim.incarnation);
+    this.#table.setState(member, state, reason, this.#call.now);
+    this.#declarations?.handleMember(member);
+    this.suspicions.handleFewer(this.#table.living, this.#call.now);
+  }
+
+  /** Copies the member's channels and checksum support into the peer table. */
+  #learnFeatures({ peer, meta, versions }: Member): void {
+    this.#peers.setChannels(peer, channelsIn(meta));
+    this.#peers.setChecksums(peer, knowsChecksums(versions));
+  }
+
+  #peerDown(peer: PeerId, reason: Extract<NodeSignal, { type: "peerDown" }>["reason"]): void {
+    this.#pinger.udpWatch.handleDown(peer);
+    this.#call.effects.signal({ type: "peerDown", peer, reason });
+  }
+
+  #emit(type: MemberEvent["type"], member: Member, reason: Reason): void {
+    this.#call.effects.notify({ type, ...this.#record(type, member, reason) });
+  }
+
+  /** Adds a change to the history, and returns the fields of its event. */
+  #record(
+    type: MembershipEvent["type"],
+    member: Member,
+    reason: Reason,
+  ): Omit<MemberEvent, "type"> {
+    const { name, state, incarnation, address } = member;
+    const at = this.#call.now;
+    const isSelf = member === this.#local.member;
+    const isJoin = type === "join" && !isSelf;
+    const { history } = this;
+    this.#countEvicted(history.beforeChange(member));
+    this.#countEvicted(
+      isJoin
+        ? history.recordJoin(member)
+        : history.record(name, { type, at, state, incarnation, address, reason }),
+    );
+    const selfMark = isSelf && ({ isSelf: true } as const);
+    return { member: viewOf(member), ...selfMark, reason, at };
+  }
+
+  #countEvicted(histories: number): void {
+    for (let i = 0; i < histories; i++) this.drop("historyGivenUp");
+  }
+
+  /** The node that sent a claim, as far as known. */
+  #informant({ via, address }: ClaimSource): Informant {
+    const name = this.#table.at(address)?.name;
+    const last = this.#lastInformant;
+    // A packet or a state has many claims, which share one object for their sender.
+    if (last?.address === address && last.via === via && last.name === name) return last;
+    this.#lastInformant = { via, address, name };
+    return this.#lastInformant;
+  }
+
+  /** The reason `heardAlive`. All claims of a packet or state share one object. */
+  #aliveReason(source: ClaimSource): Reason {
+    const from = this.#informant(source);
+    if (this.#lastAliveReason?.from !== from) this.#lastAliveReason = { type: "heardAlive", from };
+    return this.#lastAliveReason;
+  }
+
+  // Dissemination.
+
+  /** Sends news to all members, in place of earlier news about the same member. */
+  #spread(claim: Alive | Suspect | Dead): void {
+    if (!this.#config.piggyback) return this.#multicast(claim);
+    const transmits = retransmitLimit(this.#config.retransmitMult, this.#table.living);
+    this.#call.effects.offer(claim, transmits, claim.node);
+  }
+
+  /**
+   * SWIM without infection (§3): the node that creates a piece of news sends it to every member
+   * once. Others do not pass it on, and lost news stays lost.
+   */
+  #multicast(claim: Alive | Suspect | Dead): void {
+    const { name: self } = this.#local.member;
+    const isOurs = claim.node === self || (claim.type !== "alive" && claim.from === self);
+    if (!isOurs) return;
+    for (const member of this.#table.all()) {
+      const hears = member.state === "alive" || member.state === "suspect";
+      // The accused member gets the claim even if it counts as dead, and may refute it.
+      if (member.name !== self && (hears || member.name === claim.node)) {
+        this.#call.effects.send(member.peer, claim);
+      }
+    }
+    if (claim.node === self) this.hasSentOwnClaim = true;
+  }
+
+  /**
+   * Without piggybacking: announces this node to all members after a state exchange, because no
+   * other node does.
+   */
+  announceToAll(): void {
+    const { member } = this.#local;
+    if (!this.#config.piggyback && member.state === "alive") this.#multicast(member.aliveClaim);
+  }
+
+  /**
+   * Announces this node directly to some members, after it has joined `other`. Otherwise packets to
+   * `other` could use up the announcement, and a crash of `other` would isolate this node.
+   */
+  announceToSome(other: Address): void {
+    this.joinedAt = this.#call.now;
+    if (!this.#config.piggyback || this.#local.member.state !== "alive") return;
+    const { now, rng, effects } = this.#call;
+    const targets = this.#table.gossipTargets(this.#config.gossipNodes + 1, now, rng);
+    const others = targets.filter(({ address, state }) => address !== other && state === "alive");
+    for (const { peer } of others.slice(0, this.#config.gossipNodes)) {
+      effects.send(peer, this.#local.member.aliveClaim);
+    }
+  }
+
+  /** Sends the alive claim of a member directly to a peer that cannot wait for gossip. */
+  introduce(name: string, peer: PeerId): void {
+    const member = this.#table.get(name);
+    // The peer verifies a move itself, at the same time as this node.
+    const isSelf = member === this.#local.member;
+    const move = isSelf ? undefined : this.takeovers.claimOf(name);
+    const { now, effects } = this.#call;
+    // Gossip has already spread an older join.
+    const since = Math.max(member?.stateChangedAt ?? -Infinity, isSelf ? this.joinedAt : -Infinity);
+    const isNew = member?.state === "alive" && now - since < this.#config.probeIntervalMs;
+    const claim = move ?? (isNew ? member.aliveClaim : undefined);
+    if (claim === undefined) return;
+    const key = `${peer} ${claim.incarnation} ${name}`;
+    if (this.introductions.passes(key, now)) effects.send(peer, claim);
+  }
+
+  /**
+   * Returns whether this node has already refuted the accusation. If so, the accuser gets the
+   * refutation again, unless it is not a member: source addresses can be forged.
+   */
+  answerRefuted({ node, incarnation }: Suspect | Dead, from: Address): boolean {
+    const { member: self, isLeaving } = this.#local;
+    if (node !== self.name || incarnation >= self.incarnation || isLeaving) return false;
+    const accuser = this.#config.lastCall ? this.#table.at(from) : undefined;
+    if (accuser !== undefined) this.#call.effects.send(accuser.peer, self.aliveClaim);
+    return true;
+  }
+
+  /** The suspicion goes first, so that the ack to the ping can carry the refutation. */
+  lastCall({ name, incarnation, peer }: Member): void {
+    const ping = this.#pinger.pingOf(name, this.#pinger.nextSeq());
+    this.#call.effects.send(peer, this.#local.suspicionOf(name, incarnation), ping);
+  }
+
+  drop(reason: string): void {
+    this.#call.effects.drop(reason);
+  }
+}
+
+function isGone({ state }: Member): boolean {
+  return state === "dead" || state === "left";
+}

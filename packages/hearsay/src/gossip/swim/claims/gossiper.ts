@@ -1,0 +1,67 @@
+/**
+ * The gossip timer: in each interval, it sends a packet of gossip to some random members.
+ *
+ *     start ─▶ tick ─▶ tick ─▶ tick ┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄▶ tick ─▶
+ *                          ▲ no news waits      ▲ news: it goes with the next tick
+ *
+ * The timer stops while no gossip is queued, because wake-ups are the largest cost of an idle node.
+ * It resumes in its old phase.
+ *
+ * Suspect and recently dead members are targets, too. They get the claims against them, so that a
+ * living one can refute.
+ * @see docs/protocols/swim.md, dissemination
+ * @module
+ */
+import { later, NEVER } from "../../../core/kernel/index.ts";
+import type { Instant, Rng } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { Member } from "../members/member.ts";
+
+export type GossiperConfig = Pick<MembershipConfig, "gossipIntervalMs" | "gossipNodes">;
+
+export interface GossiperNeeds {
+  /** Up to `count` distinct members that may get news. */
+  gossipTargets(count: number, now: Instant, rng: Rng): readonly Member[];
+}
+
+export interface GossiperEffects {
+  gossip(target: Member): void;
+}
+
+export class Gossiper {
+  readonly #config: GossiperConfig;
+  readonly #needs: GossiperNeeds;
+  private next: Instant = NEVER;
+  private newsWaits = true;
+
+  constructor(config: GossiperConfig, needs: GossiperNeeds) {
+    this.#config = config;
+    this.#needs = needs;
+  }
+
+  /** When `handleTimeout` must next be called. */
+  get deadline(): Instant {
+    return this.newsWaits ? this.next : NEVER;
+  }
+
+  /** Begins after a random part of an interval. */
+  start(now: Instant, rng: Rng): void {
+    this.next = later(now, rng.below(this.#config.gossipIntervalMs));
+  }
+
+  /** Whether there is news to send. */
+  handleNews(waiting: boolean, now: Instant): void {
+    this.newsWaits = waiting;
+    if (!waiting || now < this.next) return;
+    const { gossipIntervalMs } = this.#config;
+    const missed = Math.floor((now - this.next) / gossipIntervalMs) + 1;
+    this.next = later(this.next, missed * gossipIntervalMs);
+  }
+
+  handleTimeout(now: Instant, rng: Rng, effects: GossiperEffects): void {
+    if (now < this.deadline) return;
+    this.next = later(now, this.#config.gossipIntervalMs);
+    const targets = this.#needs.gossipTargets(this.#config.gossipNodes, now, rng);
+    for (const target of targets) effects.gossip(target);
+  }
+}

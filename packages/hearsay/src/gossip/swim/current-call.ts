@@ -1,0 +1,15 @@
+/**
+ * The arguments of the running call of `Membership.handle`, which the parts that send read from here.
+ * @module
+ */
+import { NEVER } from "../../core/kernel/index.ts";
+import type { Instant, Rng, TenantEffects } from "../../core/kernel/index.ts";
+import type { MembershipMessage } from "./wire.ts";
+
+export class CurrentCall {
+  // Initialised with a number: V8 would box the value at each call if the field had ever held
+  // another type.
+  now: Instant = NEVER;
+  rng!: Rng;
+  effects!: TenantEffects<MembershipMessage>;
+}

@@ -1,0 +1,181 @@
+/**
+ * The healer contacts lost members and seeds, so that the parts of a cluster meet again without
+ * help.
+ *
+ *     every interval   ping by name to some of the lost ──ack──▶ state exchange ──▶ a second one, soon after
+ *                      "seeds wanted" ──▶ host resolves ──▶ state exchange with some who are no members
+ *
+ * Another node may have a lost member's address by now. The ping carries the expected name, and a
+ * node with another name does not answer: two clusters never merge because an address was reused.
+ * Seeds have no name. The operator says that they belong to the cluster, so they are contacted like
+ * in a join.
+ *
+ * In the first exchange, each side learns that the other considered it dead. The second, after the
+ * time that gossip takes, spreads the refutations.
+ *
+ * All members of a large cluster lose the same members, and share the work of contacting them: the
+ * interval grows with the number of members for each lost one, and `CLUSTER_ROUNDS` lost ones cause as many
+ * rounds as a thousand.
+ * @see docs/protocols/healing.md
+ * @module
+ */
+import { earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";
+import type { Address, ExchangeId, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { SeedsWantedEvent } from "../events.ts";
+import type { LostMembers } from "../members/lost-members.ts";
+
+export type HealerConfig = Pick<
+  MembershipConfig,
+  "reconnectIntervalMs" | "reconnectNodes" | "probeIntervalMs" | "gossipIntervalMs"
+>;
+
+/**
+ * Rounds that all members together begin in one interval, at most. One answer heals a partition, and
+ * members that are gone for good should cost little; a few lost packets must not delay healing.
+ */
+const CLUSTER_ROUNDS = 8;
+/** Rounds of gossip between the two exchanges with a lost member: time for a refutation to spread. */
+const SECOND_EXCHANGE_GOSSIPS = 10;
+/**
+ * Concurrent state exchanges with dead members; each exchange holds a whole state in memory.
+ * Further exchanges follow in a later round (`tooManyExchanges`).
+ */
+const MAX_EXCHANGES = 16;
+
+export interface HealerNeeds {
+  readonly lost: LostMembers;
+  /** Whether the host answers `seedsWanted`. */
+  readonly hasSeeds: boolean;
+  /** Alive members without this node. */
+  alive(): number;
+  isAliveAt(address: Address): boolean;
+  /** A number that no other probe of this node has. */
+  nextSeq(): ProbeSeq;
+}
+
+export interface HealerEffects {
+  /** A ping to the node at the address, which answers only if it has that name. */
+  pingAt(address: Address, name: string, seq: ProbeSeq): void;
+  /** Opens an exchange as a join does; `handleExchanged` follows. */
+  openExchange(address: Address): ExchangeId;
+  notify(event: SeedsWantedEvent): void;
+  drop(reason: string): void;
+}
+
+/** An exchange that waits for its time. */
+interface SecondExchange {
+  readonly at: Instant;
+  readonly address: Address;
+}
+
+export class Healer {
+  readonly #config: HealerConfig;
+  readonly #needs: HealerNeeds;
+  private next: Instant = NEVER;
+  private lastAt = -Infinity as Instant;
+  private lossesSeen = 0;
+  /** Seeds that were no members at the last lookup. */
+  private unjoined = 0;
+  /** Lost members that were pinged and may still answer: until `answersUntil`. */
+  private readonly pinged = new LazyMap<ProbeSeq, Address>();
+  private answersUntil: Instant = NEVER;
+  /** First exchanges under way. */
+  private readonly open = new LazyMap<ExchangeId, Address>();
+  /** Where to go for a second exchange, and when; the earliest first. */
+  private readonly secondExchanges: SecondExchange[] = [];
+
+  constructor(config: HealerConfig, needs: HealerNeeds) {
+    this.#config = config;
+    this.#needs = needs;
+  }
+
+  /** When `handleTimeout` must next be called. */
+  get deadline(): Instant {
+    return earlier(this.next, this.secondExchanges[0]?.at ?? NEVER);
+  }
+
+  start(now: Instant, rng: Rng): void {
+    this.#schedule(now, rng);
+  }
+
+  /** Stops contacting members. */
+  stop(): void {
+    this.next = NEVER;
+    this.secondExchanges.length = 0;
+  }
+
+  /** Called after every input: a newly lost member may need an earlier round. */
+  reconsider(now: Instant, rng: Rng): void {
+    const { losses } = this.#needs.lost;
+    if (losses === this.lossesSeen) return;
+    this.lossesSeen = losses;
+    if (this.next === NEVER) return;
+    const candidate = later(now, rng.below(this.#intervalMs));
+    const soonest = later(this.lastAt, this.#config.reconnectIntervalMs / 2);
+    this.next = earlier(this.next, candidate < soonest ? soonest : candidate);
+  }
+
+  /** An ack that may be for us; returns whether it was. */
+  handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): boolean {
+    const address = this.pinged.get(seq);
+    if (address === undefined || now > this.answersUntil) return false;
+    this.pinged.delete(seq);
+    this.#exchange(address, effects);
+    return true;
+  }
+
+  /** The current addresses of the seeds. */
+  handleSeeds(addresses: readonly Address[], rng: Rng, effects: HealerEffects): void {
+    const unjoined = addresses.filter((address) => !this.#needs.isAliveAt(address));
+    this.unjoined = unjoined.length;
+    if (this.next === NEVER) return;
+    for (let left = this.#config.reconnectNodes; left > 0 && unjoined.length > 0; left--) {
+      const [address] = unjoined.splice(rng.below(unjoined.length), 1) as [Address];
+      this.#exchange(address, effects);
+    }
+  }
+
+  handleExchanged(exchange: ExchangeId, failed: boolean, now: Instant): void {
+    const address = this.open.get(exchange);
+    if (address === undefined) return;
+    this.open.delete(exchange);
+    if (failed || this.next === NEVER || this.secondExchanges.length >= MAX_EXCHANGES) return;
+    const at = later(now, SECOND_EXCHANGE_GOSSIPS * this.#config.gossipIntervalMs);
+    this.secondExchanges.push({ at, address });
+  }
+
+  handleTimeout(now: Instant, rng: Rng, effects: HealerEffects): void {
+    while ((this.secondExchanges[0]?.at ?? NEVER) <= now) {
+      effects.openExchange((this.secondExchanges.shift() as { address: Address }).address);
+    }
+    if (now < this.next) return;
+    this.lastAt = now;
+    this.pinged.clear();
+    this.answersUntil = later(now, this.#config.probeIntervalMs);
+    for (const { name, address } of this.#needs.lost.take(this.#config.reconnectNodes, now)) {
+      const seq = this.#needs.nextSeq();
+      this.pinged.set(seq, address);
+      effects.pingAt(address, name, seq);
+    }
+    if (this.#needs.hasSeeds) effects.notify({ type: "seedsWanted" });
+    this.#schedule(now, rng);
+  }
+
+  #exchange(address: Address, effects: HealerEffects): void {
+    if (this.open.size >= MAX_EXCHANGES) return effects.drop("tooManyExchanges");
+    this.open.set(effects.openExchange(address), address);
+  }
+
+  /** The next round comes after half an interval at least and one at most. */
+  #schedule(now: Instant, rng: Rng): void {
+    const half = Math.ceil(this.#intervalMs / 2);
+    this.next = later(now, half + rng.below(half));
+  }
+
+  get #intervalMs(): number {
+    const missing = Math.max(1, this.#needs.lost.size + this.unjoined);
+    const scale = Math.max(1, this.#needs.alive() / Math.min(missing, CLUSTER_ROUNDS));
+    return Math.floor(this.#config.reconnectIntervalMs * scale);
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * This node: the only member whose incarnation it may raise and whose metadata it makes.
+ * @module
+ */
+import { utf8Size } from "../../../core/codec/index.ts";
+import { formatChannels, NO_CHANNELS, optionError } from "../../../core/kernel/index.ts";
+import type { ChannelSet, Incarnation } from "../../../core/kernel/index.ts";
+import {
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  DEGRADED_LETTERS,
+  DRAIN_LETTERS,
+  encodeTags,
+} from "../tags.ts";
+import type { DegradedReason, DrainState, Tags } from "../tags.ts";
+import type { Alive, Dead, Suspect } from "../wire.ts";
+import type { Member } from "./member.ts";
+import { StoredClaim } from "./stored-claim.ts";
+
+/** Incarnations have 32 bits on the wire. After the last one, no refutation is possible. */
+export const LAST_INCARNATION = 0xffff_ffff;
+
+export class LocalMember {
+  readonly member: Member;
+  /** Whether this run has received its first state in a join, which may describe an earlier run. */
+  hasFirstState = false;
+  /** This node has left: it no longer refutes claims. */
+  isLeaving = false;
+
+  constructor(member: Member) {
+    this.member = member;
+  }
+
+  /** After this node has left: its answer to nodes that still consider it alive. */
+  get leaveClaim(): Dead | undefined {
+    if (!this.isLeaving) return undefined;
+    const { name, incarnation } = this.member;
+    return { type: "dead", incarnation, node: name, from: name };
+  }
+
+  /** This node's claim that a member is suspect. */
+  suspicionOf(node: string, incarnation: Incarnation): Suspect {
+    return { type: "suspect", incarnation, node, from: this.member.name };
+  }
+
+  /**
+   * Takes the next incarnation, above `accused` if that is higher. Returns whether there was one:
+   * an accusation with the last incarnation cannot be refuted.
+   */
+  raiseAbove(accused: number): boolean {
+    const next = Math.max(this.member.incarnation, accused) + 1;
+    if (next > LAST_INCARNATION) return false;
+    this.#updateClaim({ incarnation: next as Incarnation });
+    return true;
+  }
+
+  setMeta(meta: Uint8Array): void {
+    this.#updateClaim({ meta });
+  }
+
+  #updateClaim(news: Partial<Alive>): void {
+    const { member } = this;
+    const { incarnation, node, addr, port, meta, versions } = member.aliveClaim;
+    member.setClaim(new StoredClaim({ incarnation, node, addr, port, meta, versions, ...news }));
+  }
+}
+
+/**
+ * Checks a node's name.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkName(name: string, maxBytes: number): string {
+  if (name === "" || utf8Size(name) > maxBytes) {
+    throw optionError("name", `a string of 1 to ${maxBytes} bytes`, name);
+  }
+  return name;
+}
+
+/**
+ * The incarnation that a node begins with.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function checkIncarnation(incarnation: Incarnation): Incarnation {
+  if (!Number.isInteger(incarnation) || incarnation < 1 || incarnation > LAST_INCARNATION) {
+    throw optionError("firstIncarnation", `a whole number in 1..${LAST_INCARNATION}`, incarnation);
+  }
+  return incarnation;
+}
+
+/**
+ * This node's metadata: the application's tags, the channels of its tenants, and the cluster's
+ * name.
+ * @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE`
+ */
+export function ownMeta(
+  tags: Tags,
+  channels: ChannelSet,
+  cluster?: string,
+  drainState?: DrainState,
+  degraded?: DegradedReason,
+): Uint8Array {
+  for (const key of [CAPABILITY_TAG, CLUSTER_TAG]) {
+    const rule = `another name: ${key} is reserved by hearsay`;
+    if (tags.has(key)) throw optionError(`tags.${key}`, rule, tags.get(key));
+  }
+  const own = new Map(tags);
+  const suffix =
+    (drainState ? DRAIN_LETTERS[drainState] : "") + (degraded ? DEGRADED_LETTERS[degraded] : "");
+  if (channels !== NO_CHANNELS) own.set(CAPABILITY_TAG, formatChannels(channels) + suffix);
+  if (cluster !== undefined) own.set(CLUSTER_TAG, cluster);
+  return encodeTags(own);
+}

@@ -1,0 +1,200 @@
+/**
+ * A member: its row in the table, and the copy that applications get.
+ *
+ * Rows are small, because each node has one for each member: nothing in them is made before it is
+ * needed, and common values (no metadata, the usual versions) are shared.
+ * @module
+ */
+import { addressParts, DecodeError, stateClass } from "../../../core/kernel/index.ts";
+import type {
+  Address,
+  ChannelSet,
+  Incarnation,
+  Instant,
+  PeerId,
+} from "../../../core/kernel/index.ts";
+import type { Reason } from "../reasons.ts";
+import {
+  FORMING,
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  channelsIn,
+  conditionIn,
+  decodeTags,
+  drainStateIn,
+} from "../tags.ts";
+import type { Tags } from "../tags.ts";
+import { OWN_VERSIONS } from "../versions.ts";
+import type { Alive } from "../wire.ts";
+import type { StoredClaim } from "./stored-claim.ts";
+
+/**
+ * The state of a member. A member that stops responding goes from `alive` to `suspect`, and then to
+ * `dead` unless it refutes the suspicion. A member that leaves gracefully becomes `left`. Dead and
+ * left members are eventually forgotten, or become `alive` again with a higher incarnation.
+ */
+export type MemberState = "alive" | "suspect" | "dead" | "left";
+
+export const NO_META: Uint8Array = /* @__PURE__ */ new Uint8Array(0);
+
+export class Member {
+  static {
+    stateClass("Member", this);
+  }
+
+  // Probes and state exchanges read these five fields. They come first, so that they share one or
+  // two cache lines.
+  peer: PeerId;
+  /** The member's claim about itself as received: passed on unchanged, and never modified. */
+  aliveClaim: StoredClaim;
+  /** The incarnation of the latest accepted claim about it, from any node. */
+  incarnation: Incarnation;
+  state: MemberState = "alive";
+  /** Cached size of its row in a state exchange; 0 if unknown. */
+  rowBytes = 0;
+  address: Address;
+  stateChangedAt: Instant;
+  /** Why it has this state. */
+  reason: Reason;
+  /** Its index in `StateOrder`, which owns this field. */
+  index = -1;
+  /** Whether this row stands for the only entry of its history. `History` owns this field. */
+  isOwnHistory = false;
+
+  constructor(
+    aliveClaim: StoredClaim,
+    peer: PeerId,
+    address: Address,
+    reason: Reason,
+    now: Instant,
+  ) {
+    this.peer = peer;
+    this.address = address;
+    this.aliveClaim = aliveClaim;
+    this.incarnation = aliveClaim.incarnation;
+    this.stateChangedAt = now;
+    this.reason = reason;
+  }
+
+  get name(): string {
+    return this.aliveClaim.node;
+  }
+
+  /** Stores a new claim of the member about itself. */
+  setClaim(aliveClaim: StoredClaim): void {
+    this.aliveClaim = aliveClaim;
+    this.setIncarnation(aliveClaim.incarnation);
+  }
+
+  /** Also invalidates `rowBytes`. */
+  setIncarnation(incarnation: Incarnation): void {
+    this.incarnation = incarnation;
+    this.rowBytes = 0;
+  }
+
+  get meta(): Uint8Array {
+    return this.aliveClaim.meta ?? NO_META;
+  }
+
+  /** Six bytes: see `versions.ts`. */
+  get versions(): Uint8Array {
+    return this.aliveClaim.versions;
+  }
+}
+
+/** An alive claim without metadata. */
+export function aliveClaimAt(
+  name: string,
+  address: Address,
+  incarnation: Incarnation,
+  versions: Uint8Array = OWN_VERSIONS,
+): Alive {
+  const { ip: addr, port } = addressParts(address);
+  return { type: "alive", incarnation, node: name, addr, port, meta: NO_META, versions };
+}
+
+/** A member in a state exchange. */
+export type StateMember = { readonly aliveClaim: Alive } & Pick<Member, "incarnation" | "state"> &
+  Partial<Pick<Member, "rowBytes" | "peer">>;
+
+/** An immutable snapshot of a member. */
+export interface MemberView {
+  readonly name: string;
+  readonly address: Address;
+  /** The member's peer id, or `NO_PEER` if the member has been gone for a long time. */
+  readonly peer: PeerId;
+  readonly state: MemberState;
+  readonly incarnation: Incarnation;
+  readonly stateChangedAt: Instant;
+  readonly reason: Reason;
+  /**
+   * The member's tags, excluding hearsay's internal tags. Empty if the member's metadata is missing
+   * or has another format.
+   */
+  readonly tags: Tags;
+  readonly meta: Uint8Array;
+  readonly versions: Uint8Array;
+  /** The protocol channels that the member handles. Empty unless the member is a hearsay node. */
+  readonly channels: ChannelSet;
+}
+
+type Viewed = Pick<
+  Member,
+  "name" | "address" | "peer" | "state" | "incarnation" | "stateChangedAt" | "reason" | "versions"
+> & { readonly meta: Uint8Array | undefined };
+
+/**
+ * Longer metadata is decoded once and cached: a thousand members with a hundred tags each would
+ * block the event loop. For shorter metadata, a cache entry costs more than it saves.
+ */
+const SHORT_META_BYTES = 64;
+const readMetas = /* @__PURE__ */ new WeakMap<Uint8Array, readonly [Tags, ChannelSet]>();
+
+export function viewOf(member: Viewed): MemberView {
+  const meta = member.meta ?? NO_META;
+  const read = readMetas.get(meta) ?? [tagsOf(meta), channelsIn(meta)];
+  if (meta.length > SHORT_META_BYTES) readMetas.set(meta, read);
+  return {
+    name: member.name,
+    address: member.address,
+    peer: member.peer,
+    state: member.state,
+    incarnation: member.incarnation,
+    stateChangedAt: member.stateChangedAt,
+    reason: member.reason,
+    tags: read[0],
+    meta: meta.length === 0 ? NO_META : meta.slice(),
+    versions: member.versions.slice(),
+    channels: read[1],
+  };
+}
+
+/**
+ * Whether the metadata differs only in the capability `FORMING`, or in whether the member is
+ * degraded. Programs get no event for that.
+ */
+export function isSilentChange(before: Uint8Array | undefined, after: Uint8Array): boolean {
+  if (before === undefined) return false;
+  const channels = channelsIn(before) ^ channelsIn(after);
+  if (channels === 0 ? conditionIn(before) === conditionIn(after) : channels !== FORMING)
+    return false;
+  if (drainStateIn(before) !== drainStateIn(after)) return false;
+  const [old, present] = [tagsOf(before), tagsOf(after)];
+  return old.size === present.size && [...old].every(([key, value]) => present.get(key) === value);
+}
+
+const NO_TAGS: Tags = /* @__PURE__ */ new Map<string, string>();
+
+/** The tags in metadata, without hearsay's own. Empty if the metadata has another format. */
+export function tagsOf(meta: Uint8Array): Tags {
+  if (meta.length === 0) return NO_TAGS;
+  try {
+    const tags = new Map(decodeTags(meta));
+    tags.delete(CAPABILITY_TAG);
+    tags.delete(CLUSTER_TAG);
+    return tags;
+  } catch (error) {
+    if (error instanceof DecodeError) return NO_TAGS;
+    throw error;
+  }
+}

@@ -1,0 +1,141 @@
+/**
+ * Members grouped by state in one array, for fast random choice among the first groups.
+ *
+ *     alive ┊ suspect ┊ dead ┊ left
+ *
+ * A change of state costs one swap for each border that the member crosses. Choosing `k` members
+ * costs `k` swaps, which are undone afterwards.
+ * @module
+ */
+import type { PeerId, Rng } from "../../../core/kernel/index.ts";
+import type { Member, MemberState } from "./member.ts";
+
+/** The groups, first to last. */
+const GROUPS: readonly MemberState[] = ["alive", "suspect", "dead", "left"];
+
+export class StateOrder {
+  private readonly members: Member[] = [];
+  /** Where each group ends. */
+  private readonly ends = [0, 0, 0, 0];
+  /** The swaps of the current draw, to undo them. */
+  readonly #swaps: number[] = [];
+
+  get alive(): number {
+    return this.ends[0] as number;
+  }
+
+  /** Members that are alive or suspect. */
+  get living(): number {
+    return this.ends[1] as number;
+  }
+
+  /** Whether any that is alive or suspect passes. */
+  hasLiving(passes: (member: Member) => boolean): boolean {
+    const end = this.living;
+    for (let place = 0; place < end; place++) {
+      if (passes(this.members[place] as Member)) return true;
+    }
+    return false;
+  }
+
+  /** How many members are in this state. */
+  count(state: MemberState): number {
+    const group = GROUPS.indexOf(state);
+    return (this.ends[group] as number) - (this.ends[group - 1] ?? 0);
+  }
+
+  /** The dead, then those that have left. */
+  gone(): readonly Member[] {
+    return this.members.slice(this.ends[1]);
+  }
+
+  /** Adds an alive member. */
+  add(member: Member): void {
+    member.index = this.members.length;
+    this.members.push(member);
+    const last = GROUPS.length - 1;
+    this.ends[last] = this.members.length;
+    this.#regroup(member, last, 0);
+  }
+
+  /** To be called before `member.state` changes to `state`. */
+  move(member: Member, state: MemberState): void {
+    this.#regroup(member, GROUPS.indexOf(member.state), GROUPS.indexOf(state));
+  }
+
+  remove(member: Member): void {
+    const last = GROUPS.length - 1;
+    this.#regroup(member, GROUPS.indexOf(member.state), last);
+    this.#swap(member.index, this.members.length - 1);
+    this.members.pop();
+    this.ends[last] = this.members.length;
+    member.index = -1;
+  }
+
+  /** Peers of up to `count` distinct alive members other than `except`, each as likely as the others. */
+  sample(count: number, except: PeerId, rng: Rng): PeerId[] {
+    const end = this.alive;
+    const chosen: PeerId[] = [];
+    for (let drawn = 0; drawn < end && chosen.length < count; drawn++) {
+      const { peer } = this.#draw(drawn, end, rng);
+      if (peer !== except) chosen.push(peer);
+    }
+    this.#putBack();
+    return chosen;
+  }
+
+  /** Up to `count` distinct members, uniform among those in the groups up to `lastGroup` that pass. */
+  choose(
+    lastGroup: MemberState,
+    count: number,
+    rng: Rng,
+    passes: (member: Member) => boolean,
+  ): Member[] {
+    const end = this.ends[GROUPS.indexOf(lastGroup)] as number;
+    const chosen: Member[] = [];
+    for (let drawn = 0; drawn < end && chosen.length < count; drawn++) {
+      const member = this.#draw(drawn, end, rng);
+      if (passes(member)) chosen.push(member);
+    }
+    this.#putBack();
+    return chosen;
+  }
+
+  /** Walks the member over the borders between its group and the new one, one swap a border. */
+  #regroup(member: Member, from: number, to: number): void {
+    for (let group = from; group < to; group++) {
+      const last = (this.ends[group] as number) - 1;
+      this.ends[group] = last;
+      this.#swap(member.index, last);
+    }
+    for (let group = from; group > to; group--) {
+      const first = this.ends[group - 1] as number;
+      this.ends[group - 1] = first + 1;
+      this.#swap(member.index, first);
+    }
+  }
+
+  #swap(i: number, j: number): void {
+    const a = this.members[i] as Member;
+    const b = this.members[j] as Member;
+    this.members[i] = b;
+    this.members[j] = a;
+    b.index = i;
+    a.index = j;
+  }
+
+  /**
+   * One step of a Fisher-Yates shuffle: swaps a random member of `[drawn, end)` to index `drawn`.
+   */
+  #draw(drawn: number, end: number, rng: Rng): Member {
+    const place = drawn + rng.below(end - drawn);
+    this.#swaps.push(place);
+    this.#swap(drawn, place);
+    return this.members[drawn] as Member;
+  }
+
+  #putBack(): void {
+    const swaps = this.#swaps;
+    while (swaps.length > 0) this.#swap(swaps.length - 1, swaps.pop() as number);
+  }
+}

@@ -1,0 +1,941 @@
+/**
+ * Membership: which nodes are in the cluster. SWIM on memberlist's wire, as one pure tenant.
+ *
+ *     input                   part                     folder
+ *     timer, ack, nack        Prober ─unreachable─┐    probing/    does a member answer?
+ *     ping, indirect ping     Pinger, Relay       │
+ *     alive, suspect, dead    Claims ◀────────────┤    claims/     which claims about members are accepted
+ *     push/pull               PushPull ───merge───┘    exchange/   whole states: repair, joins, healing
+ *                                                      members/    the table that all of them read
+ *                                                      degradation/ which members are half-broken
+ *
+ * The parts have the rules and the timers. This class connects them, gives each input to its part,
+ * runs the application's commands, and answers queries.
+ * @see SWIM (Das, Gupta, Motivala 2002); docs/protocols/swim.md
+ * @module
+ */
+import {
+  assertNever,
+  earlier,
+  HearsayError,
+  later,
+  LazySet,
+  NEVER,
+  NO_CHANNELS,
+  NO_PEER,
+  optionError,
+  restoreState,
+  saveState,
+  wiring,
+  shortenedValue,
+} from "../../core/kernel/index.ts";
+import type {
+  Address,
+  Audience,
+  ChannelSet,
+  DegradedMembers,
+  ExchangeId,
+  ExchangeInput,
+  Incarnation,
+  Instant,
+  NodeSignal,
+  PeerId,
+  Peers,
+  PeerSampler,
+  ProbeSeq,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
+import { ADDRESSED, ADDRESSEE, nameHash } from "./addressee.ts";
+import type { Addressee } from "./addressee.ts";
+import { Claims } from "./claims/claims.ts";
+import type { Conflict } from "./claims/claims.ts";
+import { Gossiper } from "./claims/gossiper.ts";
+import type { GossiperEffects } from "./claims/gossiper.ts";
+import { resolveMembershipConfig } from "./config.ts";
+import type { MembershipConfig, MembershipOptions } from "./config.ts";
+import { CurrentCall } from "./current-call.ts";
+import { Declarations } from "./degradation/declarations.ts";
+import type { DegradedMember } from "./degradation/declarations.ts";
+import { Symptoms } from "./degradation/symptoms.ts";
+import type { MembershipCommand, MembershipOutcome } from "./events.ts";
+import { Healer } from "./exchange/healer.ts";
+import type { HealerEffects } from "./exchange/healer.ts";
+import { Joins } from "./exchange/joins.ts";
+import type { JoinsEffects } from "./exchange/joins.ts";
+import { PushPull } from "./exchange/push-pull.ts";
+import { checkAddressee, checkCluster, checkLeft, checkState } from "./exchange/state-check.ts";
+import type { ExchangeFailure } from "./exchange/state-check.ts";
+import { mergeRows } from "./exchange/state-merge.ts";
+import { StateWriter } from "./exchange/state-stream.ts";
+import type { RemoteState } from "./exchange/state-stream.ts";
+import { explain } from "./explanation.ts";
+import type { Explanation } from "./explanation.ts";
+import { mergeVeto } from "./hooks.ts";
+import type { MembershipHooks } from "./hooks.ts";
+import { checkIncarnation, checkName, LocalMember, ownMeta } from "./members/local-member.ts";
+import { aliveClaimAt, viewOf } from "./members/member.ts";
+import type { Member, MemberState, MemberView, StateMember } from "./members/member.ts";
+import { MemberTable } from "./members/member-table.ts";
+import { LocalHealth } from "./probing/local-health.ts";
+import { PathTrials } from "./probing/path-trials.ts";
+import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
+import { Pings } from "./probing/pings.ts";
+import { Prober } from "./probing/prober.ts";
+import { SelfDistrust } from "./probing/self-distrust.ts";
+import { channelsIn, FORMING, namesTwoClusters } from "./tags.ts";
+import type { DegradedReason, DrainState, Tags } from "./tags.ts";
+import { ownVersions } from "./versions.ts";
+import type { ApplicationVersions } from "./versions.ts";
+import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
+import type { MembershipMessage } from "./wire.ts";
+
+/** Options of the constructor of `Membership`. */
+export interface MembershipInit extends MembershipHooks {
+  /** Unique in the cluster, 1 to 128 bytes. */
+  readonly name: string;
+  /** The address at which others reach this node. */
+  readonly address: Address;
+  readonly peers: Peers;
+  /** Metadata for other members; without the capability tag, 512 bytes encoded. @default none */
+  readonly tags?: Tags;
+  /** The name of this node's cluster. Nodes with another name are refused. @default none */
+  readonly cluster?: string | undefined;
+  /** @default memberlist's local network */
+  readonly config?: MembershipOptions;
+  /**
+   * Wall-clock seconds at boot, so that it exceeds the incarnation of an earlier run. 1..2**32-1.
+   */
+  readonly firstIncarnation: Incarnation;
+  readonly now: Instant;
+  /** @default a Serf agent's: 2 to 5, 4 */
+  readonly applicationVersions?: ApplicationVersions | undefined;
+  /** The highest version of memberlist's protocol that this node announces. @default 5 */
+  readonly protocol?: number | undefined;
+  /** Bytes of messages in one packet: the size that `tryPath` tests. @default 1384 */
+  readonly packetBytes?: number | undefined;
+  /** Whether the host answers `seedsWanted` with `askSeeds`. @default false */
+  readonly hasSeeds?: boolean;
+  /**
+   * Whether the node announces that it has not found its cluster, until the command `formed`.
+   * @default false @internal
+   */
+  readonly isForming?: boolean | undefined;
+  /** Whether the node announces that it takes over the keys of draining and degraded members. @default false @internal */
+  readonly knowsDraining?: boolean | undefined;
+  /** With `knowsDraining`: whether the node may declare itself degraded. @default false @internal */
+  readonly mayDegrade?: boolean | undefined;
+  /**
+   * The user state of each state exchange, such as Serf's clocks and recent events.
+   * @default nothing
+   */
+  readonly applicationState?: (() => Uint8Array | undefined) | undefined;
+  /**
+   * The payload of acks until `setAckPayload` sets one, such as Serf's coordinates.
+   * @default nothing
+   */
+  readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
+  /**
+   * Whether a member may have this address.
+   * @default anywhere
+   */
+  readonly allows?: ((address: Address) => boolean) | undefined;
+}
+
+/**
+ * Joins in flight, and separately leaves and changes of tags. More are refused with
+ * `ERR_QUEUE_FULL`. Only a loop that does not await these calls reaches the limit.
+ */
+const MAX_WAITING_COMMANDS = 256;
+
+type ReceivedMessage = MembershipMessage | Addressee;
+
+type Input = TenantInput<ReceivedMessage, MembershipCommand>;
+
+/**
+ * Commands that wait until the news of this node has been sent often enough. The gossip queue has
+ * one entry for this node, and a newer claim replaces it, so all of them finish together.
+ */
+interface WaitingCommands {
+  readonly ids: number[];
+  /** Each new command moves it. */
+  deadline: Instant;
+}
+
+const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
+  messages: [...MEMBERSHIP_MESSAGES, ADDRESSEE],
+  capabilities: [ADDRESSED],
+  streams: MEMBERSHIP_STREAMS,
+  share: "guaranteed",
+  newsFor: "present",
+});
+
+const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
+
+export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
+  readonly name = "membership";
+  readonly wire: TenantWire<ReceivedMessage> = WIRE;
+  /** When `timeout` must next be delivered: the earliest deadline of the parts. */
+  deadline: Instant = NEVER;
+  /** The earliest deadline of all parts except the prober, which the fast path reads separately. */
+  private othersDeadline: Instant = NEVER;
+  /** `deadline` without the timers of `symptoms`, which must not affect failure detection. */
+  private swimDeadline: Instant = NEVER;
+  private readonly self: LocalMember;
+  private readonly table: MemberTable;
+  private readonly health: LocalHealth;
+  private readonly pinger: Pinger;
+  private readonly prober: Prober;
+  private readonly selfDistrust: SelfDistrust;
+  private readonly pathTrials: PathTrials;
+  private readonly pings: Pings;
+  private readonly claims: Claims;
+  private readonly gossiper: Gossiper;
+  private readonly pushPull: PushPull;
+  private readonly joins: Joins;
+  /** While this node is forming: the members that were forming too in the state that they last sent. Gossip can overtake that state. */
+  private readonly formingPartners = new LazySet<Address>();
+  private readonly healer: Healer;
+  private readonly leaves: WaitingCommands = { ids: [], deadline: NEVER };
+  private readonly updates: WaitingCommands = { ids: [], deadline: NEVER };
+  private tags: Tags;
+  private channels: ChannelSet;
+  private drainState: DrainState | undefined;
+  private readonly declarations: Declarations | undefined;
+  private readonly symptoms: Symptoms | undefined;
+  /** The reason in this node's metadata. */
+  private declared: DegradedReason | undefined;
+  readonly #config: MembershipConfig;
+  readonly #cluster: string | undefined;
+  readonly #ownName: string;
+  readonly #ownNameHash: number;
+  readonly #call = new CurrentCall();
+  readonly #partEffects: JoinsEffects & HealerEffects & GossiperEffects = {
+    openExchange: (address) =>
+      this.pushPull.open(address, true, this.#call.now, this.#call.effects),
+    pingAt: (address, name, seq) => this.pinger.pingAt(address, name, seq),
+    gossip: (target) => this.#gossip(target),
+    notify: (event) => this.#call.effects.notify(event),
+    drop: (reason) => this.#call.effects.drop(reason),
+  };
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_META_TOO_LARGE` */
+  constructor(init: MembershipInit) {
+    const config = resolveMembershipConfig(init.config);
+    const { address, cluster, tags = new Map<string, string>() } = init;
+    const name = checkName(init.name, config.maxNameBytes);
+    const incarnation = checkIncarnation(init.firstIncarnation);
+    const versions = ownVersions(init.applicationVersions, init.protocol);
+    const call = this.#call;
+    this.#config = config;
+    this.#cluster = cluster;
+    this.#ownName = name;
+    this.#ownNameHash = nameHash(name);
+
+    const table = (this.table = new MemberTable(config, init.peers));
+    const claim = aliveClaimAt(name, address, incarnation, versions);
+    const self = new LocalMember(table.addSelf(claim, address, { type: "started" }, init.now));
+    this.self = self;
+    this.channels = init.isForming === true ? FORMING : NO_CHANNELS;
+    this.drainState = init.knowsDraining === true ? "serving" : undefined;
+    self.setMeta(ownMeta(tags, this.channels, cluster, this.drainState));
+    this.tags = new Map(tags);
+
+    const declarations =
+      init.knowsDraining === true ? new Declarations(init.mayDegrade) : undefined;
+    const symptoms = init.mayDegrade === true ? new Symptoms(config.probeIntervalMs) : undefined;
+    this.declarations = declarations;
+    this.symptoms = symptoms;
+
+    const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
+    const pinger = new Pinger(config, init, call, table, self, (target, round) => {
+      this.claims.handleUnreachable(target, round);
+    });
+    const nextSeq = (): ProbeSeq => pinger.nextSeq();
+    this.pinger = pinger;
+    this.prober = new Prober(config, {
+      health,
+      symptoms,
+      nextTarget: (now, rng) => table.nextTarget(now, rng),
+      relays: (target, count, rng) => {
+        return table.relays(target, count, rng).filter((relay) => pinger.getsPackets(relay));
+      },
+      nextSeq,
+    });
+    this.pings = new Pings(config, call, pinger);
+    this.pathTrials = new PathTrials(config, init.packetBytes, call, table, self.member, pinger);
+
+    const claims = new Claims(
+      config,
+      init,
+      call,
+      table,
+      self,
+      health,
+      pinger,
+      declarations,
+      symptoms,
+    );
+    this.claims = claims;
+    this.gossiper = new Gossiper(config, table);
+
+    this.pushPull = new PushPull(config, {
+      name,
+      limits: config,
+      living: () => table.living,
+      member: (other) => table.get(other),
+      isStreamsOnly: () =>
+        pinger.streamsOnly && table.all().some((one) => !pinger.getsPackets(one)),
+      exchangeTarget: (rng) => table.exchangeTarget(rng)?.address,
+      openState: (join) => {
+        const rows = this.#stateRows(join);
+        return new StateWriter(rows, config.stateRowsPerWrite, join, init.applicationState?.());
+      },
+      check: (state, { role, address: from, isJoin }) => {
+        // A join is meant for any node at the address, and a periodic exchange for one member.
+        const meant = role === "accepted" ? self.member : table.at(from);
+        const joinsOther = isJoin && role === "dialed" && from !== self.member.address;
+        return (
+          checkState(state.rows, table, config) ??
+          (joinsOther ? checkLeft(state.rows, self.member.name) : undefined) ??
+          (isJoin ? undefined : checkAddressee(state.rows, meant)) ??
+          checkCluster(state.rows, cluster) ??
+          mergeVeto(state, from, init)
+        );
+      },
+      merge: (rows, from) => mergeRows(rows, from, table, claims),
+      merged: (state, from, joining) => this.#handleMerged(state, from, joining),
+      exchanged: (exchange, failure, to) => this.#handleExchanged(exchange, failure, to),
+    });
+    this.joins = new Joins(config);
+    this.healer = new Healer(config, {
+      lost: claims.lost,
+      hasSeeds: init.hasSeeds ?? false,
+      alive: () => table.size,
+      isAliveAt: (at) => table.at(at)?.state === "alive",
+      nextSeq,
+    });
+    this.selfDistrust = new SelfDistrust(config, health, [
+      this.prober,
+      pinger.relay,
+      claims.suspicions,
+      claims.takeovers,
+      this.pings,
+      this.pathTrials,
+      this.pushPull,
+    ]);
+  }
+
+  /** Recent name conflicts. */
+  conflicts(): readonly Conflict[] {
+    return this.claims.conflicts();
+  }
+
+  /** Whether this node uses only streams, and no datagrams. */
+  get streamsOnly(): boolean {
+    return this.pinger.streamsOnly;
+  }
+
+  /** The alive members without this node, for protocols that need random peers. */
+  get sampler(): PeerSampler {
+    return this.table;
+  }
+
+  get audience(): Audience {
+    return this.table;
+  }
+
+  /** This node, as the others see it. */
+  get local(): MemberView {
+    return viewOf(this.self.member);
+  }
+
+  /** This node's state, without a copy of its row. */
+  get state(): MemberState {
+    return this.self.member.state;
+  }
+
+  /** This node's incarnation. */
+  get incarnation(): Incarnation {
+    return this.self.member.incarnation;
+  }
+
+  /** Lifeguard's local health score: from 0 (healthy) to `awarenessMaxMultiplier - 1`. */
+  get localHealth(): number {
+    return this.health.score;
+  }
+
+  /** Always the same object, so that other protocols can keep it. @internal */
+  get degraded(): DegradedMembers {
+    return this.declarations ?? NOBODY_DEGRADED;
+  }
+
+  /** The members that have declared themselves, and this node even if it may not, by name. @internal */
+  degradedMembers(): DegradedMember[] {
+    const reasons = new Map(this.declarations?.reasons);
+    if (this.symptoms?.reason !== undefined) reasons.set(this.#ownName, this.symptoms.reason);
+    return [...reasons]
+      .map(([name, reason]) => ({ name, reason, isAvoided: this.degraded.names.has(name) }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Whether the application has set a payload for acks. */
+  get hasAckPayload(): boolean {
+    return this.pinger.ackPayload !== undefined;
+  }
+
+  /** Known members, with this node and the recently gone ones. */
+  get memberCount(): number {
+    return this.table.known;
+  }
+
+  /** Alive members, with this node until it leaves. */
+  get aliveCount(): number {
+    return this.table.size + (this.self.isLeaving ? 0 : 1);
+  }
+
+  /** Sizes of everything that can grow, and their limits: for callers that check them after every step. */
+  eachStore(visit: (what: string, size: number, most: number) => void): void {
+    const { suspicions, lost, forgotten, gone, history } = this.claims;
+    const config = this.#config;
+    visit("members", this.table.known, config.maxMembers);
+    visit("suspicions", suspicions.size, config.maxMembers);
+    visit("gone members", gone.size, config.maxGone);
+    visit("dead to be asked for", lost.size, config.maxLost);
+    visit("forgotten names", forgotten.size, config.maxForgotten);
+    visit("bytes of history", history.bytes, config.maxHistoryBytes);
+    visit("probes for others", this.pinger.relay.size, config.maxRelays);
+  }
+
+  /** Copies of all rows, ordered by name (UTF-16 units, the same everywhere). */
+  members(): MemberView[] {
+    const { gone } = this.claims;
+    const members = this.table.sorted();
+    return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
+  }
+
+  /** The names of the alive ones of `members()`, without the cost of copying their rows. @internal */
+  aliveNames(): string[] {
+    const { gone } = this.claims;
+    return this.table
+      .all()
+      .filter(({ name, state }) => state === "alive" && (gone.size === 0 || !gone.isPruned(name)))
+      .map(({ name }) => name)
+      .sort();
+  }
+
+  /** The other living members, for discovery. @internal */
+  livingPeers(): {
+    readonly address: Address;
+    readonly isForming: boolean;
+    readonly wasForming: boolean;
+  }[] {
+    const self = this.self.member;
+    return this.table
+      .all()
+      .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
+      .map(({ address, meta }) => ({
+        address,
+        isForming: hasFormingTag(meta),
+        wasForming: this.formingPartners.has(address),
+      }));
+  }
+
+  /** How many of `members()` are in each state. @internal */
+  countByState(): Record<MemberState, number> {
+    const { gone } = this.claims;
+    const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
+    for (const { name, state } of this.table.all()) {
+      if (gone.size === 0 || !gone.isPruned(name)) counts[state]++;
+    }
+    return counts;
+  }
+
+  /**
+   * Members that died or left in the last `goneMs`, also those that the table has forgotten:
+   * copies, ordered by name. `now` is the host's time.
+   */
+  gone(now: Instant): MemberView[] {
+    return this.claims.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The state of the member with this name. */
+  stateOf(name: string): MemberState | undefined {
+    return this.table.get(name)?.state;
+  }
+
+  /** A copy of the row with this name. */
+  member(name: string): MemberView | undefined {
+    const member = this.table.get(name);
+    return member === undefined ? undefined : viewOf(member);
+  }
+
+  /** The stored metadata of a member: the same object until it changes. @internal */
+  metaOf(name: string): Uint8Array | undefined {
+    return this.table.get(name)?.meta;
+  }
+
+  /** Why a member has its state; `undefined` if nothing is known of it. */
+  explain(name: string, now: Instant): Explanation | undefined {
+    const view = { observer: this.#ownName, localHealth: this.health.score };
+    return explain(name, this.table.get(name), this.claims, view, now);
+  }
+
+  isForAnother(message: ReceivedMessage): boolean {
+    if (message.type === "ping") return message.node !== "" && message.node !== this.#ownName;
+    return message.type === "addressee" && message.to !== this.#ownNameHash;
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
+  }
+
+  // Inputs.
+
+  handle(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
+    const call = this.#call;
+    call.now = now;
+    call.rng = rng;
+    call.effects = effects;
+    const wasLate = this.selfDistrust.handleInput(this.swimDeadline, now, effects);
+    this.symptoms?.handleInput(this.selfDistrust.lateMs, now);
+    if (input.type === "message") this.symptoms?.handleHeard(now);
+    if (this.pathTrials.size > 0 && input.type === "message" && input.carrier === "datagram") {
+      this.pathTrials.handleDatagram(input.peer);
+    }
+    const isOnlySample =
+      input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
+    if (wasLate || !(isOnlySample || this.#handleFastPath(input, now, rng))) {
+      this.claims.hasSentOwnClaim = false;
+      const { incarnation } = this;
+      this.#dispatch(input, now, rng);
+      if (this.incarnation !== incarnation) {
+        effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
+      }
+      this.#settleCommands(now);
+      this.healer.reconsider(now, rng);
+      this.claims.releaseForgotten();
+      this.othersDeadline = this.#earliestOfOthers();
+    }
+    if (this.declarations !== undefined) this.#settleDegradation(this.declarations);
+    this.swimDeadline = earlier(this.othersDeadline, this.prober.deadline);
+    this.deadline = earlier(this.swimDeadline, this.symptoms?.deadline ?? NEVER);
+  }
+
+  /** Announces a change of this node's condition, and reports a change of the members that count. */
+  #settleDegradation(declarations: Declarations): void {
+    const { effects } = this.#call;
+    const { peer } = this.self.member;
+    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
+    if (reason !== this.declared && !this.self.isLeaving) {
+      this.declared = reason;
+      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
+      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
+      else effects.drop("incarnationsExhausted");
+    }
+    if (!declarations.settle(this.table.living)) return;
+    effects.signal({ type: "degradedChanged", peer });
+    effects.notify({ type: "degradedChanged" });
+  }
+
+  #ownMeta(tags: Tags): Uint8Array {
+    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
+  }
+
+  /**
+   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
+   * whether nothing is left to do.
+   */
+  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
+    const isEarly = now < this.othersDeadline;
+    if (input.type === "timeout") {
+      if (!isEarly || !this.prober.isIdle) return false;
+      this.prober.handleTimeout(now, rng, this.pinger);
+      return !this.table.hasForgotten;
+    }
+    if (input.type !== "message") return false;
+    const { message } = input;
+    if (message.type === "ack") {
+      return this.prober.handleAck(message.seq, message.payload, now, this.pinger);
+    }
+    const isPing = message.type === "ping" && isEarly;
+    if (isPing) this.pinger.handlePing(message, input.from, input.peer);
+    return isPing;
+  }
+
+  #dispatch(input: Input, now: Instant, rng: Rng): void {
+    switch (input.type) {
+      case "start":
+        return this.#start(input.channels, now, rng);
+      case "message":
+        return this.#handleMessage(input.message, input.from, input.peer);
+      case "timeout":
+        return this.#handleTimeout(now, rng);
+      case "accepted":
+      case "opened":
+      case "chunk":
+      case "writable":
+      case "ended":
+      case "failed":
+        return this.#handleStream(input, now);
+      case "spent":
+        if (input.key === this.#ownName) this.#finishWaiting();
+        return;
+      case "news":
+        return this.gossiper.handleNews(input.waiting, now);
+      case "command":
+        return this.#handleCommand(input.command, now, rng);
+      case "signal":
+        return this.#handleSignal(input.signal, now);
+      case "linkUp":
+      case "linkDown":
+      case "linkFree":
+        return;
+      default:
+        assertNever(input);
+    }
+  }
+
+  /** @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for the channels */
+  #start(channels: ChannelSet, now: Instant, rng: Rng): void {
+    this.channels = (channels | (this.channels & FORMING)) as ChannelSet;
+    this.self.setMeta(this.#ownMeta(this.tags));
+    this.pinger.start(rng);
+    this.prober.start(now, rng);
+    this.gossiper.start(now, rng);
+    this.pushPull.start(now, rng);
+    this.healer.start(now, rng);
+    this.claims.announceSelf();
+  }
+
+  #handleMessage(message: ReceivedMessage, from: Address, peer: PeerId): void {
+    const { claims } = this;
+    switch (message.type) {
+      case "alive":
+        return claims.handleAlive(message, { via: "gossip", address: from });
+      case "ping":
+        return this.pinger.handlePing(message, from, peer);
+      case "ack":
+        return this.#handleAck(message.seq, message.payload);
+      case "suspect":
+        if (claims.answerRefuted(message, from)) return;
+        return claims.handleSuspect(message, { via: "gossip", address: from });
+      case "dead":
+        if (claims.answerRefuted(message, from)) return;
+        return claims.handleDead(message, { via: "gossip", address: from });
+      case "indirectPing":
+        return this.pinger.handleIndirectPing(message, from);
+      case "nack":
+        return this.prober.handleNack(message.seq, from);
+      case "addressee":
+        return;
+      default:
+        assertNever(message);
+    }
+  }
+
+  /** Finds the part that has sent the ping. */
+  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
+    const { now, effects } = this.#call;
+    const { pinger } = this;
+    if (this.prober.handleAck(seq, payload, now, pinger)) return;
+    if (pinger.relay.handleAck(seq, pinger)) return;
+    if (this.claims.handleAck(seq)) return;
+    if (this.healer.handleAck(seq, now, this.#partEffects)) return;
+    if (this.pings.handleAck(seq, payload, now)) return;
+    if (pinger.udpWatch.handleAck(seq, now, effects)) return;
+    if (this.pathTrials.handleAck(seq, now)) return;
+    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
+  }
+
+  #handleStream(input: ExchangeInput, now: Instant): void {
+    const { effects } = this.#call;
+    const { tcpPinger } = this.pinger;
+    if (!tcpPinger.owns(input.exchange)) return this.pushPull.handleExchange(input, now, effects);
+    const pinged = tcpPinger.handleExchange(input, effects);
+    if (pinged === undefined) return;
+    const { seq, result } = pinged;
+    if (this.prober.handleTcpPinged(seq, result, now)) return;
+    if (this.pathTrials.handleTcpPinged(seq, result)) return;
+    if (result === "answered") this.#handleAck(seq, undefined);
+    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
+  }
+
+  #handleSignal(signal: NodeSignal, now: Instant): void {
+    if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
+    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
+    if (signal.type !== "backlog" && signal.type !== "processExited") return;
+    const member = this.table.byPeer(signal.peer);
+    if (member === undefined) return;
+    if (signal.type === "processExited") {
+      const { incarnation = 0, hasLeft = false } = signal;
+      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
+    }
+    if (signal.isStale === true)
+      this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
+    else this.pinger.fetchNews(member);
+  }
+
+  /** The application reports that a dead member has in fact left. */
+  #handleDeparted(name: string, now: Instant, prune = false): void {
+    const { lost, gone } = this.claims;
+    const member = this.table.get(name);
+    const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
+    if (isDead && !this.self.isLeaving) this.claims.declareLeft(name);
+    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
+  }
+
+  // Timers. A part with a deadline must be in both methods.
+
+  #earliestOfOthers(): Instant {
+    return Math.min(
+      this.pinger.relay.deadline,
+      this.claims.suspicions.deadline,
+      this.claims.takeovers.deadline,
+      this.gossiper.deadline,
+      this.pushPull.deadline,
+      this.healer.deadline,
+      this.joins.deadline,
+      this.pings.deadline,
+      this.pathTrials.deadline,
+      this.leaves.deadline,
+      this.updates.deadline,
+    ) as Instant;
+  }
+
+  /** Runs the timers that are due. Commands are settled after every input instead. */
+  #handleTimeout(now: Instant, rng: Rng): void {
+    const { pinger, claims } = this;
+    pinger.relay.handleTimeout(now, pinger);
+    this.prober.handleTimeout(now, rng, pinger);
+    claims.suspicions.handleTimeout(now, claims);
+    claims.handleTakeoverTimeout();
+    this.gossiper.handleTimeout(now, rng, this.#partEffects);
+    this.pushPull.handleTimeout(now, rng, this.#call.effects);
+    this.healer.handleTimeout(now, rng, this.#partEffects);
+    this.joins.handleTimeout(now, this.#partEffects);
+    this.pings.handleTimeout(now);
+    this.pathTrials.handleTimeout(now);
+  }
+
+  /**
+   * A member that packets do not reach gets a state exchange instead. The gossip still counts as
+   * sent, or it would stay queued for ever. A suspect or dead member gets only the claim against
+   * it, because another node may have its address.
+   */
+  #gossip(target: Member): void {
+    const { now, effects } = this.#call;
+    const { name, incarnation, peer, address, state } = target;
+    if (state !== "alive") return effects.send(peer, this.self.suspicionOf(name, incarnation));
+    if (!this.pinger.getsPackets(target)) this.pushPull.exchangeEarly(address, now, effects);
+    effects.gossip(peer);
+  }
+
+  // State exchanges.
+
+  /** All known members. A join also lists the lost ones outside the table, which may have to refute. */
+  #stateRows(join: boolean): StateMember[] {
+    const members = this.table.all();
+    if (!join) return [...members];
+    const lost = this.claims.lost
+      .rows(this.self.member.versions)
+      .filter(({ aliveClaim }) => this.table.get(aliveClaim.node) === undefined);
+    return [...members, ...lost.slice(0, Math.max(0, this.#config.maxStateRows - members.length))];
+  }
+
+  #handleMerged({ rows, application }: RemoteState, from: Address, joining: boolean): void {
+    if (joining) this.claims.handleFirstState(rows, from);
+    if (joining && (this.channels & FORMING) !== 0) this.#notePartner(rows, from);
+    const peer = this.table.at(from)?.peer ?? NO_PEER;
+    const healing = joining && !this.joins.isContacting(from);
+    this.#call.effects.signal({ type: "stateMerged", peer, joining, healing, application });
+    // Streams that others have opened come from no member's address.
+    if (joining && peer !== NO_PEER) this.claims.announceToSome(from);
+  }
+
+  #notePartner(rows: RemoteState["rows"], from: Address): void {
+    const name = this.table.at(from)?.name;
+    const meta = rows.find((row) => row.name === name)?.meta;
+    if (meta !== undefined && hasFormingTag(meta)) this.formingPartners.add(from);
+    else this.formingPartners.delete(from);
+  }
+
+  #handleExchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, to: Address): void {
+    const { now, rng } = this.#call;
+    this.joins.handleExchanged(exchange, failure, now, rng, this.#partEffects);
+    this.healer.handleExchanged(exchange, failure !== undefined, now);
+    const member = namesTwoClusters(failure?.detail) ? this.table.at(to) : undefined;
+    if (member !== undefined) this.claims.handleOtherCluster(member);
+    if (failure !== undefined) return;
+    this.prober.handleJoined(now);
+    this.claims.announceToAll();
+  }
+
+  // Commands.
+
+  #handleCommand(command: MembershipCommand, now: Instant, rng: Rng): void {
+    try {
+      switch (command.type) {
+        case "join":
+          return this.#join(command.id, command.addresses);
+        case "askSeeds":
+          return this.#askSeeds(command.addresses, rng);
+        case "leave":
+          return this.#leave(command.id, now);
+        case "leaveAtExit":
+          return this.claims.leaveAtExit();
+        case "forceLeave":
+          return this.#forceLeave(command.id, command.name);
+        case "ping":
+          return this.pings.start(command.id, this.#other(command), now);
+        case "tryPath":
+          return this.pathTrials.start(command.id, this.#other(command), now, command.lessBytes);
+        case "setAckPayload":
+          return this.pinger.setAckPayload(command.payload);
+        case "setTags":
+          return this.#setTags(command.id, command.tags, now);
+        case "drain":
+          this.drainState = "draining";
+          return this.#setTags(command.id, this.tags, now);
+        case "formed":
+          return this.#formed();
+        default:
+          assertNever(command);
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError) || !("id" in command)) throw error;
+      const { code, message } = error;
+      this.#report({ type: "commandFailed", id: command.id, code, message });
+    }
+  }
+
+  #join(id: number, addresses: readonly Address[]): void {
+    this.#refuseAfterLeave("join");
+    refuseTooMany("join", this.joins.size);
+    const { maxJoinAddresses } = this.#config;
+    if (addresses.length > maxJoinAddresses) {
+      throw optionError("addresses", `at most ${maxJoinAddresses} of them`, addresses.length);
+    }
+    this.joins.start(id, this.#others(addresses), this.#partEffects);
+  }
+
+  #askSeeds(addresses: readonly Address[], rng: Rng): void {
+    if (this.self.isLeaving) return;
+    const some = this.#others(addresses).slice(0, this.#config.maxJoinAddresses);
+    this.healer.handleSeeds(some, rng, this.#partEffects);
+  }
+
+  /** Lists of seeds often contain all nodes, this one included. */
+  #others(addresses: readonly Address[]): Address[] {
+    const own = this.self.member.address;
+    return addresses.filter((address) => address !== own);
+  }
+
+  /** The member that a command names, which must not be this node. */
+  #other({ type, name }: { readonly type: string; readonly name: string }): Member {
+    const member = this.table.get(name);
+    if (member === undefined) {
+      throw new HearsayError(
+        "ERR_UNKNOWN_MEMBER",
+        `${type}: no member is named ${shortenedValue(name)}`,
+      );
+    }
+    if (member === this.self.member)
+      throw optionError("name", "a member other than this node", name);
+    return member;
+  }
+
+  #leave(id: number, now: Instant): void {
+    refuseTooMany("leave", this.leaves.ids.length);
+    if (!this.self.isLeaving) {
+      // A node that leaves suspects and contacts no members.
+      this.prober.stop();
+      this.pushPull.stop();
+      this.healer.stop();
+      this.claims.leave();
+    } else if (this.leaves.ids.length === 0) {
+      return this.#report({ type: "leaveDone", id, complete: true });
+    }
+    this.leaves.ids.push(id);
+    this.leaves.deadline = later(now, this.#config.leaveTimeoutMs);
+  }
+
+  #forceLeave(id: number, name: string): void {
+    this.#refuseAfterLeave("forceLeave");
+    if (this.table.get(name)?.state === "alive") {
+      const advice = "stop its process first, and wait until it is suspected";
+      throw new HearsayError("ERR_STATE", `forceLeave: ${name} is alive: ${advice}`);
+    }
+    this.claims.declareLeft(name);
+    this.#report({ type: "forcedOut", id });
+  }
+
+  #setTags(id: number, tags: Tags, now: Instant): void {
+    this.#refuseAfterLeave("setTags");
+    refuseTooMany("setTags", this.updates.ids.length);
+    if (!this.claims.updateSelf(this.#ownMeta(tags))) {
+      throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
+    }
+    this.tags = new Map(tags);
+    this.updates.ids.push(id);
+    this.updates.deadline = later(now, this.#config.updateTimeoutMs);
+  }
+
+  #formed(): void {
+    if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
+    this.formingPartners.clear();
+    this.channels = (this.channels & ~FORMING) as ChannelSet;
+    this.claims.updateSelf(this.#ownMeta(this.tags));
+  }
+
+  #refuseAfterLeave(command: string): void {
+    if (!this.self.isLeaving) return;
+    const advice = "create a new node to rejoin the cluster";
+    throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
+  }
+
+  /** Finishes the waiting commands if their news is sent, no other member is alive, or time is up. */
+  #settleCommands(now: Instant): void {
+    if (this.leaves.ids.length === 0 && this.updates.ids.length === 0) return;
+    if (this.claims.hasSentOwnClaim || this.table.living === 1) return this.#finishWaiting();
+    if (this.updates.deadline <= now) this.#finishUpdates();
+    if (this.leaves.deadline <= now) this.#finishLeaves(false);
+  }
+
+  #finishWaiting(): void {
+    this.#finishUpdates();
+    this.#finishLeaves(true);
+  }
+
+  #finishUpdates(): void {
+    this.updates.deadline = NEVER;
+    for (const id of this.updates.ids.splice(0)) this.#report({ type: "tagsSet", id });
+  }
+
+  #finishLeaves(complete: boolean): void {
+    this.leaves.deadline = NEVER;
+    for (const id of this.leaves.ids.splice(0)) this.#report({ type: "leaveDone", id, complete });
+  }
+
+  #report(outcome: MembershipOutcome): void {
+    this.#call.effects.notify(outcome);
+  }
+}
+
+function refuseTooMany(command: string, waiting: number): void {
+  if (waiting < MAX_WAITING_COMMANDS) return;
+  const message = `${command}: ${MAX_WAITING_COMMANDS} calls are already in flight`;
+  throw new HearsayError("ERR_QUEUE_FULL", message);
+}
+
+function hasFormingTag(meta: Uint8Array): boolean {
+  return (channelsIn(meta) & FORMING) !== 0;
+}

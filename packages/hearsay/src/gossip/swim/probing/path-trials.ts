@@ -1,0 +1,306 @@
+/**
+ * Path trials: tests of which packets and streams reach a member, for `hearsay doctor`.
+ *
+ *     trying      small pings, large pings, a ping over TCP ──all answered, or time is up──▶ listening or done
+ *     listening   does any datagram of the member arrive? If there is a link, it is asked for a ping
+ *
+ * A probe tests whether a member lives, by any route. A trial tests the direct path: it sends
+ * datagrams, and uses no relays. It never changes the member's state. But if only TCP reaches the
+ * member, UDP counts as blocked from then on, as after a probe.
+ *
+ * A large ping is a ping and a padding ack, which fills the packet. A member that is asked to ping
+ * this node uses a datagram. That tests the reverse direction when the forward one is blocked.
+ * @see docs/troubleshooting.md#doctor
+ * @module
+ */
+import {
+  Deadlines,
+  HearsayError,
+  later,
+  LazyMap,
+  RESPONSE_MS,
+} from "../../../core/kernel/index.ts";
+import type { Address, Instant, PeerId, ProbeSeq } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { CurrentCall } from "../current-call.ts";
+import type { Member } from "../members/member.ts";
+import type { MemberTable } from "../members/member-table.ts";
+import { MAX_ACK_PAYLOAD_BYTES, PING } from "../wire.ts";
+import { UNUSED_SEQ } from "./pinger.ts";
+import type { Pinger } from "./pinger.ts";
+import type { TcpPingResult } from "./tcp-pinger.ts";
+
+export type PathTrialsConfig = Pick<MembershipConfig, "probeTimeoutMs" | "probeIntervalMs">;
+
+/**
+ * Concurrent tests of the path to a member. More are refused with `ERR_QUEUE_FULL`. Each test sends
+ * 20 packets at once, and opens a connection.
+ */
+export const MAX_TRIALS = 64;
+/** Pings of each size. Enough to distinguish a blocked path from random loss. */
+const PINGS = 10;
+/** Probe timeouts until pings count as lost. A trial should report loss, not delay. */
+const TIMEOUT_MULT = 2;
+/**
+ * Ms until a TCP ping counts as lost. It covers TCP's retransmissions after one and three seconds
+ * (RFC 6298).
+ */
+const TCP_TIMEOUT_MS = 4000;
+/** Shortest wait for a requested ping. Time to dial a link first. */
+const MIN_LISTEN_MS = RESPONSE_MS;
+/**
+ * Longest wait for a member's own probe. The limit keeps `hearsay doctor` quick, but misses probes
+ * in larger clusters.
+ */
+const MAX_LISTEN_MS = 5000;
+
+/** memberlist's `UDPBufferSize` of 1400, less 16 bytes of margin. */
+const DEFAULT_PACKET_BYTES = 1384;
+
+/**
+ * Bytes that a large ping leaves free: the headers of compound and ack, and by default 26 more.
+ * Together 40, a margin so that the ping always fits.
+ */
+const LARGE_PING_MARGIN_BYTES = 14;
+const USUAL_LESS_BYTES = 26;
+
+export interface TriedCount {
+  readonly sent: number;
+  readonly answered: number;
+}
+
+/** The result of a trial. Outcome of the command `tryPath`. */
+export interface PathTried {
+  readonly type: "pathTried";
+  readonly id: number;
+  readonly name: string;
+  readonly address: Address;
+  /** None are sent if one side is `streamsOnly`. */
+  readonly packets: TriedCount;
+  readonly largePackets: TriedCount;
+  readonly rttMs: number | undefined;
+  /** `taken`: the connection was accepted, but no data came. */
+  readonly stream: TcpPingResult | "taken";
+  /** Whether a datagram from the member arrived during the test. */
+  readonly heard: boolean;
+}
+
+interface Trial {
+  readonly id: number;
+  readonly name: string;
+  readonly address: Address;
+  readonly peer: PeerId;
+  readonly startedAt: Instant;
+  readonly isDatagramTried: boolean;
+  readonly small: Set<ProbeSeq>;
+  readonly large: Set<ProbeSeq>;
+  readonly streamSeq: ProbeSeq;
+  stream: TcpPingResult | "taken";
+  rttMs: number | undefined;
+  heard: boolean;
+  isListening: boolean;
+}
+
+export class PathTrials {
+  readonly #config: PathTrialsConfig;
+  readonly #packetBytes: number;
+  readonly #call: CurrentCall;
+  readonly #table: MemberTable;
+  readonly #self: Member;
+  readonly #pinger: Pinger;
+  private readonly trials = new LazyMap<number, Trial>();
+  private readonly deadlines = new Deadlines<number>();
+  /** Running trials. A field, because every input reads it. */
+  size = 0;
+
+  /** `packetBytes` is what messages may have in one packet. */
+  constructor(
+    config: PathTrialsConfig,
+    packetBytes: number | undefined,
+    call: CurrentCall,
+    table: MemberTable,
+    self: Member,
+    pinger: Pinger,
+  ) {
+    this.#config = config;
+    this.#packetBytes = packetBytes ?? DEFAULT_PACKET_BYTES;
+    this.#call = call;
+    this.#table = table;
+    this.#self = self;
+    this.#pinger = pinger;
+  }
+
+  /** When `handleTimeout` must next be called. */
+  get deadline(): Instant {
+    return this.deadlines.next;
+  }
+
+  /** @throws HearsayError `ERR_QUEUE_FULL` */
+  start(id: number, member: Member, now: Instant, lessBytes?: number): void {
+    if (this.size >= MAX_TRIALS) {
+      throw new HearsayError(
+        "ERR_QUEUE_FULL",
+        `tryPath: ${MAX_TRIALS} calls are already in flight`,
+      );
+    }
+    const isDatagramTried = !this.#pinger.areStreamsOnly(member);
+    const seqs = Array.from({ length: isDatagramTried ? PINGS : 0 }, () => {
+      return [this.#pinger.nextSeq(), this.#pinger.nextSeq()] as const;
+    });
+    const trial: Trial = {
+      id,
+      name: member.name,
+      address: member.address,
+      peer: member.peer,
+      startedAt: now,
+      isDatagramTried,
+      small: new Set(seqs.map(([small]) => small)),
+      large: new Set(seqs.map(([, large]) => large)),
+      streamSeq: this.#pinger.nextSeq(),
+      stream: "notTried",
+      rttMs: undefined,
+      heard: false,
+      isListening: false,
+    };
+    this.trials.set(id, trial);
+    this.size = this.trials.size;
+    this.deadlines.set(id, this.#packetsDue(trial));
+    for (const [small, large] of seqs) {
+      this.#pinger.pingByDatagram(member.address, member.name, small);
+      this.#sendLargePing(member, large, lessBytes);
+    }
+    this.#pinger.tcpPing(member, trial.streamSeq);
+  }
+
+  /** Returns whether the ack answers a ping of this part. */
+  handleAck(seq: ProbeSeq, now: Instant): boolean {
+    for (const trial of this.trials.values()) {
+      const isSmall = trial.small.delete(seq);
+      if (!isSmall && !trial.large.delete(seq)) continue;
+      trial.heard = true;
+      if (isSmall) trial.rttMs ??= now - trial.startedAt;
+      this.#settle(trial);
+      return true;
+    }
+    return false;
+  }
+
+  /** Returns whether the TCP ping belongs to a trial. */
+  handleTcpPinged(seq: ProbeSeq, result: TcpPingResult): boolean {
+    for (const trial of this.trials.values()) {
+      if (trial.streamSeq !== seq) continue;
+      trial.stream = result;
+      // The timeout for packets may have passed while the trial waited for TCP.
+      if (!trial.isListening) this.deadlines.set(trial.id, this.#packetsDue(trial));
+      this.#settle(trial);
+      return true;
+    }
+    return false;
+  }
+
+  /** A datagram of a peer has arrived. */
+  handleDatagram(peer: PeerId): void {
+    for (const trial of this.trials.values()) {
+      if (trial.peer !== peer) continue;
+      trial.heard = true;
+      this.#settle(trial);
+    }
+  }
+
+  handleTimeout(now: Instant): void {
+    for (;;) {
+      const id = this.deadlines.takeDue(now);
+      if (id === undefined) return;
+      const trial = this.trials.get(id) as Trial;
+      const { isListening, small, large } = trial;
+      const streamDue = later(trial.startedAt, TCP_TIMEOUT_MS);
+      if (!isListening && trial.stream === "notTried" && now < streamDue) {
+        this.deadlines.set(id, streamDue);
+        continue;
+      }
+      const isSilent = trial.isDatagramTried && small.size + large.size === 2 * PINGS;
+      if (isListening || !isSilent) this.#end(trial);
+      else this.#listen(trial, now);
+    }
+  }
+
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  extendDeadlines(lateMs: number): void {
+    for (const id of this.trials.keys()) {
+      this.deadlines.set(id, later(this.deadlines.get(id), lateMs));
+    }
+  }
+
+  #sendLargePing(target: Member, seq: ProbeSeq, lessBytes?: number): void {
+    const ping = this.#pinger.pingOf(target.name, seq);
+    const marginBytes = LARGE_PING_MARGIN_BYTES + (lessBytes ?? USUAL_LESS_BYTES);
+    const spareBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
+    const payload = new Uint8Array(Math.max(0, Math.min(spareBytes, MAX_ACK_PAYLOAD_BYTES)));
+    if (lessBytes !== undefined) fillWithNoise(payload);
+    const filler = { type: "ack", seq: UNUSED_SEQ, payload } as const;
+    this.#call.effects.sendTo(target.address, ping, filler);
+  }
+
+  #packetsDue({ startedAt }: Trial): Instant {
+    return later(startedAt, TIMEOUT_MULT * this.#config.probeTimeoutMs);
+  }
+
+  /** No ping was answered. Finds out whether datagrams arrive in the reverse direction. */
+  #listen(trial: Trial, now: Instant): void {
+    const { probeIntervalMs, probeTimeoutMs } = this.#config;
+    const member = this.#table.get(trial.name);
+    trial.isListening = true;
+    const pinger = this.#pinger;
+    if (trial.stream === "answered" && member !== undefined && !pinger.udpWatch.isBlocked(member)) {
+      pinger.reachableByTcp(member);
+    }
+    if (trial.heard || member === undefined) return this.#end(trial);
+    if (trial.stream === "answered") {
+      // Asks the member for a datagram. The request goes on a link, so only hearsay nodes get it.
+      if (pinger.udpWatch.isBlocked(member))
+        pinger.pingRequest(member, this.#self, pinger.nextSeq(), false);
+      const timeoutMs = Math.max(TIMEOUT_MULT * probeTimeoutMs, MIN_LISTEN_MS);
+      this.deadlines.set(trial.id, later(now, timeoutMs));
+    } else {
+      // The member cannot be asked, but it probes each member once a cycle.
+      const cycleMs = this.#table.living * probeIntervalMs;
+      this.deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
+    }
+  }
+
+  /** Ends a trial that has nothing more to wait for. */
+  #settle(trial: Trial): void {
+    const { small, large, stream, isListening, heard } = trial;
+    const isAnswered = small.size === 0 && large.size === 0 && stream !== "notTried";
+    if (isAnswered || (isListening && heard)) this.#end(trial);
+  }
+
+  #end(trial: Trial): void {
+    this.trials.delete(trial.id);
+    this.size = this.trials.size;
+    this.deadlines.delete(trial.id);
+    const wasTaken = trial.stream === "notTried" && this.#pinger.tcpPinger.isOpen(trial.streamSeq);
+    if (trial.stream === "notTried") this.#pinger.endTcpPing(trial.streamSeq);
+    const { id, name, address, small, large, rttMs, heard } = trial;
+    const sent = trial.isDatagramTried ? PINGS : 0;
+    this.#call.effects.notify<PathTried>({
+      type: "pathTried",
+      id,
+      name,
+      address,
+      packets: { sent, answered: sent - small.size },
+      largePackets: { sent, answered: sent - large.size },
+      rttMs,
+      stream: trial.stream !== "notTried" ? trial.stream : wasTaken ? "taken" : "silent",
+      heard,
+    });
+  }
+}
+
+/** Zeros would be compressed to a small packet. The generator is the LCG of Numerical Recipes. */
+function fillWithNoise(bytes: Uint8Array): void {
+  for (let i = 0, state = 1; i < bytes.length; i++) {
+    state = Math.imul(state, 1_664_525) + 1_013_904_223;
+    bytes[i] = state >>> 24;
+  }
+}

@@ -1,0 +1,308 @@
+/**
+ * memberlist's ping messages. This class sends pings by the route that reaches the member, answers
+ * the pings of others, and relays pings for members that cannot reach their target.
+ *
+ *     this node       the member          packets travel
+ *     has UDP         has UDP             as datagrams; if those get lost, on a link to a hearsay node
+ *     has UDP         is streamsOnly      on a link
+ *     is streamsOnly  a hearsay node      on a link
+ *     is streamsOnly  a memberlist node   not at all: TCP pings, and state exchanges in place of gossip
+ *
+ * Composition sends packets on links, so membership only handles the last case itself.
+ *
+ * Source addresses can be forged, and so can addresses in messages. To prevent reflection attacks,
+ * an answer goes only to the source of the packet, or to a member.
+ * @see docs/protocols/swim.md, docs/discovery.md#networks-without-udp
+ * @module
+ */
+import {
+  addressPort,
+  formatAddress,
+  NO_CHANNELS,
+  STREAMS_ONLY,
+} from "../../../core/kernel/index.ts";
+import type { Address, PeerId, Peers, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { CurrentCall } from "../current-call.ts";
+import type { LocalMember } from "../members/local-member.ts";
+import { viewOf } from "../members/member.ts";
+import type { Member } from "../members/member.ts";
+import type { MemberTable } from "../members/member-table.ts";
+import { MAX_OWN_ACK_PAYLOAD_BYTES } from "../wire.ts";
+import type { Ack, IndirectPing, Nack, Ping } from "../wire.ts";
+import type { ProberEffects } from "./prober.ts";
+import { Relay } from "./relay.ts";
+import type { RelayEffects } from "./relay.ts";
+import { TcpPinger } from "./tcp-pinger.ts";
+import { UdpWatch } from "./udp-watch.ts";
+
+/** The first probe number is below this. Numbers below 128 take one byte in msgpack. */
+const FIRST_SEQS = 32;
+
+/**
+ * Probe numbers wrap here. Larger ones take two more bytes, and so many probes never run at once.
+ */
+const LAST_SEQ = 0xffff;
+
+/** The number of pings and acks that nothing waits for. Probe numbers never reach it. */
+export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
+
+type ClaimedSource = Pick<Ping, "sourceAddr" | "sourcePort">;
+
+interface PingerInit {
+  readonly peers: Peers;
+  /** The ack payload while the application has set none. */
+  readonly ackPayload?: (() => Uint8Array | undefined) | undefined;
+}
+
+export class Pinger implements ProberEffects, RelayEffects {
+  readonly relay: Relay;
+  readonly tcpPinger: TcpPinger = new TcpPinger();
+  readonly udpWatch: UdpWatch = new UdpWatch();
+  readonly unreachable: ProberEffects["unreachable"];
+  /** What the application has put on the acks to members. */
+  ackPayload: Uint8Array | undefined;
+  private seq = 0;
+  readonly #config: MembershipConfig;
+  readonly #peers: Peers;
+  readonly #defaultPayload: PingerInit["ackPayload"];
+  readonly #call: CurrentCall;
+  readonly #table: MemberTable;
+  readonly #local: LocalMember;
+  /** This node's name and address in their wire form. */
+  readonly #source: Pick<Ping, "sourceAddr" | "sourcePort" | "sourceNode">;
+
+  constructor(
+    config: MembershipConfig,
+    init: PingerInit,
+    call: CurrentCall,
+    table: MemberTable,
+    local: LocalMember,
+    unreachable: ProberEffects["unreachable"],
+  ) {
+    this.#config = config;
+    this.#peers = init.peers;
+    this.#defaultPayload = init.ackPayload;
+    this.#call = call;
+    this.#table = table;
+    this.#local = local;
+    const { node, addr, port } = local.member.aliveClaim;
+    this.#source = { sourceAddr: addr, sourcePort: port, sourceNode: node };
+    this.relay = new Relay(config, this);
+    this.unreachable = unreachable;
+  }
+
+  start(rng: Rng): void {
+    // Random, so that a late ack to an earlier run is unlikely to match a probe of this one.
+    this.seq = rng.below(FIRST_SEQS);
+  }
+
+  /** Numbers of all pings come from one sequence, so that an ack matches only one of them. */
+  nextSeq(): ProbeSeq {
+    this.seq = (this.seq + 1) & LAST_SEQ;
+    return this.seq as ProbeSeq;
+  }
+
+  // Routes.
+
+  /** Whether this node uses only streams, and no datagrams. */
+  get streamsOnly(): boolean {
+    return this.#peers.understands(this.#local.member.peer, STREAMS_ONLY);
+  }
+
+  /** Whether packets reach the member, as datagrams or on a link. */
+  getsPackets({ peer }: Member): boolean {
+    return !this.streamsOnly || this.#peers.channelsOf(peer) !== NO_CHANNELS;
+  }
+
+  /** Whether this node or the member uses no datagrams. */
+  areStreamsOnly({ peer }: Member): boolean {
+    return this.streamsOnly || this.#peers.understands(peer, STREAMS_ONLY);
+  }
+
+  // Sending pings.
+
+  /**
+   * Lifeguard's buddy system: a ping to a suspect contains the suspicion, so that it can refute
+   * even if gossip has missed it.
+   */
+  ping(target: Member, seq: ProbeSeq): void {
+    if (!this.getsPackets(target)) return this.tcpPing(target, seq);
+    const ping = this.pingOf(target.name, seq);
+    const isBuddy = target.state === "suspect" && this.#config.buddy;
+    const news = isBuddy ? this.#local.suspicionOf(target.name, target.incarnation) : undefined;
+    this.#call.effects.send(target.peer, ping, news);
+    if (this.udpWatch.isBlocked(target)) this.#tryDatagram(target);
+  }
+
+  /** Tests whether datagrams reach the member again. */
+  #tryDatagram(target: Member): void {
+    const seq = this.nextSeq();
+    this.udpWatch.handleTrial(target, seq);
+    this.pingByDatagram(target.address, target.name, seq);
+  }
+
+  /**
+   * Pings a member to fetch the gossip on its ack. The ping carries none, because that member is
+   * busy.
+   */
+  fetchNews(target: Member): void {
+    if (!this.getsPackets(target)) return;
+    this.#call.effects.sendTo(target.address, this.pingOf(target.name, UNUSED_SEQ), "alone");
+  }
+
+  /** Pings the node at `address`, which answers only if it has that name. */
+  pingAt(address: Address, name: string, seq: ProbeSeq): void {
+    const ping = this.pingOf(name, seq);
+    const member = this.#table.at(address);
+    if (member !== undefined && this.udpWatch.isBlocked(member)) {
+      return this.#call.effects.send(member.peer, ping);
+    }
+    const isReached = member === undefined ? !this.streamsOnly : this.getsPackets(member);
+    if (isReached) this.#call.effects.sendTo(address, ping);
+    else this.tcpPinger.ping(address, ping, this.#call.effects);
+  }
+
+  /** Like `pingAt`, but always on a new connection, so that a closed port is noticed. */
+  pingByStream(address: Address, name: string, seq: ProbeSeq): void {
+    this.tcpPinger.ping(address, this.pingOf(name, seq), this.#call.effects);
+  }
+
+  /** Like `pingAt`, but always as a datagram. */
+  pingByDatagram(address: Address, name: string, seq: ProbeSeq): void {
+    this.#call.effects.sendTo(address, this.pingOf(name, seq));
+  }
+
+  pingRequest(relay: Member, target: Member, seq: ProbeSeq, wantsNack: boolean): void {
+    this.#call.effects.send(relay.peer, {
+      type: "indirectPing",
+      seq,
+      target: target.aliveClaim.addr,
+      port: target.aliveClaim.port,
+      node: target.name,
+      nack: wantsNack,
+      ...this.#source,
+    });
+  }
+
+  tcpPing(target: Member, seq: ProbeSeq): void {
+    const ping = this.pingOf(target.name, seq);
+    this.tcpPinger.ping(target.address, ping, this.#call.effects);
+  }
+
+  endTcpPing(seq: ProbeSeq): void {
+    this.tcpPinger.end(seq, this.#call.effects);
+  }
+
+  pingOf(node: string, seq: ProbeSeq): Ping {
+    const { sourceAddr, sourcePort, sourceNode } = this.#source;
+    return { type: "ping", seq, node, sourceAddr, sourcePort, sourceNode };
+  }
+
+  // The results of probes.
+
+  probed(member: Member, rttMs: number, payload: Uint8Array | undefined): void {
+    this.#call.effects.notify({
+      type: "probed",
+      member: viewOf(member),
+      rttMs,
+      payload,
+      at: this.#call.now,
+    });
+    this.#call.effects.signal({ type: "probed", peer: member.peer, rttMs, payload });
+  }
+
+  reachableByTcp(target: Member): void {
+    if (!this.areStreamsOnly(target)) {
+      return this.udpWatch.handleTcpOnlyAck(target, this.#call.now, this.#call.effects);
+    }
+    // UDP is not in use, so it is not blocked: the link that should have brought the ack is stuck.
+    this.drop("linkStuck");
+    this.#call.effects.signal({ type: "packetsLost", peer: target.peer });
+  }
+
+  // Answering the pings of others.
+
+  handlePing(ping: Ping, from: Address, peer: PeerId): void {
+    const isMeant = ping.node === "" || ping.node === this.#source.sourceNode;
+    if (!isMeant) return this.drop("pingOfAnother");
+    // Most pings come from a member, and name the very address that they come from.
+    const isUsual = this.#table.byPeer(peer)?.aliveClaim.isAt(ping.sourceAddr, ping.sourcePort);
+    if (isUsual === true) this.#ack(peer, ping.seq);
+    else this.#ackTo(this.#replyAddress(ping, from), ping.seq);
+  }
+
+  handleIndirectPing(request: IndirectPing, from: Address): void {
+    const { seq, node: targetName, nack: wantsNack } = request;
+    const port = request.port === 0 ? addressPort(this.#local.member.address) : request.port;
+    const target = formatAddress(request.target, port);
+    if (target === undefined) return this.drop("badAddress");
+    const replyTo = this.#replyAddress(request, from);
+    // A request must not make this node ping a non-member. It answers with a nack.
+    if (this.#table.at(target) === undefined) {
+      this.drop("relayToStranger");
+      if (wantsNack) this.relayNack(replyTo, seq);
+      return;
+    }
+    const probe = { seq, target, targetName, replyTo, wantsNack };
+    this.relay.handleRequest(probe, this.#call.now, this);
+  }
+
+  setAckPayload(payload: Uint8Array | undefined): void {
+    if ((payload?.length ?? 0) > MAX_OWN_ACK_PAYLOAD_BYTES) this.drop("ackPayloadTooLarge");
+    else this.ackPayload = payload?.length === 0 ? undefined : payload;
+  }
+
+  relayPing(target: Address, targetName: string, seq: ProbeSeq, isForItself: boolean): void {
+    if (isForItself) this.pingByDatagram(target, targetName, seq);
+    else this.pingAt(target, targetName, seq);
+  }
+
+  relayAck(to: Address, seq: ProbeSeq): void {
+    this.#reply(to, { type: "ack", seq, payload: undefined });
+  }
+
+  relayNack(to: Address, seq: ProbeSeq): void {
+    this.#reply(to, { type: "nack", seq });
+  }
+
+  drop(reason: string): void {
+    this.#call.effects.drop(reason);
+  }
+
+  /**
+   * The address for an answer: the source of the packet. The address in the message is used only if
+   * a member lives there, or any sender could direct packets at any address.
+   */
+  #replyAddress({ sourceAddr, sourcePort }: ClaimedSource, from: Address): Address {
+    if (sourceAddr.length === 0 || sourcePort === 0) return from;
+    const claimed = formatAddress(sourceAddr, sourcePort);
+    return claimed === undefined || this.#table.at(claimed) === undefined ? from : claimed;
+  }
+
+  /**
+   * Only members get the payload, which prevents amplification and leaks. After this node has left,
+   * the ack also carries its leave: the sender has missed it, and the others no longer gossip it.
+   */
+  #ack(member: PeerId, seq: ProbeSeq): void {
+    const ack: Ack = { type: "ack", seq, payload: this.ackPayload ?? this.#defaultPayload?.() };
+    this.#call.effects.send(member, ack, this.#local.leaveClaim);
+  }
+
+  /** Acks to an address, which may be a member's. */
+  #ackTo(to: Address, seq: ProbeSeq): void {
+    const member = this.#table.at(to);
+    if (member !== undefined) return this.#ack(member.peer, seq);
+    const { effects } = this.#call;
+    const { leaveClaim } = this.#local;
+    effects.sendTo(to, { type: "ack", seq, payload: undefined }, "alone");
+    if (leaveClaim !== undefined) effects.sendTo(to, leaveClaim, "alone");
+  }
+
+  /** To a member if one is at this address, so that the packet can carry all that the member reads. */
+  #reply(to: Address, message: Ack | Nack): void {
+    const member = this.#table.at(to);
+    if (member === undefined) this.#call.effects.sendTo(to, message, "alone");
+    else this.#call.effects.send(member.peer, message);
+  }
+}

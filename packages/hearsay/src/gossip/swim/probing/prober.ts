@@ -1,0 +1,302 @@
+/**
+ * SWIM's failure detector, one round at a time: ping, ask others, give a verdict.
+ *
+ *     idle ──interval──▶ direct ──timeout──▶ indirect ──end of interval──▶ idle (unreachable)
+ *      ▲                   │ ack                │ ack · a stream's ack
+ *      └───────────────────┴────────────────────┘ (reachable)
+ *
+ * The first round begins as soon as this node has joined another one. All others keep their random
+ * times:
+ *
+ *     start      joined           random start    random start + interval
+ *       ├──────────┼─────────────────────┼──────────────────┼────▶
+ *                  first round           second             third
+ *
+ * Local health scales the interval and the timeout when a round begins. Timeouts run from `now`,
+ * not from a schedule, and a late wake-up extends them.
+ *
+ * An ack counts if it has the current round's number, whatever its source: it may come through a
+ * relay, or from another address of the peer. A TCP ack counts only at the end of the round,
+ * because a UDP ack may still arrive. If the target gets no packets at all, the direct ping uses
+ * TCP, and its ack counts at once.
+ * @see SWIM §3.1; Lifeguard §III.A; docs/protocols/swim.md, lifeguard.md
+ * @module
+ */
+import { assertNever, later, NEVER } from "../../../core/kernel/index.ts";
+import type { Address, Incarnation, Instant, ProbeSeq, Rng } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+import type { Symptoms } from "../degradation/symptoms.ts";
+import type { Member } from "../members/member.ts";
+import { knowsNacks, knowsTcpPings } from "../versions.ts";
+import type { LocalHealth } from "./local-health.ts";
+import type { TcpPingResult } from "./tcp-pinger.ts";
+
+export type ProberConfig = Pick<
+  MembershipConfig,
+  | "probeIntervalMs"
+  | "probeTimeoutMs"
+  | "indirectChecks"
+  | "awarenessScalesTimeout"
+  | "nacks"
+  | "tcpPing"
+  | "probeEvents"
+>;
+
+/** The dependencies of a prober. */
+export interface ProberNeeds {
+  readonly symptoms?: Symptoms | undefined;
+  readonly health: LocalHealth;
+  /** The next member to probe, or `undefined` if there is none. */
+  nextTarget(now: Instant, rng: Rng): Member | undefined;
+  /** Up to `count` distinct alive members other than `target`. */
+  relays(target: Member, count: number, rng: Rng): readonly Member[];
+  /** A number that no other probe of this node has. */
+  nextSeq(): ProbeSeq;
+}
+
+/** The effects of a prober. */
+export interface ProberEffects {
+  ping(target: Member, seq: ProbeSeq): void;
+  pingRequest(relay: Member, target: Member, seq: ProbeSeq, wantsNack: boolean): void;
+  /** A ping over a stream; `handleTcpPinged` follows unless `endTcpPing` comes first. */
+  tcpPing(target: Member, seq: ProbeSeq): void;
+  endTcpPing(seq: ProbeSeq): void;
+  /** The target has answered in time, and this node was not late. Only with `probeEvents`. */
+  probed(target: Member, rttMs: number, payload: Uint8Array | undefined): void;
+  /** No node has had an answer from the target, which had this incarnation when the round began. */
+  unreachable(target: Member, round: ProbeRound): void;
+  /** The target has answered on a stream, but no packet has come through in either direction. */
+  reachableByTcp(target: Member, round: ProbeRound): void;
+}
+
+/** The facts of a round that got no ack in a packet. */
+export interface ProbeRound {
+  readonly incarnation: Incarnation;
+  readonly seq: ProbeSeq;
+  readonly startedAt: Instant;
+  /** The timeout for a direct ack, and for the whole round. */
+  readonly timeoutMs: number;
+  readonly intervalMs: number;
+  /** The local health score when the round began; 0 is healthy. */
+  readonly localHealth: number;
+  readonly relays: readonly Member[];
+  /** Nacks that were requested from the relays, and nacks that arrived. */
+  readonly nacksExpected: number;
+  readonly nacksReceived: number;
+  readonly tcp: TcpPingResult;
+  /** Time added because this node was itself delayed. */
+  readonly excusedMs: number;
+}
+
+type Phase = "idle" | "direct" | "indirect";
+
+export class Prober {
+  /** When `handleTimeout` must next be called. */
+  deadline: Instant = NEVER;
+  readonly #config: ProberConfig;
+  readonly #needs: ProberNeeds;
+  private phase: Phase = "idle";
+  private startedAt: Instant = NEVER;
+  private timeoutMs = 0;
+  private intervalMs = 0;
+  private localHealth = 0;
+  private excusedMs = 0;
+  private target: Member | undefined;
+  private incarnation = 0 as Incarnation;
+  private seq = 0 as ProbeSeq;
+  private relays: readonly Member[] = NO_MEMBERS;
+  private nacksExpected = 0;
+  /** The sources of nacks, so that a duplicated packet counts once. */
+  private nackedBy: readonly Address[] = NO_ADDRESSES;
+  private tcp: TcpPingResult = "notTried";
+  /** Whether no member was probed yet. */
+  private isUntried = true;
+  /** The random start time, while the first round runs ahead of it. Otherwise `NEVER`. */
+  private randomStart: Instant = NEVER;
+
+  constructor(config: ProberConfig, needs: ProberNeeds) {
+    this.#config = config;
+    this.#needs = needs;
+  }
+
+  /** Whether no round is under way. */
+  get isIdle(): boolean {
+    return this.phase === "idle";
+  }
+
+  /** Begins to probe after a random part of an interval, so that nodes started together spread out. */
+  start(now: Instant, rng: Rng): void {
+    this.deadline = later(now, rng.below(this.#config.probeIntervalMs));
+  }
+
+  /**
+   * This node has joined another one. If it has not probed yet, it does so now, which shows at once
+   * whether packets get through. Later rounds keep their random times.
+   */
+  handleJoined(now: Instant): void {
+    if (!this.isUntried || this.randomStart !== NEVER || this.deadline === NEVER) return;
+    this.randomStart = this.deadline;
+    this.deadline = now;
+  }
+
+  /** Ends the round without a verdict and begins no other. */
+  stop(): void {
+    this.phase = "idle";
+    this.deadline = NEVER;
+  }
+
+  /** Returns whether the ack answers a ping of this part. */
+  handleAck(
+    seq: ProbeSeq,
+    payload: Uint8Array | undefined,
+    now: Instant,
+    effects: Pick<ProberEffects, "endTcpPing" | "probed">,
+  ): boolean {
+    if (this.phase === "idle" || seq !== this.seq) return false;
+    if (this.phase === "direct") this.#needs.symptoms?.handleDirectAck();
+    const isReported = this.#config.probeEvents && this.phase === "direct" && this.excusedMs === 0;
+    if (isReported) effects.probed(this.target as Member, now - this.startedAt, payload);
+    this.#succeed(now);
+    if (this.tcp !== "notTried") effects.endTcpPing(seq);
+    return true;
+  }
+
+  /**
+   * A relay reports that it got no answer. That shows that this node and its path to the relay
+   * work.
+   */
+  handleNack(seq: ProbeSeq, from: Address): void {
+    if (this.phase !== "indirect" || seq !== this.seq) return;
+    const isNew = !this.nackedBy.includes(from);
+    if (!isNew || this.nackedBy.length >= this.nacksExpected) return;
+    this.nackedBy = [...this.nackedBy, from];
+    this.#needs.symptoms?.handleNack();
+  }
+
+  /**
+   * Returns whether the TCP ping belongs to this round. If it was the direct ping, an answer ends
+   * the round.
+   */
+  handleTcpPinged(seq: ProbeSeq, result: TcpPingResult, now: Instant): boolean {
+    if (this.phase === "idle" || seq !== this.seq) return false;
+    if (this.phase === "indirect") this.tcp = result;
+    else if (result === "answered") this.#succeed(now);
+    return true;
+  }
+
+  /**
+   * This node was `lateMs` late. The round is extended by that, and lasts at least one more
+   * timeout: the socket may have dropped the ack.
+   */
+  extendDeadlines(lateMs: number, now: Instant): void {
+    if (this.phase === "idle") return;
+    this.excusedMs += lateMs;
+    const left = Math.max(this.deadline + lateMs - now, this.timeoutMs);
+    this.deadline = later(now, left);
+  }
+
+  handleTimeout(now: Instant, rng: Rng, effects: ProberEffects): void {
+    if (now < this.deadline) return;
+    switch (this.phase) {
+      case "idle":
+        return this.#begin(now, rng, effects);
+      case "direct":
+        return this.#askOthers(now, rng, effects);
+      case "indirect":
+        return this.#conclude(now, effects);
+      default:
+        assertNever(this.phase);
+    }
+  }
+
+  #begin(now: Instant, rng: Rng, effects: ProberEffects): void {
+    const { probeIntervalMs, probeTimeoutMs, awarenessScalesTimeout } = this.#config;
+    const { score, factor } = this.#needs.health;
+    const target = this.#needs.nextTarget(now, rng);
+    this.startedAt = now;
+    this.localHealth = score;
+    this.intervalMs = probeIntervalMs * factor;
+    this.timeoutMs = awarenessScalesTimeout ? probeTimeoutMs * factor : probeTimeoutMs;
+    this.excusedMs = 0;
+    this.target = target;
+    this.relays = NO_MEMBERS;
+    this.nacksExpected = 0;
+    this.nackedBy = NO_ADDRESSES;
+    this.tcp = "notTried";
+    if (target === undefined) return this.#finish(now);
+    this.isUntried = false;
+    this.seq = this.#needs.nextSeq();
+    this.incarnation = target.incarnation;
+    this.phase = "direct";
+    this.deadline = later(now, this.timeoutMs);
+    effects.ping(target, this.seq);
+  }
+
+  #askOthers(now: Instant, rng: Rng, effects: ProberEffects): void {
+    const { indirectChecks, nacks, tcpPing } = this.#config;
+    const target = this.target as Member;
+    const seq = this.seq;
+    this.#needs.symptoms?.handleMiss(target.name, this.localHealth, this.startedAt, now);
+    this.relays = this.#needs.relays(target, indirectChecks, rng);
+    this.phase = "indirect";
+    this.deadline = later(now, this.intervalMs - this.timeoutMs);
+    const wantsNack = (relay: Member): boolean => nacks && knowsNacks(relay.versions);
+    this.nacksExpected = this.relays.filter(wantsNack).length;
+    const overTcp = tcpPing && knowsTcpPings(target.versions);
+    if (overTcp) this.tcp = "silent";
+    for (const relay of this.relays) effects.pingRequest(relay, target, seq, wantsNack(relay));
+    if (overTcp) effects.tcpPing(target, seq);
+  }
+
+  /** The time is up, and no packet has come. */
+  #conclude(now: Instant, effects: ProberEffects): void {
+    const target = this.target as Member;
+    const round = {
+      incarnation: this.incarnation,
+      seq: this.seq,
+      startedAt: this.startedAt,
+      timeoutMs: this.timeoutMs,
+      intervalMs: this.intervalMs,
+      localHealth: this.localHealth,
+      relays: this.relays,
+      nacksExpected: this.nacksExpected,
+      nacksReceived: this.nackedBy.length,
+      tcp: this.tcp,
+      excusedMs: this.excusedMs,
+    };
+    if (this.tcp === "answered") {
+      this.#succeed(now);
+      return effects.reachableByTcp(target, round);
+    }
+    // Silent relays are a sign that this node is slow; answers of relays are a sign against the
+    // target.
+    const missing = this.nacksExpected - this.nackedBy.length;
+    this.#needs.health.change(this.nacksExpected > 0 ? missing : 1);
+    if (round.nacksReceived === 0) {
+      const asked = missing === this.relays.length ? this.relays.map(({ name }) => name) : [];
+      this.#needs.symptoms?.handleSilence(target.name, asked, this.startedAt, now);
+    }
+    this.#finish(now);
+    if (round.tcp !== "notTried") effects.endTcpPing(round.seq);
+    effects.unreachable(target, round);
+  }
+
+  #succeed(now: Instant): void {
+    this.#needs.health.change(-1);
+    this.#finish(now);
+  }
+
+  #finish(now: Instant): void {
+    this.phase = "idle";
+    this.target = undefined;
+    this.deadline = later(this.startedAt, this.intervalMs + this.excusedMs);
+    if (this.randomStart === NEVER) return;
+    // The first round may have lasted beyond the random start time.
+    while (this.randomStart < now) this.randomStart = later(this.randomStart, this.intervalMs);
+    this.deadline = this.randomStart;
+    this.randomStart = NEVER;
+  }
+}
+
+const NO_MEMBERS: readonly Member[] = [];
+const NO_ADDRESSES: readonly Address[] = [];

@@ -1,0 +1,129 @@
+/**
+ * The relay's side of an indirect probe.
+ *
+ *     requester ──ask #7──▶ relay ──ping #41──▶ target
+ *               ◀──ack #7── relay ◀──ack #41──
+ *               ◀──nack #7─ relay    … nothing for 80 % of the time
+ *
+ * A nack shows the requester that the relay is reachable, and only the target is silent. It must
+ * arrive before the requester's round ends. So it is sent at 80 % of the probe timeout, or of the
+ * rest of the interval if that is shorter. An ack after the nack is still forwarded until the
+ * timeout.
+ * @see SWIM §3.1, Lifeguard §III.A
+ * @module
+ */
+import { Deadlines, later, LazyMap } from "../../../core/kernel/index.ts";
+import type { Address, Instant, ProbeSeq } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
+
+export type RelayConfig = Pick<
+  MembershipConfig,
+  "probeIntervalMs" | "probeTimeoutMs" | "maxRelays"
+>;
+
+/**
+ * Share of the requester's timeout after which a nack is sent. The rest is time for the nack to
+ * arrive.
+ */
+const NACK_AFTER = 0.8;
+
+export interface RelayRequest {
+  /** The requester's number. */
+  readonly seq: ProbeSeq;
+  readonly target: Address;
+  readonly targetName: string;
+  /** Where the answers go. */
+  readonly replyTo: Address;
+  readonly wantsNack: boolean;
+}
+
+export interface RelayNeeds {
+  /** A number that no other probe of this node has. */
+  nextSeq(): ProbeSeq;
+}
+
+export interface RelayEffects {
+  /** `isForItself`: the sender is the target, and wants to know whether a datagram reaches it. */
+  relayPing(target: Address, targetName: string, seq: ProbeSeq, isForItself: boolean): void;
+  relayAck(to: Address, seq: ProbeSeq): void;
+  relayNack(to: Address, seq: ProbeSeq): void;
+  drop(reason: string): void;
+}
+
+interface IndirectProbe {
+  readonly request: RelayRequest;
+  endsAt: Instant;
+  nackIsDue: boolean;
+}
+
+export class Relay {
+  readonly #config: RelayConfig;
+  readonly #needs: RelayNeeds;
+  /** By the number of this node's ping. */
+  private readonly probes = new LazyMap<ProbeSeq, IndirectProbe>();
+  private readonly deadlines = new Deadlines<ProbeSeq>();
+
+  constructor(config: RelayConfig, needs: RelayNeeds) {
+    this.#config = config;
+    this.#needs = needs;
+  }
+
+  /** When `handleTimeout` must next be called. */
+  get deadline(): Instant {
+    return this.deadlines.next;
+  }
+
+  /** Running indirect probes. */
+  get size(): number {
+    return this.probes.size;
+  }
+
+  handleRequest(request: RelayRequest, now: Instant, effects: RelayEffects): void {
+    if (this.probes.size >= this.#config.maxRelays) return effects.drop("tooManyRelays");
+    const seq = this.#needs.nextSeq();
+    const { probeTimeoutMs } = this.#config;
+    const firstMs = request.wantsNack ? this.#nackMs : probeTimeoutMs;
+    const endsAt = later(now, probeTimeoutMs);
+    this.probes.set(seq, { request, endsAt, nackIsDue: request.wantsNack });
+    this.deadlines.set(seq, later(now, firstMs));
+    const isForItself = request.target === request.replyTo;
+    effects.relayPing(request.target, request.targetName, seq, isForItself);
+  }
+
+  /** Returns whether the ack answers a ping of this part. */
+  handleAck(seq: ProbeSeq, effects: RelayEffects): boolean {
+    const probe = this.probes.get(seq);
+    if (probe === undefined) return false;
+    this.probes.delete(seq);
+    this.deadlines.delete(seq);
+    effects.relayAck(probe.request.replyTo, probe.request.seq);
+    return true;
+  }
+
+  handleTimeout(now: Instant, effects: RelayEffects): void {
+    for (;;) {
+      const seq = this.deadlines.takeDue(now);
+      if (seq === undefined) return;
+      const probe = this.probes.get(seq) as IndirectProbe;
+      if (probe.nackIsDue) {
+        probe.nackIsDue = false;
+        effects.relayNack(probe.request.replyTo, probe.request.seq);
+      }
+      if (probe.endsAt > now) this.deadlines.set(seq, probe.endsAt);
+      else this.probes.delete(seq);
+    }
+  }
+
+  /** This node was `lateMs` late, so the answers may still wait in its socket. */
+  extendDeadlines(lateMs: number): void {
+    for (const [seq, probe] of this.probes) {
+      probe.endsAt = later(probe.endsAt, lateMs);
+      this.deadlines.set(seq, later(this.deadlines.get(seq), lateMs));
+    }
+  }
+
+  get #nackMs(): number {
+    const { probeIntervalMs, probeTimeoutMs } = this.#config;
+    return Math.min(probeTimeoutMs, probeIntervalMs - probeTimeoutMs) * NACK_AFTER;
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * A member's metadata: tags, written as Serf writes them.
+ *
+ *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"      0xFF, then a map of text by text
+ *     "web"                                          before Serf's protocol 3: the role, nothing else
+ *
+ * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`: a node
+ * without it is a plain memberlist or Serf node, and gets only messages that those know. `hc` names
+ * the cluster, if it has a name.
+ * @module
+ */
+import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
+import type { Field } from "../../core/codec/index.ts";
+import {
+  channelBit,
+  IS_FORMING,
+  DecodeError,
+  HearsayError,
+  NO_CHANNELS,
+  parseChannels,
+} from "../../core/kernel/index.ts";
+import type { ChannelSet } from "../../core/kernel/index.ts";
+import { MAX_META_RECEIVED_BYTES } from "./wire.ts";
+
+/** Tags of a member. */
+export type Tags = ReadonlyMap<string, string>;
+
+/**
+ * Bytes of this node's tags and metadata, encoded, without the tag `hs`: memberlist's
+ * `MetaMaxSize`. More are refused with `ERR_META_TOO_LARGE`.
+ */
+export const MAX_META_BYTES = 512;
+
+/** Key of the tag that says which channels a node reads. */
+export const CAPABILITY_TAG = "hs";
+
+/** The capability of a node that does not know its cluster yet. */
+export const FORMING: ChannelSet = /* @__PURE__ */ channelBit(IS_FORMING);
+
+/** Whether a member will exit soon. A member without this state does not know that members can drain. @internal */
+export type DrainState = "serving" | "draining";
+
+/** A letter after the channels of the capability tag. It has no bit in a `ChannelSet`, and earlier versions ignore it. */
+export const DRAIN_LETTERS: Readonly<Record<DrainState, string>> = { serving: "F", draining: "G" };
+
+/**
+ * Why a member is degraded: it repeatedly loses contact with the other members (`network`), or its
+ * event loop is often blocked (`eventLoop`).
+ */
+export type DegradedReason = "network" | "eventLoop";
+
+/** The last letter of a degraded member's capability tag. */
+export const DEGRADED_LETTERS: Readonly<Record<DegradedReason, string>> = {
+  network: "H",
+  eventLoop: "I",
+};
+
+/** Key of the tag that names the member's cluster. */
+export const CLUSTER_TAG = "hc";
+
+// An eighth of `MAX_META_BYTES`, which it shares with the tags.
+/** Bytes of the name of a cluster in UTF-8. */
+export const MAX_CLUSTER_BYTES = 64;
+
+/** The tag under which Serf shows metadata that is a bare role. */
+const ROLE_TAG = "role";
+
+/**
+ * Serf's `tagMagicByte`. It distinguishes a map of tags from a bare role: no UTF-8 text starts with
+ * it.
+ */
+const TAGS_BYTE = 0xff;
+
+/** Tags of a member. Each has at least two bytes. */
+const MAX_TAGS = MAX_META_RECEIVED_BYTES / 2;
+
+const TAGS: Field<Tags> = textMap(MAX_TAGS, MAX_META_RECEIVED_BYTES);
+
+/**
+ * Metadata for `tags`, keys in byte order.
+ * @throws HearsayError `ERR_META_TOO_LARGE` beyond `MAX_META_BYTES`
+ */
+export function encodeTags(tags: Tags): Uint8Array {
+  // The tag `hs` does not count, so all tags that fit in Serf fit here. memberlist checks the limit
+  // only for its own node.
+  const size = 1 + TAGS.sizeOf(new Map([...tags].filter(([key]) => key !== CAPABILITY_TAG)));
+  if (size > MAX_META_BYTES) {
+    const expected = `tags of at most ${MAX_META_BYTES} bytes encoded`;
+    throw new HearsayError("ERR_META_TOO_LARGE", `tags: expected ${expected}, got ${size} bytes`, {
+      option: "tags",
+      expected,
+      received: size,
+    });
+  }
+  const meta = new Uint8Array(1 + TAGS.sizeOf(tags));
+  const writer = new Writer(meta);
+  writer.uint8(TAGS_BYTE);
+  TAGS.write(writer, tags);
+  return meta;
+}
+
+/**
+ * The tags in `meta`. As in Serf, metadata without the leading 0xFF is the tag `role`.
+ * @throws DecodeError for metadata in another format
+ */
+export function decodeTags(meta: Uint8Array | undefined): Tags {
+  if (meta === undefined || meta[0] !== TAGS_BYTE) {
+    return new Map([[ROLE_TAG, meta === undefined ? "" : decodeUtf8(meta)]]);
+  }
+  return TAGS.read(new Reader(meta, 1));
+}
+
+/** The channels that a member's metadata announces; none if it has another format. */
+export function channelsIn(meta: Uint8Array | undefined): ChannelSet {
+  const letters = ownTag(meta, CAPABILITY_TAG);
+  return letters === undefined ? NO_CHANNELS : parseChannels(letters);
+}
+
+/** @internal */
+export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefined {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
+  return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
+}
+
+/** What a member declares, or `undefined` if it does not support degradation. A drain letter implies that support. */
+export function conditionIn(meta: Uint8Array): DegradedReason | "healthy" | undefined {
+  const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
+  if (letters.includes(DEGRADED_LETTERS.network)) return "network";
+  if (letters.includes(DEGRADED_LETTERS.eventLoop)) return "eventLoop";
+  const { serving, draining } = DRAIN_LETTERS;
+  return letters.includes(serving) || letters.includes(draining) ? "healthy" : undefined;
+}
+
+/** The cluster name in a member's metadata, if there is one. */
+export function clusterIn(meta: Uint8Array | undefined): string | undefined {
+  return ownTag(meta, CLUSTER_TAG);
+}
+
+/** `undefined` if the metadata has another format. */
+function ownTag(meta: Uint8Array | undefined, key: string): string | undefined {
+  if (meta === undefined || meta[0] !== TAGS_BYTE) return undefined;
+  try {
+    return decodeTags(meta).get(key);
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined;
+    throw error;
+  }
+}
+
+/** Whether the text of a refusal is that of `checkCluster`. The wire has no code for it. */
+export function namesTwoClusters(text: string | undefined): boolean {
+  return text?.includes('the clusters are "') === true;
+}

@@ -1,0 +1,142 @@
+/**
+ * Version vectors: the versions of memberlist's protocol, and of its application, that a member
+ * supports.
+ *
+ *     01 05 02 │ 02 05 04      minimum, maximum and current protocol │ the same of the application (Serf's)
+ *
+ * hearsay sends those of a Serf agent, so that no peer considers it outdated. It uses version 4 of
+ * Serf, not 5: agents up to 0.8.0 do not know 5, and would refuse it. A peer's features depend on
+ * its greatest version, not on its current one.
+ * @see docs/wire/memberlist.md, protocol versions
+ * @module
+ */
+import { checkInteger } from "../../core/kernel/index.ts";
+import { VERSION_BYTES } from "./wire.ts";
+
+/**
+ * memberlist's `ProtocolVersionMin`, `ProtocolVersionMax` and `ProtocolVersion2Compatible`; then
+ * Serf's minimum, maximum and default.
+ */
+export const OWN_VERSIONS: Uint8Array = /* @__PURE__ */ Uint8Array.of(1, 5, 2, 2, 5, 4);
+
+/**
+ * The versions of an application's own protocol on top of memberlist, like memberlist's
+ * `DelegateProtocolMin`, `DelegateProtocolMax` and `DelegateProtocolVersion`. Two clusters cannot
+ * join if their ranges do not overlap.
+ */
+export interface ApplicationVersions {
+  readonly least: number;
+  readonly most: number;
+  readonly current: number;
+}
+
+/** Whether the application on top uses Serf's protocol. */
+export function areSerfs(application: ApplicationVersions | undefined): boolean {
+  const [, , , least, most] = OWN_VERSIONS;
+  return application === undefined || (application.least === least && application.most === most);
+}
+
+/** The latest version of memberlist's protocol: its `ProtocolVersionMax`. */
+export const LATEST_PROTOCOL = 5;
+
+/**
+ * The vector of a node whose application has these versions; by default a Serf agent's.
+ * @param protocol the highest version of memberlist's protocol to announce
+ */
+export function ownVersions(
+  application: ApplicationVersions | undefined,
+  protocol: number = LATEST_PROTOCOL,
+): Uint8Array {
+  checkInteger("protocol", protocol, 1, LATEST_PROTOCOL);
+  if (protocol < LATEST_PROTOCOL) {
+    const [least = 1, , current = 1] = OWN_VERSIONS;
+    const own = ownVersions(application).subarray(APPLICATION);
+    return Uint8Array.of(least, protocol, Math.min(current, protocol), ...own);
+  }
+  if (application === undefined) return OWN_VERSIONS;
+  const { least, most, current } = application;
+  checkInteger("applicationVersions.least", least, 0, 255);
+  checkInteger("applicationVersions.most", most, least, 255);
+  checkInteger("applicationVersions.current", current, least, most);
+  return Uint8Array.of(...OWN_VERSIONS.subarray(0, APPLICATION), least, most, current);
+}
+
+/** The index of each version in the vector. */
+const MIN = 0;
+const MAX = 1;
+const CURRENT = 2;
+/** Offset of the application's versions. */
+const APPLICATION = 3;
+
+// The protocol versions that introduced these features; memberlist compares `PMax` with them.
+const KNOWS_TCP_PINGS = 3;
+const KNOWS_NACKS = 4;
+const KNOWS_CHECKSUMS = 5;
+
+/**
+ * Whether a member with these versions can be accepted. With a missing vector, or one of zeros,
+ * every peer that learns of the member would refuse all further state exchanges.
+ */
+export function areValidVersions(versions: Uint8Array): boolean {
+  const least = versions[MIN];
+  const most = versions[MAX];
+  if (least === undefined || most === undefined || versions.length !== VERSION_BYTES) return false;
+  return least > 0 && most > 0 && least <= most;
+}
+
+/** Returns `OWN_VERSIONS` for an equal vector, so that rows share one array. */
+export function sharedVersions(versions: Uint8Array): Uint8Array {
+  return equalBytes(versions, OWN_VERSIONS) ? OWN_VERSIONS : versions;
+}
+
+/** Whether a member with these versions answers pings on streams. */
+export function knowsTcpPings(versions: Uint8Array): boolean {
+  return (versions[MAX] ?? 0) >= KNOWS_TCP_PINGS;
+}
+
+/** Whether a relay with these versions sends nacks. */
+export function knowsNacks(versions: Uint8Array): boolean {
+  return (versions[MAX] ?? 0) >= KNOWS_NACKS;
+}
+
+/** Whether packets to a peer with these versions may carry a checksum. */
+export function knowsChecksums(versions: Uint8Array): boolean {
+  return (versions[MAX] ?? 0) >= KNOWS_CHECKSUMS;
+}
+
+/** What the check of versions needs to know of a node. */
+export interface VersionedMember {
+  readonly name: string;
+  readonly isAlive: boolean;
+  readonly versions: Uint8Array;
+}
+
+/**
+ * The name of a node whose version is not supported by all alive ones, or `undefined` if there is
+ * none. A missing vector counts as zeros, as in memberlist.
+ */
+export function incompatibleNode(nodes: readonly VersionedMember[]): string | undefined {
+  for (const first of [0, APPLICATION]) {
+    let least = 0;
+    let most = 0xff;
+    for (const { isAlive, versions } of nodes) {
+      if (!isAlive || versions.length === 0) continue;
+      least = Math.max(least, versions[first + MIN] ?? 0);
+      most = Math.min(most, versions[first + MAX] ?? 0);
+    }
+    for (const { name, versions } of nodes) {
+      const current = versions[first + CURRENT] ?? 0;
+      if (current < least || current > most) return name;
+    }
+  }
+  return undefined;
+}
+
+/** Whether two byte arrays are equal. `undefined` equals an empty one. */
+export function equalBytes(a: Uint8Array | undefined, b: Uint8Array): boolean {
+  if (a === undefined || a.length !== b.length) return (a?.length ?? 0) === b.length;
+  for (let i = 0; i < b.length; i++) {
+    if (a[i] !== b[i]) return false;
+  }
+  return true;
+}

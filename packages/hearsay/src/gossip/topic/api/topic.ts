@@ -1,0 +1,474 @@
+/**
+ * A topic: every subscriber gets what any node publishes on it.
+ *
+ *     publish ── encoding ──▶ the nodes that want it ── encoding ──▶ subscribers
+ *
+ * Made by `node.topic`. Typed by an encoding of the user's; JSON if none is given.
+ * @module
+ */
+import type { Delivered } from "../../broadcast/index.ts";
+import {
+  checkOptions,
+  HearsayError,
+  NEVER,
+  option,
+  optionTable,
+} from "../../../core/kernel/index.ts";
+import type { AbortOptions, Instant, OptionTable } from "../../../core/kernel/index.ts";
+import { unpackPayloads } from "../../../cluster/topics/protocol/index.ts";
+import type { RunReceived } from "../../../cluster/topics/protocol/index.ts";
+import { schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
+import type { SchemaEncoding } from "../../../runtime/schemas/schema-encoding.ts";
+import type { Written } from "../../../runtime/schemas/schema.ts";
+import { valueOf } from "../../../runtime/schemas/validator.ts";
+import { NO_VALUE, ValidationQueue } from "../../../runtime/schemas/validation-queue.ts";
+import type { After } from "../../../runtime/schemas/validation-queue.ts";
+import { Emitter } from "../../../runtime/events/emitter.ts";
+import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
+import { decodeWith } from "../../../runtime/encoding/topic-encoding.ts";
+import type { ResolvedTopicOptions } from "./topic-options.ts";
+import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
+import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
+import type { Tracing } from "../../../runtime/options/tracing.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+
+/** A message that was published on a topic by any node, including this node. */
+export interface TopicMessage<T> {
+  readonly type: "message";
+  readonly topic: string;
+  readonly value: T;
+  /** The name of the node that published the message. */
+  readonly origin: string;
+  /** The publisher's sequence number, which starts at 1 and counts across all topics. */
+  readonly number: number;
+  /** The number of links that the message has crossed. It is 0 on the publishing node. */
+  readonly hops: number;
+}
+
+/** Messages from one publisher that a subscriber has missed permanently. */
+export interface MissedMessages extends MissedEvents {
+  readonly topic: string;
+  /** The name of the node that published the messages. */
+  readonly origin: string;
+  /**
+   * Set by a gossip node that cannot tell which earlier messages it has lost, if any. Then `count` is 1,
+   * and `origin` may be empty.
+   */
+  readonly uncertain?: true;
+}
+
+/** Options of `topic.subscribe`. */
+export interface SubscribeOptions {
+  /**
+   * Called when messages were lost and no node can retransmit them.
+   * @default the node emits `trouble` with `ERR_MISSED`
+   */
+  readonly onMissed?: ((missed: MissedMessages) => void) | undefined;
+}
+
+export const SUBSCRIBE_OPTIONS: OptionTable<SubscribeOptions> = optionTable<SubscribeOptions>(
+  { onMissed: option.function(undefined) },
+  { group: "subscribe" },
+);
+
+/** The node that has opened a topic. */
+export interface TopicOwner {
+  /** @internal @deprecated Internal. */
+  readonly calls: Calls;
+  /** @internal @deprecated Internal. */
+  readonly tracing?: Tracing | undefined;
+  readonly publications: {
+    /** Sends bytes at once, or resolves when the links have taken them. */
+    publish(
+      topic: string,
+      payload: Uint8Array,
+      options: ResolvedTopicOptions<unknown>,
+      trace?: string,
+    ): Promise<void> | undefined;
+  };
+  readonly clock: { now(): Instant };
+  readonly after: After;
+  readonly host: { trouble(error: Error): void; threw(what: string, error: unknown): void };
+  readonly buffer: EventBuffer;
+  /** Reports a message that the encoding does not read. */
+  readonly undecodable: (facts: Readonly<Record<string, unknown>>, message: string) => void;
+  /** Resolves when the other members know whether this node wants the topic's messages. */
+  ready(topic: string, options: AbortOptions): Promise<void>;
+  /** Schedules a call of `decide` for the end of the current tick. */
+  reconsider(topic: string): void;
+  /** Frees the topic's name. Resolves when the receivers have its publications. */
+  closeTopic(topic: string): Promise<void>;
+}
+
+/** A topic that a node has opened or knows of, with its counters. */
+export interface TopicView {
+  readonly name: string;
+  /** Whether the application has opened the topic on this node. */
+  readonly open: boolean;
+  /** The number of messages that this node has published. */
+  readonly published: number;
+  /** The number of published messages that are waiting for a link or for buffer space. */
+  readonly waiting: number;
+  /** The number of messages delivered on this node, including its own messages. */
+  readonly delivered: number;
+  /** The number of handlers and iterators. */
+  readonly subscribers: number;
+  /** The number of messages that no node could retransmit, or that slow iterators have missed. */
+  readonly missed: number;
+}
+
+/** By message, because a message that a subscriber publishes is delivered later. */
+const TRACES = /* @__PURE__ */ new WeakMap<object, string>();
+
+/** The messages that were published before their topic was opened. */
+const HISTORY = /* @__PURE__ */ new WeakSet<object>();
+
+/** The schema of a topic, and the messages that wait for it in each direction. */
+interface TopicSchema<T> {
+  readonly encoding: SchemaEncoding<T>;
+  readonly outgoing: ValidationQueue;
+  readonly incoming: ValidationQueue;
+}
+
+/** A publish/subscribe topic, returned by `node.topic`. See docs/messaging.md#topics. */
+export class Topic<T = unknown, Input = any> {
+  readonly name: string;
+  /** @internal @deprecated Internal. */
+  readonly options: ResolvedTopicOptions<T>;
+  readonly #owner: TopicOwner;
+  readonly #schema: TopicSchema<T> | undefined;
+  readonly #emitter: Emitter<TopicMessage<T> | MissedMessages>;
+  /** Encoded size of the message that is being delivered. */
+  #bytes = 0;
+  #published = 0;
+  #waiting = 0;
+  /** Earlier messages are not delivered. */
+  #since: number = NEVER;
+  #openedAt: number = NEVER;
+  /** Whether the program has published or subscribed: from then on the topic wants messages only for subscribers. */
+  #isUsed = false;
+  /** The last result of `decide`. */
+  #wantsMessages = true;
+  /** Why nothing can be published any more. */
+  #ended: string | undefined;
+  #closed: Promise<void> | undefined;
+  #delivered = 0;
+  #subscribers = 0;
+  /** Handlers without `onMissed`. */
+  #withoutOnMissed = 0;
+  #lost = 0;
+
+  constructor(name: string, options: ResolvedTopicOptions<T>, owner: TopicOwner) {
+    this.name = name;
+    this.options = options;
+    this.#owner = owner;
+    const encoding = schemaOf(options.encoding);
+    const queue = (): ValidationQueue =>
+      new ValidationQueue(`topic ${JSON.stringify(name)}`, owner.after);
+    this.#schema = encoding && { encoding, outgoing: queue(), incoming: queue() };
+    this.#emitter = new Emitter(
+      (error) => owner.host.threw("a subscriber of a topic", error),
+      () => this.#bytes,
+      owner.tracing === undefined ? owner.calls : tracedCalls(owner.calls, owner.tracing),
+    );
+  }
+
+  /**
+   * Publishes a value to all subscribers. The promise resolves when the message is queued, so
+   * awaiting it slows the publisher to the pace of the subscribers (back-pressure). Subscribers on
+   * this node receive the message immediately. If the topic has a schema, pass the schema's input
+   * type. With JSON, a `Date` arrives as a string unless the schema revives it.
+   * @param options a `signal` cancels the wait; the value may still be published, unless the signal
+   *   had aborted before the call
+   * @throws HearsayError `ERR_OPTION` if the value cannot be encoded; `ERR_INVALID` if the schema
+   *   rejects the value; `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
+   */
+  publish(value: Written<T, Input>, options?: AbortOptions): Promise<void> {
+    const { calls } = this.#owner;
+    if (options === undefined) return calls.run(() => this.#publish(value));
+    return calls.abortable(async () => this.#publish(value), options);
+  }
+
+  /**
+   * Resolves when this node has found its cluster and all members know that it has opened the
+   * topic. From then on, this node's subscribers receive every message or are told that they missed
+   * it. With `delivery: "flood"`, the call also waits for a link in the overlay.
+   * @throws HearsayError `ERR_STATE` if the node stops first
+   */
+  ready(options: AbortOptions = {}): Promise<void> {
+    return this.#owner.calls.run(() => this.#owner.ready(this.name, options), options);
+  }
+
+  /**
+   * Closes the topic for all of its users on this node. Iterators end and handlers stop
+   * immediately, but queued messages are still sent. The topic no longer counts towards the limit
+   * of open topics, and you can open it again with different options.
+   * @returns a promise that resolves when every subscriber has received this node's messages or is
+   *   gone; it never rejects
+   */
+  close(): Promise<void> {
+    return this.#owner.calls.run(() => {
+      if (this.#ended === undefined) {
+        this.end(`topic ${this.name} was closed: open it again first`);
+        this.#closed = this.#owner.closeTopic(this.name);
+      }
+      return this.#closed;
+    });
+  }
+
+  /**
+   * Calls `handler` for every future message, until you call the returned function.
+   * @throws HearsayError `ERR_OPTION`
+   */
+  subscribe(handler: (message: TopicMessage<T>) => void, options?: SubscribeOptions): Unsubscribe {
+    // A method that is passed as a callback gets further arguments, such as an index.
+    const { onMissed } = SUBSCRIBE_OPTIONS.resolve(
+      typeof options === "object" ? options : undefined,
+    );
+    const withoutOnMissed = onMissed === undefined ? 1 : 0;
+    const off = this.#emitter.on("message", handler);
+    const offMissed = onMissed && this.#emitter.on("missed", (missed) => onMissed(missed));
+    let subscribed = true;
+    this.#withoutOnMissed += withoutOnMissed;
+    this.#count(1);
+    return () => {
+      if (!subscribed) return;
+      subscribed = false;
+      this.#withoutOnMissed -= withoutOnMissed;
+      this.#count(-1);
+      off();
+      offMissed?.();
+    };
+  }
+
+  /**
+   * Returns an async iterator over all future messages. If the reader is too slow and the buffer
+   * overflows, the oldest messages are dropped, and a `missed` item reports their number. A
+   * `missed` item also reports messages that no node can retransmit. The history, and a burst that
+   * reaches a waiting reader, count only toward `maxBytes`.
+   */
+  messages(
+    buffer: Partial<EventBuffer> = {},
+  ): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
+    this.#count(1);
+    const isHistory = (message: object): boolean => HISTORY.has(message);
+    const limits = { ...this.#owner.buffer, ...checkOptions(buffer), isHistory };
+    return this.#emitter.events(limits, () => this.#count(-1));
+  }
+
+  [Symbol.asyncIterator](): AsyncIterableIterator<TopicMessage<T> | MissedEvents> {
+    return this.messages();
+  }
+
+  static {
+    showAs(this.prototype, (topic) => #inspect in topic && topic.#inspect());
+  }
+
+  #inspect(): string {
+    const state = this.#ended === undefined ? "open" : "closed";
+    return inspection("Topic", { name: this.name, state, subscribers: this.#subscribers });
+  }
+
+  /** Returns the counters of this topic. */
+  view(): TopicView {
+    return {
+      name: this.name,
+      open: true,
+      published: this.#published,
+      waiting: this.#waiting,
+      delivered: this.#delivered,
+      subscribers: this.#subscribers,
+      missed: this.#lost + this.#emitter.missed,
+    };
+  }
+
+  /** @internal Resolves when the publications that wait for an asynchronous schema have been sent. @deprecated Internal. */
+  get validating(): Promise<void> | undefined {
+    return this.#schema?.outgoing.pending;
+  }
+
+  /** @internal @deprecated Internal. */
+  deliver({ origin, number, hops, payload, ageMs = 0, trace }: Delivered): void {
+    if (!this.#isBefore(this.#since, ageMs))
+      this.#emit(payload, origin, number, hops, ageMs, trace);
+  }
+
+  /** @internal @deprecated Internal. */
+  deliverRun({ origin, number, hops, payloads, ageMs, trace }: RunReceived): void {
+    if (this.#isBefore(this.#since, ageMs)) return;
+    const { buffer, byteOffset } = payloads;
+    unpackPayloads(payloads, (start, end, index) => {
+      if (this.#ended !== undefined) return;
+      this.#emit(
+        new Uint8Array(buffer, byteOffset + start, end - start),
+        origin,
+        number + index,
+        hops,
+        ageMs,
+        trace,
+      );
+    });
+  }
+
+  /** @internal Messages of this publisher will not come. Without a count, the loss is only possible. @deprecated Internal. */
+  miss(origin: string, count: number | undefined): void {
+    if (this.#schema === undefined) this.#reportMissed(origin, count);
+    else void this.#schema.incoming.add(NO_VALUE, () => this.#reportMissed(origin, count));
+  }
+
+  #reportMissed(origin: string, count: number | undefined): void {
+    const { name: topic } = this;
+    const missed = { type: "missed", count: count ?? 1, topic, origin } as const;
+    this.#lost += missed.count;
+    this.#emitter.emit(count === undefined ? { ...missed, uncertain: true } : missed);
+    if (this.#withoutOnMissed === 0) return;
+    const what =
+      count === undefined
+        ? `messages on topic ${JSON.stringify(topic)} may be lost for this node: a part of the cluster was cut off while more than repair.maxOrigins publishers came and went`
+        : `${count} messages of ${origin} on topic ${JSON.stringify(topic)} are lost for this node: the node fell further behind than the option repair (topics.repair of createNode) allows, or the topic's delivery does not repair losses`;
+    const message = `${what}. Pass onMissed to subscribe() to recover from such losses`;
+    this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
+  }
+
+  /** @internal From now on messages can come. @deprecated Internal. */
+  begin(): void {
+    this.#openedAt = this.#owner.clock.now();
+    this.#since = this.options.history ? -Infinity : this.#openedAt;
+  }
+
+  /** @internal Returns whether others are to send the topic's messages to this node. @deprecated Internal. */
+  decide(): boolean {
+    this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
+    return this.#wantsMessages;
+  }
+
+  /** @internal Ends every iterator. Later publications are refused with the first reason. @deprecated Internal. */
+  end(reason: string): void {
+    this.#ended ??= reason;
+    this.#emitter.close();
+  }
+
+  #isBefore(time: number, ageMs: number): boolean {
+    return ageMs > 0 && this.#owner.clock.now() - ageMs < time;
+  }
+
+  #emit(
+    payload: Uint8Array,
+    origin: string,
+    number: number,
+    hops: number,
+    ageMs: number,
+    trace?: string,
+  ): void {
+    this.#delivered++;
+    if (this.#subscribers === 0) return;
+    const { length } = payload;
+    const isHistory = this.#isBefore(this.#openedAt, ageMs);
+    if (this.#schema !== undefined) {
+      return void this.#schema.incoming.add(this.#schema.encoding.read(payload), (outcome) => {
+        if (this.#ended !== undefined) return;
+        if (outcome.error !== undefined) this.#reportUndecodable(origin, outcome.error);
+        else this.#emitValue(outcome.value, length, origin, number, hops, isHistory, trace);
+      });
+    }
+    let value: T;
+    try {
+      value = decodeWith(this.options.encoding, payload);
+    } catch (error) {
+      return this.#reportUndecodable(origin, error);
+    }
+    this.#emitValue(value, length, origin, number, hops, isHistory, trace);
+  }
+
+  #emitValue(
+    value: T,
+    bytes: number,
+    origin: string,
+    number: number,
+    hops: number,
+    isHistory: boolean,
+    trace?: string,
+  ): void {
+    this.#bytes = bytes;
+    const message = { type: "message", topic: this.name, value, origin, number, hops } as const;
+    if (trace !== undefined) TRACES.set(message, trace);
+    if (isHistory) HISTORY.add(message);
+    this.#emitter.emit(message);
+  }
+
+  #reportUndecodable(origin: string, err: unknown): void {
+    const facts = { topic: this.name, origin, err };
+    this.#owner.undecodable(facts, "a message on a topic does not decode");
+  }
+
+  #count(change: number): void {
+    this.#subscribers += change;
+    this.#isUsed = true;
+    if (this.#ended !== undefined || this.#wantsMessages === this.#subscribers > 0) return;
+    // What was published while this node had no subscriber is not for a later subscriber.
+    if (!this.#wantsMessages) this.#since = this.#owner.clock.now();
+    this.#owner.reconsider(this.name);
+  }
+
+  /** No async function: most publications wait for nothing, and need no promise of their own. */
+  #publish(value: unknown): Promise<void> | undefined {
+    if (this.#ended !== undefined) throw new HearsayError("ERR_STATE", this.#ended);
+    const schema = this.#schema;
+    const trace = this.#owner.tracing && activeTrace(this.#owner.tracing);
+    const sent = schema
+      ? this.#sendValid(schema, value, trace)
+      : this.#send(this.#encode(value as T), trace);
+    if (!this.#isUsed) this.#count(0);
+    if (sent !== undefined) return this.#await(sent);
+    this.#published++;
+    return undefined;
+  }
+
+  #send(payload: Uint8Array, trace?: string): Promise<void> | undefined {
+    return this.#owner.publications.publish(this.name, payload, this.options, trace);
+  }
+
+  #sendValid(schema: TopicSchema<T>, value: unknown, trace?: string): Promise<void> | undefined {
+    const sent = schema.outgoing.add<{ bytes: Uint8Array }, void>(
+      schema.encoding.write(value),
+      (outcome) => this.#send(valueOf(outcome).bytes, trace),
+    );
+    // As with a synchronous schema, own subscribers have the message when the call resolves.
+    return sent instanceof Promise ? sent.then(() => schema.incoming.pending) : undefined;
+  }
+
+  async #await(sent: Promise<void>): Promise<void> {
+    this.#waiting++;
+    try {
+      await sent;
+    } finally {
+      this.#waiting--;
+    }
+    this.#published++;
+  }
+
+  #encode(value: T): Uint8Array {
+    let bytes: unknown;
+    try {
+      bytes = this.options.encoding.encode(value);
+    } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_INVALID") throw error;
+      const message = `the encoding of topic ${this.name} cannot encode this value`;
+      throw new HearsayError("ERR_OPTION", message, { option: "value", cause: error });
+    }
+    if (bytes instanceof Uint8Array) return bytes;
+    const message = `the encoding of topic ${this.name} returned ${typeof bytes} instead of bytes`;
+    throw new HearsayError("ERR_OPTION", message, { option: "encoding", expected: "a Uint8Array" });
+  }
+}
+
+/** Calls each subscriber in the trace of its message. */
+function tracedCalls(calls: Calls, tracing: Tracing): Pick<Calls, "notify" | "waits"> {
+  return {
+    waits: calls.waits,
+    notify(listener, event, onError) {
+      const trace = TRACES.get(event as object);
+      calls.notify(() => withinTrace(tracing, trace, () => listener(event)), event, onError);
+    },
+  };
+}

@@ -1,0 +1,214 @@
+/**
+ * Makes `docs/api.md` of the classes that programs use, their documentation, and the declarations of events and errors.
+ * `npx vitest run reference -u` writes it anew.
+ * @module
+ */
+import { fileURLToPath } from "node:url";
+import { expect, test } from "vitest";
+import { eventOf, methodsOf, wordsOf } from "./test/class-docs.ts";
+import type { DocumentedMethod, DocumentedType } from "./test/class-docs.ts";
+import { cell } from "./test/source-docs.ts";
+
+interface Group {
+  readonly title: string;
+  readonly intro: string;
+  /** File and class, each from the library's sources. */
+  readonly from: readonly (readonly [path: string, name: string])[];
+}
+
+const GROUPS: readonly Group[] = [
+  {
+    title: "Node",
+    intro: "`createNode(options)` returns a `HearsayNode`.",
+    from: [["node/node.ts", "HearsayNode"]],
+  },
+  {
+    title: "Keys",
+    intro: "`node.keys`. See [security](guides/security.md#keys).",
+    from: [["node/methods/node-keys.ts", "NodeKeys"]],
+  },
+  {
+    title: "Reliable channel",
+    intro: "`node.channel(name, listener)`. See [channels](messaging.md#channels).",
+    from: [["cluster/channels/api/reliable-channel.ts", "ReliableChannel"]],
+  },
+  {
+    title: "Presence",
+    intro: "`node.presence(room)`. See [presence](guides/members.md#presence).",
+    from: [["cluster/presence/api/presence.ts", "Presence"]],
+  },
+  {
+    title: "Topic",
+    intro: "`node.topic(name)`. See [topics](messaging.md#topics).",
+    from: [["gossip/topic/api/topic.ts", "Topic"]],
+  },
+  {
+    title: "Map",
+    intro: "`node.map(name)`. See [maps](maps.md).",
+    from: [
+      ["gossip/maps/api/map.ts", "ReplicatedMap"],
+      ["gossip/maps/api/shared-value.ts", "SharedValue"],
+    ],
+  },
+  {
+    title: "Set",
+    intro:
+      "`node.set(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+    from: [["gossip/maps/api/set.ts", "ReplicatedSet"]],
+  },
+  {
+    title: "Counter",
+    intro:
+      "`node.counter(name)`. It also has `ready`, `watch`, `changes`, `view` and `close` of a map.",
+    from: [["gossip/maps/api/counter.ts", "ReplicatedCounter"]],
+  },
+  {
+    title: "State",
+    intro: "`node.state`. See [state of members](guides/members.md#member-state).",
+    from: [["gossip/scuttlebutt/api/node-state.ts", "NodeState"]],
+  },
+  {
+    title: "Ring",
+    intro:
+      "`node.ring(name)`. See [one owner for each key](run-it-once.md#one-owner-for-each-key).",
+    from: [["coordination/rings/api/ring.ts", "Ring"]],
+  },
+  {
+    title: "Job",
+    intro: "`node.single(name, fn)`. See [run it once](run-it-once.md#jobs).",
+    from: [["coordination/locks/api/single-job.ts", "SingleJob"]],
+  },
+  {
+    title: "Aggregate",
+    intro: "`node.aggregate(name, value)`. See [aggregates](guides/members.md#aggregates).",
+    from: [["gossip/aggregation/api/aggregate.ts", "Aggregate"]],
+  },
+  {
+    title: "Serf",
+    intro: "`node.serf`. See [Serf](serf.md).",
+    from: [["gossip/serf/api/node-serf.ts", "NodeSerf"]],
+  },
+  {
+    title: "Serf: keys",
+    intro: "`node.serf.keys` changes the keys of all members.",
+    from: [["gossip/serf/api/serf-keys.ts", "SerfKeys"]],
+  },
+  {
+    title: "Gossip node",
+    intro: "`createGossip(options)` returns a [`GossipNode`](gossip.md).",
+    from: [["gossip/node/api/gossip.ts", "GossipNode"]],
+  },
+  {
+    title: "Virtual cluster",
+    intro: "`new VirtualCluster()` of `hearsay/sim`. See [testing](testing.md).",
+    from: [["../../simulator/src/programs/virtual-cluster.ts", "VirtualCluster"]],
+  },
+  {
+    title: "Virtual deployment",
+    intro:
+      "`new VirtualDeployment(cluster, program, options)` of `hearsay/sim`. See [testing deployments](testing.md#deployments).",
+    from: [["../../simulator/src/deployments/virtual-deployment.ts", "VirtualDeployment"]],
+  },
+  {
+    title: "Virtual disk",
+    intro: "`cluster.disk(name)`.",
+    from: [["../../simulator/src/programs/virtual-disk.ts", "VirtualDisk"]],
+  },
+  {
+    title: "Virtual arbiter",
+    intro: "`new VirtualArbiter(cluster)` of `hearsay/sim`. See [testing](testing.md#faults).",
+    from: [["../../simulator/src/programs/virtual-arbiter.ts", "VirtualArbiter"]],
+  },
+  {
+    title: "World",
+    intro: "`new World(options)` of `hearsay/sim`. See [simulator](simulator.md).",
+    from: [["../../simulator/src/world/world.ts", "World"]],
+  },
+  {
+    title: "Links of a virtual network",
+    intro: "`links` of a world or a virtual cluster.",
+    from: [["../../simulator/src/world/world-links.ts", "WorldLinks"]],
+  },
+];
+
+/** Each event of a node: file, interface, and fields that the interface inherits. */
+const EVENTS: readonly (readonly [path: string, name: string, ...inherited: string[]])[] = [
+  ["gossip/swim/events.ts", "ConflictEvent", "member", "reason"],
+  ["gossip/swim/events.ts", "ProbedEvent"],
+  ["gossip/swim/probing/udp-watch.ts", "UdpBlockedEvent"],
+  ["gossip/swim/probing/udp-watch.ts", "UdpRestoredEvent"],
+  ["gossip/messaging/events.ts", "MessageEvent"],
+  ["gossip/overlay/events.ts", "NeighbourEvent"],
+  ["gossip/ordering/ordered.ts", "Skipped"],
+  ["gossip/detection/events.ts", "JudgementOf", "detector", "name", "silentMs", "reason"],
+  ["node/events/node-events.ts", "MapReadyEvent"],
+  ["node/events/node-events.ts", "ReadyEvent"],
+  ["node/events/node-events.ts", "TroubleEvent"],
+  ["node/events/node-events.ts", "TenantEvent"],
+];
+
+function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
+  const line = (cells: readonly string[]): string => `| ${cells.map(cell).join(" | ")} |`;
+  return [line(head), line(head.map(() => "---")), ...rows.map(line)].join("\n");
+}
+
+function section({ title, intro, from }: Group): string {
+  const methods = from
+    .flatMap(([path, name]) => methodsOf(`hearsay/src/${path}`, name))
+    // A class comes before its base class, so an override hides the inherited method.
+    .filter(({ call }, i, all) => all.findIndex((other) => other.call === call) === i);
+  expect(methods.length, `${title} needs documented methods`).toBeGreaterThan(0);
+  const rows = methods.map(({ call, meaning, throws }: DocumentedMethod) => {
+    const does = throws === "" ? meaning : `${meaning}<br>_Throws_ ${throws}`;
+    return [`\`${call}\``, does.replace(" @advanced", "<br>_Advanced._")];
+  });
+  return [`## ${title}`, intro, table(["call", "description"], rows)].join("\n\n");
+}
+
+function eventRows(): string[][] {
+  const ofMembers = wordsOf("hearsay/src/gossip/swim/events.ts", "MemberEvent").map(
+    ({ type, meaning }) => ({ type, meaning, fields: ["member", "reason", "isSelf"] }),
+  );
+  const others = EVENTS.map(([path, name, ...inherited]) => {
+    const { type, meaning, fields } = eventOf(`hearsay/src/${path}`, name);
+    return { type, meaning, fields: [...inherited, ...fields] };
+  });
+  return [...ofMembers, ...others].map(({ type, fields, meaning }: DocumentedType) => {
+    expect(meaning, `event ${type} needs a comment`).not.toBe("");
+    const names = fields.filter((field) => field !== "at").map((field) => `\`${field}\``);
+    return [`\`${type}\``, names.join(", "), meaning];
+  });
+}
+
+function errorRows(): string[][] {
+  const codes = wordsOf("hearsay/src/core/kernel/errors.ts", "ErrorCode");
+  const present = codes.filter(({ meaning }) => !meaning.startsWith("Deprecated"));
+  return present.map(({ type, meaning }) => {
+    expect(meaning, `${type} needs a comment`).not.toBe("");
+    return [`\`${type}\``, meaning];
+  });
+}
+
+test("docs/api.md is made from the sources", async () => {
+  const page = `# Methods, events and errors
+
+This page describes the classes that most programs use. The documentation site (\`npm run site\`) lists every public name with its types under "API". [Options](options.md) are on a separate page. This page is generated: \`npx vitest run reference -u\`.
+
+${GROUPS.map(section).join("\n\n")}
+
+## Events
+
+\`node.on(type, listener)\`, or \`for await (const event of node.events())\`. An event's \`reason\` is its cause as structured data, and \`node.explainInWords(name)\` describes a member's changes in sentences.
+
+${table(["event", "fields", "when"], eventRows())}
+
+## Errors
+
+Every error is a \`HearsayError\` with a stable \`code\`. If an option or argument is invalid, the fields \`option\`, \`expected\` and \`received\` have the details.
+
+${table(["code", "cause and remedy"], errorRows())}
+`;
+  await expect(page).toMatchFileSnapshot(
+    fileURLToPath(new URL("../../../../docs/api.md", import.meta.url)),
+  );
+});

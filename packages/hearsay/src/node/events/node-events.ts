@@ -1,0 +1,103 @@
+/**
+ * Events that a node emits to its application.
+ * @module
+ */
+import type { Skipped } from "../../gossip/ordering/index.ts";
+import type { DetectionEvent, JudgementEvent } from "../../gossip/detection/index.ts";
+import type { HearsayError, NodeEvent } from "../../core/kernel/index.ts";
+import type {
+  MembershipEvent,
+  ProbedEvent,
+  UdpBlockedEvent,
+  UdpRestoredEvent,
+} from "../../gossip/swim/index.ts";
+import type { MessageEvent } from "../../gossip/messaging/index.ts";
+import type { NeighbourEvent } from "../../gossip/overlay/index.ts";
+
+/**
+ * A background error that does not belong to any call, such as a socket error or a seed that does
+ * not answer.
+ */
+export interface TroubleEvent {
+  readonly type: "trouble";
+  readonly error: HearsayError;
+}
+
+/** A replicated map, set or counter has finished its initial synchronization. */
+export interface MapReadyEvent {
+  readonly type: "mapReady";
+  readonly map: string;
+  /**
+   * The replica from which this node received the contents. It is `undefined` if no replica
+   * answered in time, so that the map has only this node's own data.
+   */
+  readonly from: string | undefined;
+}
+
+/**
+ * How a node became ready: it has `joined` other members, it is the `first` node of its cluster, or
+ * it is `alone` because no seed answered within `aloneAfterMs`.
+ */
+export type ReadyBy = "joined" | "first" | "alone";
+
+/**
+ * The node has found its cluster, so `ready()` resolves and rings assign owners. This event is
+ * emitted once.
+ */
+export interface ReadyEvent {
+  readonly type: "ready";
+  readonly by: ReadyBy;
+}
+
+/** An event from one of your own protocols. */
+export interface TenantEvent {
+  readonly type: "tenant";
+  readonly event: NodeEvent;
+}
+
+/** Any event of a node, discriminated by `type`. */
+export type HearsayEvent =
+  | MembershipEvent
+  | ProbedEvent
+  | UdpBlockedEvent
+  | UdpRestoredEvent
+  | MessageEvent
+  | NeighbourEvent
+  | Skipped
+  | JudgementEvent
+  | DetectionEvent
+  | MapReadyEvent
+  | ReadyEvent
+  | TroubleEvent
+  | TenantEvent;
+
+const KNOWN_EVENTS: ReadonlySet<string> = new Set<HearsayEvent["type"]>([
+  "join",
+  "suspect",
+  "alive",
+  "update",
+  "leave",
+  "fail",
+  "conflict",
+  "probed",
+  "udpBlocked",
+  "udpRestored",
+  "message",
+  "neighbourUp",
+  "neighbourDown",
+  "skipped",
+  "judgement",
+  "suspected",
+  "failed",
+  "restored",
+]);
+
+/** An event of a tenant. Events of the application's own tenants are wrapped. */
+export function asHearsayEvent(event: NodeEvent): HearsayEvent {
+  return KNOWN_EVENTS.has(event.type) ? (event as HearsayEvent) : { type: "tenant", event };
+}
+
+/** What an event takes in a reader's buffer beside itself. */
+export function payloadBytes(event: HearsayEvent): number {
+  return event.type === "message" ? event.payload.length : 0;
+}

@@ -1,0 +1,136 @@
+/**
+ * The parts of a program that end with its node, such as adapters and servers: what `node.onClose` has registered.
+ * @module
+ */
+import { HearsayError, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
+import type { Unsubscribe } from "../../runtime/events/emitter.ts";
+import { noop } from "../../runtime/calls/noop.ts";
+import type { Work } from "../../runtime/calls/work.ts";
+
+/** Marks a hook of hearsay or of an adapter, and describes its part to the automatic shutdown. @internal */
+export interface LibraryHook {
+  /** Whether the part serves the program's requests. */
+  readonly isAdapter?: boolean;
+  /** The node begins to drain. */
+  drain?(): void;
+  /** Whether an exit without this hook would lose something that the node does not know of. */
+  hasWork?(): boolean;
+  /** Whether the hook would end subscriptions or connections, for which the program may be waiting. */
+  hasClients?(): boolean;
+}
+
+interface CloseHook {
+  readonly name: string;
+  readonly end: () => unknown;
+  /** `undefined` for a hook of the program. */
+  readonly library: LibraryHook | undefined;
+}
+
+// Only a leak gets there.
+/** Functions given to `node.onClose`. More are refused with `ERR_QUEUE_FULL`. */
+const MAX_CLOSING_PARTS = 65_536;
+
+export class CloseHooks {
+  readonly #hooks = new LazySet<CloseHook>();
+  readonly #running = new LazyMap<CloseHook, Work>();
+  readonly #threw: (what: string, error: unknown) => void;
+  #isOver = false;
+  #isDraining = false;
+  #isRunningProgramHooks = false;
+
+  constructor(threw: (what: string, error: unknown) => void) {
+    this.#threw = threw;
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  add(name: string, end: () => unknown, library?: LibraryHook): Unsubscribe {
+    if (typeof name !== "string" || name === "") throw optionError("name", "a string", name);
+    if (typeof end !== "function") throw optionError("end", "a function", end);
+    if (this.#hooks.size >= MAX_CLOSING_PARTS) {
+      const message = `onClose already has ${MAX_CLOSING_PARTS} hooks: remove those that you no longer need`;
+      throw new HearsayError("ERR_QUEUE_FULL", message);
+    }
+    const hook = { name, end, library };
+    this.#hooks.add(hook);
+    if (this.#isDraining) library?.drain?.();
+    // A hook that is added during the shutdown runs too, after this call has returned.
+    if (this.#isOver) void Promise.resolve().then(() => this.#hooks.has(hook) && this.#end(hook));
+    return () => void this.#hooks.delete(hook);
+  }
+
+  /** Whether a hook of the program has not finished. */
+  get hasProgramHooks(): boolean {
+    return [...this.#hooks, ...this.#running.keys()].some(({ library }) => library === undefined);
+  }
+
+  get hasClients(): boolean {
+    return [...this.#hooks].some(({ library }) => library?.hasClients?.() === true);
+  }
+
+  /** The name of a hook that an exit must not skip or interrupt. */
+  get unfinished(): string | undefined {
+    const needed = [...this.#hooks].filter(
+      ({ library }) => !library || library.hasWork?.() === true,
+    );
+    return [...this.#running.keys(), ...needed][0]?.name;
+  }
+
+  drain(): void {
+    this.#isDraining = true;
+    for (const { library } of this.#hooks) library?.drain?.();
+  }
+
+  /** Runs the hooks of the program before the node closes. If `endEach` begins meanwhile, it takes over. */
+  async endProgramHooks(): Promise<void> {
+    if (this.#isRunningProgramHooks) return;
+    this.#isRunningProgramHooks = true;
+    for (const hook of [...this.#hooks].toReversed()) {
+      if (!this.#isOver && !hook.library && this.#hooks.has(hook)) await this.#end(hook).ended;
+    }
+    this.#isRunningProgramHooks = false;
+  }
+
+  /**
+   * Starts one hook at each step, the latest first: its part may use the earlier ones.
+   * @param beforeAdapters a further hook, which runs before the first adapter closes, or after the program's hooks
+   */
+  *endEach(beforeAdapters?: () => Promise<void>): Generator<Work, void> {
+    this.#isOver = true;
+    const hooks = [...this.#hooks].toReversed();
+    if (beforeAdapters !== undefined) {
+      const hook = { name: "the HTTP servers", end: beforeAdapters, library: {} };
+      const first = hooks.findIndex(({ library }) => library?.isAdapter === true);
+      hooks.splice(
+        first === -1 ? hooks.findLastIndex(({ library }) => !library) + 1 : first,
+        0,
+        hook,
+      );
+      this.#hooks.add(hook);
+    }
+    yield* Array.from(this.#running.values());
+    for (const hook of hooks) {
+      if (this.#hooks.has(hook)) yield this.#end(hook);
+    }
+  }
+
+  #end(hook: CloseHook): Work {
+    const { name, end } = hook;
+    let finish = noop;
+    const ended = new Promise<void>((resolve) => (finish = resolve));
+    const work = { name: `part ${JSON.stringify(name)}`, ended, giveUp: noop };
+    const run = async (): Promise<void> => {
+      try {
+        await end();
+      } catch (error) {
+        this.#threw(`the end of ${name}`, error);
+      } finally {
+        this.#running.delete(hook);
+        finish();
+      }
+    };
+    this.#hooks.delete(hook);
+    this.#running.set(hook, work);
+    void run();
+    return work;
+  }
+}

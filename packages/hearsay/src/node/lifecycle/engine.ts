@@ -1,0 +1,56 @@
+/**
+ * The options of a node as `hearsay/runtime` exports them. Nodes do not use `ENGINE`; it remains because 0.2 exported it.
+ * @module
+ */
+import { StreamEnvelope } from "../../core/codec/index.ts";
+import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
+import { settle } from "../events/outcomes.ts";
+import { Driver } from "../../runtime/driver/driver.ts";
+import type { NodeOptions } from "../options/node-options.ts";
+import { checkNodeOptions } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { logChosenAddress, reportConflict, reportRefusal } from "../../runtime/driver/reports.ts";
+import { compose } from "./running-node.ts";
+
+/** @internal */
+export interface Engine {
+  readonly Driver: typeof Driver;
+  readonly StreamEnvelope: typeof StreamEnvelope;
+  readonly chooseOwnAddress: typeof chooseOwnAddress;
+  readonly compose: typeof compose;
+  readonly settle: typeof settle;
+  readonly logChosenAddress: typeof logChosenAddress;
+  readonly reportRefusal: typeof reportRefusal;
+  readonly reportConflict: typeof reportConflict;
+}
+
+/** @internal */
+export const ENGINE: Engine = {
+  Driver,
+  StreamEnvelope,
+  chooseOwnAddress,
+  compose,
+  settle,
+  logChosenAddress,
+  reportRefusal,
+  reportConflict,
+};
+
+/**
+ * What a node is made from.
+ * @internal
+ */
+export interface ResolvedNodeOptions<Metadata = unknown> extends CheckedNodeOptions<Metadata> {
+  /** Has no effect. */
+  readonly engine: Engine | (() => Promise<Engine>);
+}
+
+/**
+ * Fills defaults and checks every rule, before anything is opened.
+ * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
+ */
+export function resolveNodeOptions<Metadata = unknown>(
+  options: NodeOptions<Metadata>,
+): ResolvedNodeOptions<Metadata> {
+  return { engine: ENGINE, ...checkNodeOptions(options) };
+}

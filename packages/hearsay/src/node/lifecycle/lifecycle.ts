@@ -1,0 +1,383 @@
+/**
+ * The life of a node: its sockets, its machine, and the commands and events that go between them and the application.
+ *
+ *     new ──start──▶ starting ──▶ running ──stop──▶ stopped
+ *      │                 └─ a socket is refused, or stop ─▶ stopped
+ *      └──────────────────stop────────────────────────────▶ stopped
+ *
+ * Whichever way a node comes to be stopped, nothing of it is left open. `Shutdown` has the steps of `close`, `leave` and `stop`.
+ *
+ * @module
+ */
+import { HearsayError, LazySet } from "../../core/kernel/index.ts";
+import type { Address, Command, NodeEvent } from "../../core/kernel/index.ts";
+import type { ProcessWanted } from "../../gossip/exits/protocol/index.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import { AddressGuard } from "../../runtime/discovery/address-guard.ts";
+import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
+import type { Driver } from "../../runtime/driver/driver.ts";
+import type { UnreferencedHandles } from "../../runtime/host/managed-node.ts";
+import { NodeEmitter } from "../events/node-emitter.ts";
+import { Subsystems } from "../subsystems/subsystems.ts";
+import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
+import type { HearsayEvent } from "../events/node-events.ts";
+import { noop } from "../../runtime/calls/noop.ts";
+import { composeWire } from "../../runtime/driver/node-wire.ts";
+import type { NodeWire } from "../../runtime/driver/node-wire.ts";
+import { OpenCommands } from "../../runtime/events/open-commands.ts";
+import { settle } from "../events/outcomes.ts";
+import type { Outcome } from "../events/outcomes.ts";
+import { blueprintOf } from "../machine/blueprint.ts";
+import { configsOf } from "../machine/configs.ts";
+import type { ResolvedNodeOptions } from "./engine.ts";
+import { makeDriver } from "../../runtime/driver/make-driver.ts";
+import { reportConflict, reportStart } from "../../runtime/driver/reports.ts";
+import { compose } from "./running-node.ts";
+import type { RunningNode } from "./running-node.ts";
+import { knowsOthers } from "../../gossip/bootstrap/api/seeds.ts";
+import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
+import { Troubles } from "../../runtime/events/troubles.ts";
+import { stopped, Shutdown } from "./shutdown.ts";
+import type { ShutdownNode } from "./shutdown-steps.ts";
+import { Calls } from "../../runtime/calls/calls.ts";
+
+type State = "new" | "starting" | "running" | "stopped";
+
+type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
+
+export class Lifecycle implements ShutdownNode {
+  readonly calls: Calls;
+  readonly wire: NodeWire;
+  readonly emitter: NodeEmitter;
+  readonly subsystems: Subsystems;
+  readonly shutdown: Shutdown;
+  addressGuard: AddressGuard | undefined;
+  readonly #options: Options;
+  readonly #ports: Ports;
+  readonly #troubles: Troubles;
+  readonly #commands = new OpenCommands();
+  readonly #joins = new LazySet<Promise<JoinResult>>();
+  readonly #released = new AbortController();
+  #state: State = "new";
+  #running: RunningNode | undefined;
+  #driver: Driver | undefined;
+  #starting: Promise<void> | undefined;
+  #hasRun = false;
+  /** Completes the errors of later calls if the program has not closed the node itself. */
+  #stopReason = "";
+  #handles: UnreferencedHandles | undefined;
+  #removeSignalHandlers: (() => void) | undefined;
+  #removeExitHandler: (() => void) | undefined;
+  #unwatchPlatform: (() => void) | undefined;
+
+  constructor(options: Options, ports: Ports) {
+    this.#options = options;
+    this.#ports = ports;
+    this.calls = new Calls(ports.clock);
+    this.wire = composeWire(options.wire, ports);
+    // Checks the rules between options.
+    configsOf(blueprintOf(options, this.wire));
+    this.emitter = new NodeEmitter(
+      (error, { type }) => {
+        if (type === "trouble") this.#troubles.listenerThrew(error);
+        else this.threw(`a listener of ${type}`, error);
+      },
+      payloadBytes,
+      this.calls,
+    );
+    this.#troubles = new Troubles(this.emitter, options.logger, ports, !!options.discovery);
+    this.subsystems = new Subsystems(options, ports, this);
+    this.shutdown = new Shutdown(this, ports.clock);
+  }
+
+  get running(): RunningNode | undefined {
+    return this.#running;
+  }
+
+  /** The state, for people. */
+  get phase(): string {
+    if (this.#state === "stopped") return "closed";
+    return this.shutdown.hasBegun ? "closing" : this.#state;
+  }
+
+  need(): RunningNode {
+    if (this.#running === undefined) throw this.#notRunning();
+    return this.#running;
+  }
+
+  #notRunning(): HearsayError {
+    const advice =
+      this.#state === "stopped" ? `it was stopped${this.#stopReason}` : "call start() first";
+    return new HearsayError("ERR_STATE", `the node is not running: ${advice}`);
+  }
+
+  async start(): Promise<void> {
+    if (this.#state !== "new") {
+      throw new HearsayError(
+        "ERR_STATE",
+        `start() on a node that is ${this.#state}: a node starts only once, so create a new node`,
+      );
+    }
+    this.#state = "starting";
+    this.#holdProcess();
+    this.#starting = this.calls.detached(() => this.#start());
+    return this.#starting;
+  }
+
+  unref(): void {
+    if (this.#handles !== undefined || this.#isStopped()) return;
+    this.#handles = this.#ports.unref?.(() => {
+      if (this.#state !== "new") this.#close(this.#options.closeTimeoutMs);
+    });
+    this.calls.onPendingChange = () => this.#holdProcess();
+    this.#holdProcess();
+  }
+
+  halt(): void {
+    this.#state = "stopped";
+  }
+
+  async release(): Promise<void> {
+    await this.#release();
+    // It rejects, and its caller handles that.
+    await this.#starting?.catch(noop);
+  }
+
+  finish(): void {
+    this.#commands.rejectAll(stopped(this.#stopReason));
+    this.emitter.close();
+    this.calls.flush();
+    this.#handles?.end();
+    this.#removeSignalHandlers?.();
+    const { name, logger } = this.#options;
+    if (this.#hasRun) logger.info({ name }, "node stopped");
+    this.#hasRun = false;
+  }
+
+  async request<T>(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+  ): Promise<T> {
+    const { driver } = this.need();
+    return this.#commands.start<T>((id) => driver.command(tenant, command(id)));
+  }
+
+  ask(
+    tenant: string,
+    command: (id: number) => Command & { readonly id: number },
+    done: (error?: Error) => void,
+  ): void {
+    const driver = this.#running?.driver;
+    if (driver === undefined) return done(this.#notRunning());
+    this.#commands.ask((id) => driver.command(tenant, command(id)), done);
+  }
+
+  /** Joins the nodes at these addresses, for the program. */
+  async joinAddresses(addresses: readonly Address[]): Promise<JoinResult> {
+    const join = this.#exchange(addresses);
+    this.#joins.add(join);
+    const result = await join.finally(() => this.#joins.delete(join));
+    const running = this.#running;
+    if (result.contacted.length > 0 && running !== undefined && knowsOthers(running.membership)) {
+      running.seeds.joinedByHand?.();
+      this.subsystems.readiness.become("joined");
+    }
+    return result;
+  }
+
+  /** Resolves when the joins that the program has started are over; `undefined` if there are none. */
+  pendingJoins(): Promise<unknown> | undefined {
+    return this.#joins.size === 0 ? undefined : Promise.allSettled(this.#joins);
+  }
+
+  async #exchange(addresses: readonly Address[]): Promise<JoinResult> {
+    if (addresses.length === 0) return { contacted: [], failed: [] };
+    return this.request<JoinResult>("membership", (id) => ({ type: "join", addresses, id }));
+  }
+
+  describe(): string {
+    const { name, seeds, discovery, wire } = this.#options;
+    const [address, reason] = [this.#running?.machine.address, this.#ports.choice?.reason];
+    const where = address === undefined ? "is not running" : `is at ${address}`;
+    const secrecy = wire.encryption?.verifyOutgoing === true ? "encrypts" : "does not encrypt";
+    let finding = seeds.length > 0 ? `joins the seeds ${seeds.join(", ")}` : "waits to be joined";
+    if (discovery !== undefined) finding = `finds others by ${discovery.name}`;
+    return `${name} ${where}, ${secrecy}, and ${finding}${reason === undefined ? "" : `, because ${reason}`}.`;
+  }
+
+  firstJoin(): Promise<void> | undefined {
+    return this.subsystems.readiness.firstJoin();
+  }
+
+  trouble(error: Error): void {
+    this.calls.detached(() => this.#troubles.report(error));
+  }
+
+  warn(error: HearsayError): void {
+    this.trouble(error);
+    this.#troubles.warnIfUnheard(() => error, error.code);
+  }
+
+  threw(what: string, error: unknown): void {
+    this.calls.detached(() => this.#troubles.threw(what, error));
+  }
+
+  emit(event: HearsayEvent): void {
+    this.emitter.emit(event);
+  }
+
+  async #start(): Promise<void> {
+    try {
+      if (this.#isStopped()) throw stopped();
+      const search = chooseOwnAddress(
+        this.#options,
+        this.#ports,
+        this.#troubles,
+        this.#released.signal,
+      );
+      const own = search && (await search);
+      if (this.#isStopped()) throw stopped();
+      const guard = (this.addressGuard = new AddressGuard(this.#ports, this.#troubles));
+      this.#driver = makeDriver(
+        this.#options,
+        this.#ports,
+        this.wire,
+        this.#troubles,
+        guard,
+        (event) => this.#onEvent(event),
+      );
+      const driver = this.#driver;
+      if (this.wire.keyring) this.wire.keyring.onRemoved = () => driver.keyRemoved();
+      const bound = await driver.bind();
+      if (this.#isStopped()) throw stopped();
+      const { readiness } = this.subsystems;
+      const host = {
+        readiness,
+        troubles: this.#troubles,
+        signal: this.#released.signal,
+        exchange: this.#exchange.bind(this),
+        checkList: own?.checkList,
+      };
+      const options = { ...this.#options, ...own };
+      this.#running = compose(options, this.#ports, this.wire, driver, bound, host);
+      guard.start(this.#running.machine.address, bound, options.advertise !== undefined);
+      this.#state = "running";
+      this.#begin(this.#running, bound, options);
+    } catch (error) {
+      const wasStopped = this.#isStopped();
+      this.#state = "stopped";
+      await this.#release();
+      // A stop that is under way has a trouble to report first.
+      if (!wasStopped) this.finish();
+      throw wasStopped ? stopped() : error;
+    }
+  }
+
+  #begin(running: RunningNode, bound: Address, options: Options): void {
+    const { driver, machine, handler, seeds, warnings } = running;
+    const { discovery, logger } = options;
+    driver.start(machine, handler);
+    running.exits.name(true);
+    this.#removeExitHandler = this.#ports.onExit?.(() => {
+      if (this.shutdown.unfinished === undefined)
+        driver.command("membership", { type: "leaveAtExit" });
+      running.exits.announceExit();
+      void driver.stop();
+    });
+    reportStart(options, this.#ports, machine, bound);
+    if (discovery !== undefined) logger.info({}, this.describe());
+    for (const warning of warnings) this.trouble(warning);
+    const doubt = this.#ports.choice?.doubt;
+    if (doubt !== undefined) this.trouble(doubt);
+    const { closeTimeoutMs } = this.#options;
+    this.#unwatchPlatform = this.#ports.choice?.watch?.(closeTimeoutMs, (e) => this.trouble(e));
+    // Writes and messages may wait for the cluster, so a node that still searches withdraws last.
+    const withdraw = (): unknown => {
+      const { by, successorOverdue } = this.subsystems.readiness;
+      const withdrawn = by && seeds.withdraw?.();
+      return withdrawn && successorOverdue
+        ? Promise.race([withdrawn, successorOverdue])
+        : withdrawn;
+    };
+    if (seeds.withdraw !== undefined) this.shutdown.hooks.add("discovery", withdraw, {});
+    // Before the first contact with the cluster: until then, a signal can terminate the process without harm.
+    if (!this.#isStopped()) this.#closeOnSignals();
+    seeds.start();
+    this.subsystems.start();
+    this.#hasRun = true;
+  }
+
+  #closeOnSignals(): void {
+    const { name, logger, closeOnSignals, closeTimeoutMs, discovery, database } = this.#options;
+    const { shutdown, calls } = this;
+    if (!(closeOnSignals ?? discovery !== undefined)) return;
+    const close = (timeoutMs = closeTimeoutMs, beforeAdapters?: () => Promise<void>): void => {
+      logger.info({ name }, "node closes at a signal");
+      this.#close(timeoutMs, beforeAdapters);
+    };
+    this.#removeSignalHandlers = this.#ports.onSignal?.(close, closeOnSignals === undefined, {
+      closeTimeoutMs,
+      hasDatabase: database !== undefined,
+      hasProgramHooks: () => shutdown.hooks.hasProgramHooks,
+      runProgramHooks: () => void shutdown.hooks.endProgramHooks(),
+      drain: () => calls.detached(() => shutdown.drain()),
+      unfinished: () => shutdown.unfinished,
+      endPeriod: () => {
+        const { hasNewWait, hasLastingWait } = calls.waits.endPeriod();
+        return { hasNewWait, hasLastingWait: hasLastingWait || shutdown.hooks.hasClients };
+      },
+      unref: () => this.unref(),
+      close,
+    });
+  }
+
+  /** Closes the node without a call of the program. */
+  #close(timeoutMs: number, beforeAdapters?: () => Promise<void>): void {
+    if (!this.shutdown.hasBegun)
+      this.#stopReason =
+        " by the automatic shutdown. To decide yourself when it closes, see docs/production.md#shutdown";
+    this.calls
+      .detached(() => this.shutdown.close(timeoutMs, beforeAdapters))
+      .catch((error: Error) => this.trouble(error));
+    this.#holdProcess();
+  }
+
+  /** Calls on a node that was never started would wait for ever, so they keep no process alive. */
+  #holdProcess(): void {
+    this.#handles?.hold(
+      this.shutdown.hasBegun || (this.calls.pending > 0 && this.#state !== "new"),
+    );
+  }
+
+  /** Called after an `await`, where the compiler assumes that nothing has changed. */
+  #isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  async #release(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    this.#released.abort();
+    running?.seeds.stop();
+    this.#unwatchPlatform?.();
+    // Before the sockets close: a timer of a subsystem would find no node.
+    this.subsystems.close(stopped(this.#stopReason));
+    this.#removeExitHandler?.();
+    // Only now: the node's leases have ended, and it handles no further input.
+    running?.exits.announceExit();
+    await this.#driver?.stop();
+  }
+
+  #onEvent(event: NodeEvent): void {
+    if (settle(event as Outcome, this.#commands)) return;
+    if (event.type === "seedsWanted") return void this.#running?.seeds.wanted();
+    if (event.type === "processWanted") {
+      return void this.#running?.exits.check((event as ProcessWanted).process);
+    }
+    if (this.subsystems.deliver(event)) return;
+    if (event.type === "degradedChanged") return;
+    const emitted = asHearsayEvent(event);
+    this.emitter.emit(emitted);
+    if (emitted.type === "conflict") reportConflict(this.#troubles, emitted);
+  }
+}

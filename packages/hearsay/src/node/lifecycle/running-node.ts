@@ -1,0 +1,283 @@
+/**
+ * A node's machine and what belongs to it, made when its address is known.
+ * @module
+ */
+import type { Averaging } from "../../gossip/aggregation/protocol/index.ts";
+import type { AgreementProtocol } from "../../coordination/agreement/protocol/index.ts";
+import type { AntiEntropy } from "../../gossip/anti-entropy/index.ts";
+import type { ReplicaProtocol } from "../../gossip/maps/protocol/index.ts";
+import type { DurableProtocol } from "../../coordination/database/protocol/index.ts";
+import type { Channels } from "../../cluster/channels/protocol/index.ts";
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import type { NodeMachine } from "../../core/composition/index.ts";
+import type { HeartbeatDetection } from "../../gossip/detection/index.ts";
+import { EXITS_TENANT } from "../../gossip/exits/protocol/index.ts";
+import type { Directory } from "../../cluster/directory/index.ts";
+import { Sfc32 } from "../../core/kernel/index.ts";
+import type { AgreementCommand } from "../../coordination/agreement/protocol/index.ts";
+import type { AbortSignalLike, Address, HearsayError, Rng } from "../../core/kernel/index.ts";
+import type { Membership, MembershipCommand } from "../../gossip/swim/index.ts";
+import type { Messaging } from "../../gossip/messaging/index.ts";
+import type { PubSub } from "../../cluster/topics/protocol/index.ts";
+import { Answers, Recorder } from "../../core/recording/index.ts";
+import type { RecordingOptions } from "../../core/recording/index.ts";
+import type { Requests } from "../../cluster/requests/protocol/index.ts";
+import type { SerfLayer } from "../../gossip/serf/protocol/index.ts";
+import type { StateCommand, ThreeWayExchange } from "../../gossip/scuttlebutt/protocol/index.ts";
+import { makeNode } from "../machine/make-node.ts";
+import type { MadeNode } from "../machine/make-node.ts";
+import { blueprintOf } from "../machine/blueprint.ts";
+import type { Blueprint, NodeHooks } from "../machine/blueprint.ts";
+import type { BroadcastTenants } from "../../cluster/topics/api/broadcast-tenants.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import type { Driver, InputHandler } from "../../runtime/driver/driver.ts";
+import type { NodeWire } from "../../runtime/driver/node-wire.ts";
+import { advertisedAddress } from "../options/resolve-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { BootstrapRunner } from "../../gossip/bootstrap/api/bootstrap-runner.ts";
+import { ExitWitnesses } from "../../gossip/exits/api/exit-witnesses.ts";
+import type { Troubles } from "../../runtime/events/troubles.ts";
+import { SeedPorts } from "./seed-ports.ts";
+import { DEFAULT_PORT } from "../options/node-options.ts";
+import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import {
+  knowsOthers,
+  noSeedAnswered,
+  QUIET_START_MS,
+  Seeds,
+} from "../../gossip/bootstrap/api/seeds.ts";
+import type { JoinResult, SeedSource } from "../../gossip/bootstrap/api/seeds.ts";
+import { timedResolver } from "../../runtime/discovery/timed-resolver.ts";
+import { detached } from "../../runtime/host/clock.ts";
+import { asPromise } from "../../runtime/calls/listener.ts";
+
+export interface RunningNode {
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+  readonly driver: Driver;
+  /** Of the largest datagram that it sends. */
+  readonly packetBytes: number;
+  readonly machine: NodeMachine;
+  /** What takes the machine's inputs: itself, or a recorder in front of it. */
+  readonly handler: InputHandler;
+  readonly membership: Membership;
+  readonly messaging: Messaging;
+  readonly directory: Directory;
+  readonly broadcast: BroadcastTenants | undefined;
+  readonly pubSub: PubSub | undefined;
+  readonly averaging: Averaging | undefined;
+  readonly exchange: ThreeWayExchange | undefined;
+  readonly antiEntropy: AntiEntropy | undefined;
+  /** @internal */
+  readonly replicas?: ReplicaProtocol | undefined;
+  readonly durable: DurableProtocol | undefined;
+  readonly requests: Requests | undefined;
+  readonly channels: Channels;
+  readonly agreement: AgreementProtocol;
+  readonly detection: HeartbeatDetection | undefined;
+  readonly serf: SerfLayer | undefined;
+  readonly seeds: SeedSource;
+  readonly exits: ExitWitnesses;
+  /** Names of the application's own tenants. */
+  readonly ownTenants: readonly string[];
+  /** To be reported as trouble when it starts. */
+  readonly warnings: readonly Error[];
+}
+
+/** What a running node needs of its `Lifecycle`. */
+export interface NodeHost {
+  /** Gets each list of the discovery provider. */
+  readonly checkList: ((listed: readonly Address[]) => void) | undefined;
+  /** Aborts when the node stops. */
+  readonly signal: AbortSignalLike;
+  readonly readiness: Readiness;
+  readonly troubles: Troubles;
+  /** Exchanges state with these addresses. */
+  readonly exchange: (addresses: readonly Address[]) => Promise<JoinResult>;
+}
+
+type Options = Omit<CheckedNodeOptions, "metadataCodec">;
+
+function hooksOf(
+  { admit, admitMerge, wire, serf }: Options,
+  host: NodeHost,
+  clock: Ports["clock"],
+): NodeHooks {
+  return {
+    admit: guarded("admit", admit, host, clock),
+    admitMerge: guarded("admitMerge", admitMerge, host, clock),
+    allows: wire.allows,
+    matchPattern: guarded("serf.matchPattern", serf.matchPattern, host, clock),
+  };
+}
+
+/** A hook that throws counts as a refusal. */
+function guarded<Args extends readonly unknown[]>(
+  name: string,
+  hook: ((...args: Args) => boolean | undefined) | undefined,
+  host: NodeHost,
+  clock: Ports["clock"],
+): ((...args: Args) => boolean) | undefined {
+  if (hook === undefined) return undefined;
+  const threw = (error: unknown): void => host.troubles.threw(`the hook ${name}`, error);
+  return (...args) => {
+    try {
+      const verdict = detached(clock, () => hook(...args));
+      asPromise(verdict)?.catch(threw);
+      return verdict ?? false;
+    } catch (error) {
+      threw(error);
+      return false;
+    }
+  };
+}
+
+/** The epoch is the first incarnation, which has 32 bits on the wire. Clocks that were never set can show less than 1. */
+const LARGEST_EPOCH = 0xffff_ffff;
+
+export function compose(
+  options: Options,
+  ports: Ports,
+  wire: NodeWire,
+  driver: Driver,
+  bound: Address,
+  host: NodeHost,
+): RunningNode {
+  const { clock } = ports;
+  const address = advertisedAddress(options.advertise, bound, ports.advertisable);
+  const hooks = hooksOf(options, host, clock);
+  const epoch = Math.min(Math.max(1, clock.epochSeconds()), LARGEST_EPOCH);
+  const boot = { address, epoch, now: clock.now() };
+  const blueprint = { ...boot, ...blueprintOf(options, wire) };
+  const { recording, tenants } = options;
+  const { made, handler } =
+    recording === undefined
+      ? { made: makeNode(blueprint, hooks, tenants), handler: undefined }
+      : recordedNode(blueprint, hooks, tenants, recording, ports.rng);
+  const { machine, membership, messaging, ...others } = made;
+  const seeds = seedSourceOf(options, ports, made, driver, host);
+  const exits = new ExitWitnesses({
+    provider: options.discovery,
+    ...ports,
+    bound: options.transport === undefined ? bound : undefined,
+    address,
+    command: (command) => driver.command(EXITS_TENANT, command),
+    trouble: (key, error) => host.troubles.reportThrottled(`discovery ${key}`, () => error),
+  });
+  return {
+    epoch,
+    driver,
+    packetBytes: resolveCompositionConfig(blueprint.composition).packetBytes,
+    machine,
+    handler: handler ?? machine,
+    membership,
+    messaging,
+    ...others,
+    seeds,
+    exits,
+  };
+}
+
+/** 2^32: each seed of `Sfc32` has 32 bits. */
+const SEED_BOUND = 0x1_0000_0000;
+
+/** The same node with a recorder in front, and a random source of its own. */
+function recordedNode(
+  blueprint: Blueprint,
+  { admit, admitMerge, allows, matchPattern }: NodeHooks,
+  tenants: CheckedNodeOptions["tenants"],
+  recording: RecordingOptions,
+  entropy: Rng,
+): { readonly made: MadeNode; readonly handler: Recorder } {
+  const answers = new Answers();
+  const hooks = {
+    admit: answers.heard(admit),
+    admitMerge: answers.heard(admitMerge),
+    allows: answers.heard(allows),
+    matchPattern: answers.heard(matchPattern),
+  };
+  const made = makeNode(blueprint, hooks, tenants);
+  const draw = (): number => entropy.below(SEED_BOUND);
+  const rng = new Sfc32(draw(), draw(), draw());
+  const { machine, peers } = made;
+  const handler = new Recorder({ machine, peers, rng, answers, config: blueprint }, recording);
+  return { made, handler };
+}
+
+/** Connects the node with its seeds, or with its `discovery`. */
+function seedSourceOf(
+  options: Options,
+  ports: Ports,
+  { machine: { address }, membership, exchange, agreement }: MadeNode,
+  driver: Driver,
+  host: NodeHost,
+): SeedSource {
+  const { clock, resolver, rng } = ports;
+  const { readiness, troubles } = host;
+  const commandMembership = (command: MembershipCommand): void => {
+    driver.command(membership.name, command);
+  };
+  // State is gossiped to seeds as well, at times.
+  const setStateSeeds = (addresses: readonly Address[]): void => {
+    const command: StateCommand = { type: "seeds", addresses };
+    if (exchange !== undefined) driver.command(exchange.name, command);
+  };
+  const ask = (addresses: readonly Address[]): void => {
+    setStateSeeds(addresses);
+    commandMembership({ type: "askSeeds", addresses });
+  };
+  const { name, cluster, discovery, seeds, bind, aloneAfterMs, seedRetryMs, logger } = options;
+  const shared = { clock, resolver: timedResolver({ clock, resolver }, host.signal), rng, ask };
+  if (discovery !== undefined) {
+    return new BootstrapRunner({
+      ...shared,
+      provider: discovery,
+      self: { name, cluster, address },
+      defaultPort: bind.port || DEFAULT_PORT,
+      aloneAfterMs,
+      members: () => membership.livingPeers(),
+      known: () => [...membership.gone(clock.now()), ...membership.members()],
+      join: host.exchange,
+      listed: (listing) => {
+        const command: AgreementCommand = { type: "listed", listing };
+        driver.command(agreement.name, command);
+      },
+      checkList: host.checkList,
+      tried: () => readiness.tried(),
+      contacted: () => readiness.markContacted(),
+      ready: (by, hasUnreached) => {
+        if (hasUnreached) readiness.gaveUp();
+        if (by !== "alone") commandMembership({ type: "formed" });
+        readiness.become(by);
+      },
+      trouble: (key, error) => troubles.reportThrottled(`discovery ${key}`, () => error),
+    });
+  }
+  const startedAt = clock.now();
+  const hasOthers = (): boolean => knowsOthers(membership);
+  const seedPorts = SeedPorts.of(options, { ...ports, resolver: shared.resolver }, address);
+  return new Seeds({
+    seeds,
+    ...shared,
+    resolver: seedPorts ?? shared.resolver,
+    ask: (addresses) => ask(seedPorts?.toAsk(addresses, hasOthers()) ?? addresses),
+    retryMs: seedRetryMs,
+    logger,
+    unanswered: (failed, retryMs) => {
+      const describe = (): HearsayError => noSeedAnswered(failed, retryMs);
+      readiness.tried();
+      troubles.reportThrottled("seeds", describe);
+      const isLost = readiness.by !== "joined" && clock.now() - startedAt >= QUIET_START_MS;
+      if (isLost) troubles.warnIfUnheard(describe, "seeds");
+    },
+    hasOthers,
+    isFirst: () => readiness.become("first"),
+    self: address,
+    join: async (addresses) => {
+      setStateSeeds(seedPorts?.toAsk(addresses, true) ?? addresses);
+      const result = await (seedPorts?.join(addresses, host.exchange) ?? host.exchange(addresses));
+      if (result.contacted.length > 0 && hasOthers()) readiness.become("joined");
+      return result;
+    },
+  });
+}

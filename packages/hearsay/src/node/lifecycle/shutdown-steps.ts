@@ -1,0 +1,342 @@
+/**
+ * What each step of a shutdown does. `shutdown-phases.ts` has their order and their time limits.
+ * @module
+ */
+import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Work } from "../../runtime/calls/work.ts";
+import type { Clock } from "../../runtime/host/clock.ts";
+import type { MapFlush } from "../../cluster/maps/api/maps.ts";
+import { noop } from "../../runtime/calls/noop.ts";
+import { FIRST_JOIN_MS } from "../../runtime/subsystem/readiness.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import type { Subsystems } from "../subsystems/subsystems.ts";
+import type { Deadline, Limit } from "./deadline.ts";
+import type { ShutdownRun } from "./shutdown-run.ts";
+
+/** What a shutdown needs of its node. */
+export interface ShutdownNode extends SubsystemHost {
+  readonly subsystems: Subsystems;
+  /** From now on it cannot start. */
+  halt(): void;
+  /** Ends the subsystems at once, and resolves when the sockets are closed. */
+  release(): Promise<void>;
+  /** Rejects the commands that are open, and ends the events. */
+  finish(): void;
+}
+
+/** What all runs of a node's shutdown share. */
+export interface ShutdownContext {
+  readonly node: ShutdownNode;
+  readonly clock: Clock;
+  readonly deadline: Deadline;
+  /** Instances that discovery lists, and that did not join in time. */
+  readonly missedSuccessors: string[];
+  isClosing(): boolean;
+  /** See `CloseHooks.endEach`. */
+  endHooks(): Iterable<Work>;
+}
+
+export type StepName = {
+  [Name in keyof ShutdownSteps]: ShutdownSteps[Name] extends (limit: Limit) => unknown
+    ? Name
+    : never;
+}[keyof ShutdownSteps];
+
+/** How long `stop` runs the hooks one after the other. */
+const STOP_HOOKS_IN_ORDER_MS = 1500;
+
+/** How long a successor may delay the hand-over of votes. PM2 kills a process 1.6 s after the signal. */
+const SUCCESSOR_MS = RESPONSE_MS + ROUND_TRIP_MS;
+/** The writes of hooks that have ended late get this time, before their replica counts as slow. */
+const LATE_FLUSH_MS = ROUND_TRIP_MS / 2;
+
+/** The steps of one run. A step that returns no promise has finished. */
+export class ShutdownSteps {
+  /** Whether another member has received the leave. */
+  isLeaveKnown = false;
+  readonly #context: ShutdownContext;
+  readonly #node: ShutdownNode;
+  readonly #deadline: Deadline;
+  readonly #run: ShutdownRun;
+  #limitWithoutLease: Limit | undefined;
+  /** Whether the search for a successor has outlasted its step, because this node has the only copy of a map. */
+  #isSearching = false;
+  #earlyLeave: Promise<void> | undefined;
+
+  constructor(context: ShutdownContext, run: ShutdownRun) {
+    this.#context = context;
+    this.#node = context.node;
+    this.#deadline = context.deadline;
+    this.#run = run;
+  }
+
+  get hasLease(): boolean {
+    return this.#node.subsystems.need("groups").hasLease;
+  }
+
+  /** The time that `leaveRings` has not used; `undefined` if the node had a lease then. */
+  get leftWithoutLeaseMs(): number | undefined {
+    return this.#limitWithoutLease && this.#deadline.leftMs(this.#limitWithoutLease);
+  }
+
+  /** How long writes may still wait for the first attempt to join. */
+  get joinMs(): number {
+    return this.#node.firstJoin() === undefined ? 0 : FIRST_JOIN_MS;
+  }
+
+  preventStart(): void {
+    this.#node.halt();
+  }
+
+  /** A slow handler takes no further keys, because it could not finish. Those requests wait for the next owner. */
+  async endHandlers(limit: Limit): Promise<void> {
+    const slow = await this.#run.work(this.#handlers(), this.#deadline.limit("slowHandlers"));
+    this.#node.subsystems.requests?.handlers.refuseKeys(slow);
+    await this.#endWork(slow, limit);
+  }
+
+  /** The only instance that stays may have started so recently that it is no member yet. A node searches only once. */
+  findSuccessor(limit: Limit): Promise<unknown> | undefined {
+    const { subsystems } = this.#node;
+    const { readiness, maps } = subsystems;
+    const groups = subsystems.need("groups");
+    const { seeds, membership } = this.#node.need();
+    const isNeeded = maps?.hasDataInMemory === true || groups.hasDataInMemory;
+    const isReady = (readiness.by ?? "alone") !== "alone" && !groups.isLeaving;
+    if (isNeeded && isReady && seeds.findSuccessor !== undefined) {
+      const known = [...membership.members(), ...membership.gone(this.#context.clock.now())];
+      const departed = known.filter(({ state }) => state === "dead" || state === "left");
+      readiness.successorSearch ??= seeds
+        .findSuccessor(departed.map(({ address }) => address))
+        .then((missed) => void this.#context.missedSuccessors.push(...missed));
+    }
+    const search = readiness.successorSearch;
+    const overdue = this.#deadline.limit("hooksInOrder", SUCCESSOR_MS);
+    if (this.#run.method === "close") {
+      readiness.successorOverdue = this.#deadline.wait(new Promise(noop), overdue).catch(noop);
+    }
+    if (search === undefined) return undefined;
+    return this.#deadline.wait(search, overdue).then((isOver) => {
+      this.#isSearching = !isOver && this.#context.isClosing() && maps?.lacksSuccessor === true;
+      if (isOver || this.#isSearching) return undefined;
+      seeds.endSearch?.();
+      return this.#deadline.wait(search, limit);
+    });
+  }
+
+  endJobs(limit: Limit): Promise<void> | undefined {
+    const { subsystems } = this.#node;
+    const jobs = [
+      ...subsystems.need("singles").endAll(),
+      ...subsystems.need("locks").endAll(),
+      ...(subsystems.need("rings").rowTicks?.endAll() ?? []),
+    ];
+    if (jobs.length === 0) return undefined;
+    return this.#endWork(jobs, limit);
+  }
+
+  /** Runs the hooks one after the other. If a hook is stuck, the remaining hooks run concurrently. */
+  async runHooks(limit: Limit): Promise<void> {
+    const inOrderMs = this.#run.method === "stop" ? STOP_HOOKS_IN_ORDER_MS : Infinity;
+    const inOrder = this.#deadline.limit("hooksInOrder", inOrderMs);
+    const late: Work[] = [];
+    for (const hook of this.#context.endHooks())
+      late.push(...(late.length > 0 ? [hook] : await this.#run.work([hook], inOrder)));
+    await this.#endWork(late, limit);
+  }
+
+  async flushPublications(limit: Limit): Promise<void> {
+    const { topics } = this.#node.subsystems;
+    if (topics === undefined || (await this.#deadline.wait(topics.handOn(), limit))) return;
+    this.#run.timedOut(topics.unconfirmed());
+  }
+
+  async flushSessions(limit: Limit): Promise<void> {
+    const channels = this.#node.subsystems.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    if (await this.#deadline.wait(Promise.all(flushes), limit)) return;
+    this.#run.timedOut(channels.unflushed().map((member) => `messages to ${member}`));
+  }
+
+  /** Reports no timeout, because `closeChannels` names the channels that still have messages. */
+  flushChannels(limit: Limit): Promise<unknown> {
+    return this.#deadline.wait(this.#node.subsystems.need("channels").handOn(), limit);
+  }
+
+  async flushWrites(limit: Limit, flush: MapFlush = "await"): Promise<void> {
+    const unconfirmed = this.#node.subsystems.maps?.flushAll(this.#deadline.leftMs(limit), flush);
+    if (unconfirmed === undefined) return;
+    // The maps have their own timeout, after which they name the unconfirmed ones.
+    const isDone = await this.#deadline.wait(unconfirmed, this.#deadline.limit("snapshots"));
+    this.#run.timedOut(isDone ? await unconfirmed : ["the latest writes to maps"]);
+  }
+
+  /**
+   * Flushes the writes. A node with the only copy of a map waits for a slow successor until the limit. It first leaves its rings,
+   * because the platform may kill the process meanwhile.
+   */
+  async handOverMaps(limit: Limit): Promise<void> {
+    const { maps, readiness } = this.#node.subsystems;
+    const flushed = this.flushWrites(limit);
+    if (!this.#isSearching) {
+      await Promise.race([flushed, readiness.successorOverdue]);
+      if (await this.#deadline.wait(flushed, this.#deadline.limit("flush", LATE_FLUSH_MS))) return;
+    }
+    flushed.catch(noop);
+    if (!this.#isSearching && maps?.lacksSuccessor !== true) return flushed;
+    const { membership } = this.#node.need();
+    const others = membership.members().filter(({ state }) => state !== "dead");
+    await this.#leaveRingsEarly();
+    await Promise.all([flushed, this.#isSearching && this.#finishSearch(limit)]);
+    // A successor that stays blocked is declared dead, which ends the waits without a failure.
+    const dead = others.filter(({ name }) => membership.member(name)?.state === "dead");
+    if (!this.#hasFormedPeer) this.#run.timedOut(dead.map(({ name }) => `an answer from ${name}`));
+  }
+
+  flushEarlierWrites(limit: Limit): Promise<void> {
+    return this.flushWrites(limit, "begin");
+  }
+
+  flushLastWrites(limit: Limit): Promise<void> {
+    return this.flushWrites(limit, "last");
+  }
+
+  awaitJoin(limit: Limit): Promise<unknown> | undefined {
+    const joined = this.#node.firstJoin();
+    return joined && this.#deadline.wait(joined, limit);
+  }
+
+  giveUpKeys(): void {
+    this.#node.subsystems.need("rings").leave();
+  }
+
+  awaitHandlers(limit: Limit): Promise<unknown> {
+    return this.#run.work(this.#handlers(), limit);
+  }
+
+  /** The node takes part in its own removal, so that it costs the others no vote. */
+  async leaveRings(limit: Limit): Promise<void> {
+    const groups = this.#node.subsystems.need("groups");
+    if (!groups.hasLease) this.#limitWithoutLease = limit;
+    const left = this.#earlyLeave ?? groups.leave();
+    if (left === undefined) return;
+    if (!(await this.#deadline.wait(left, limit))) {
+      return this.#run.timedOut(
+        groups.unconfirmed().map((name) => `the leave from ring ${JSON.stringify(name)}`),
+      );
+    }
+    // The last member of a ring tells all others that it is over.
+    const channels = this.#node.subsystems.need("channels");
+    const flushes = channels.unflushed().map((member) => channels.flush(member));
+    await this.#deadline.wait(
+      Promise.all(flushes),
+      this.#deadline.limit("lastMessages", ROUND_TRIP_MS),
+    );
+  }
+
+  /** Serf agents consider a member failed if it has not announced its intent to leave. */
+  announceIntent(limit: Limit): Promise<void> | undefined {
+    const { serf } = this.#node.need();
+    this.#node.subsystems.aggregates?.leave();
+    const announced = serf && this.#node.request("serf", (id) => ({ type: "announceLeave", id }));
+    return announced && this.#run.wait(announced, limit, "the leave message to Serf agents");
+  }
+
+  async announceLeave(limit: Limit): Promise<void> {
+    const isKnown = this.#node.request("membership", (id) => ({ type: "leave", id }));
+    if (await this.#deadline.wait(isKnown, limit)) this.isLeaveKnown = (await isKnown) === true;
+    else this.#run.timedOut(["the goodbye"]);
+  }
+
+  /** A missed successor matters only if no other member stays. */
+  reportMissedSuccessors(): void {
+    if (this.#context.missedSuccessors.length === 0 || this.#hasFormedPeer) return;
+    this.#run.timedOut(this.#context.missedSuccessors.splice(0));
+  }
+
+  async sendLastResponses(limit: Limit): Promise<void> {
+    try {
+      await this.#drainRequests(limit);
+    } catch (error) {
+      // A node that was stopped meanwhile has left all the same.
+      if (this.#run.method !== "leave" || this.#node.running !== undefined) throw error;
+    }
+  }
+
+  async closeChannels(limit: Limit): Promise<void> {
+    const channels = this.#node.subsystems.need("channels");
+    if (await this.#deadline.wait(channels.closeAll(), limit)) return;
+    this.#run.timedOut(channels.names.map((name) => `channel ${JSON.stringify(name)}`));
+  }
+
+  withdrawFromDiscovery(limit: Limit): Promise<unknown> | undefined {
+    const withdrawn = this.#node.running?.seeds.withdraw?.();
+    return withdrawn && this.#deadline.wait(withdrawn, limit);
+  }
+
+  saveSnapshots(limit: Limit): Promise<void> | undefined {
+    const saved = this.#node.subsystems.maps?.save();
+    return saved && this.#run.wait(saved, limit, "the snapshots of maps");
+  }
+
+  get #hasFormedPeer(): boolean {
+    return this.#node.running?.membership.livingPeers().some((one) => !one.isForming) === true;
+  }
+
+  async #leaveRingsEarly(): Promise<void> {
+    this.giveUpKeys();
+    await this.awaitHandlers(this.#deadline.limit("flush", ROUND_TRIP_MS));
+    // Otherwise requests for this node's keys would wait until it has left the cluster.
+    this.#node.request("membership", (id) => ({ type: "drain", id })).catch(noop);
+    const groups = this.#node.subsystems.need("groups");
+    if (this.#isSearching && !this.#hasFormedPeer) {
+      const names = groups.withTicksInMemory.map((name) => JSON.stringify(name));
+      this.#run.timedOut(names.map((name) => `a successor for the ticks of ring ${name}`));
+    }
+    this.#earlyLeave = groups.leave();
+  }
+
+  async #finishSearch(limit: Limit): Promise<void> {
+    const { maps, readiness } = this.#node.subsystems;
+    const search = readiness.successorSearch as Promise<void>;
+    while (this.#deadline.leftMs(limit) > 0) {
+      if (maps?.lacksSuccessor !== true) break;
+      if (await this.#deadline.wait(search, this.#deadline.limit("flush", ROUND_TRIP_MS))) break;
+    }
+    this.#node.running?.seeds.endSearch?.();
+    await this.flushWrites(this.#deadline.limit("laterWork"));
+  }
+
+  async #drainRequests(limit: Limit): Promise<void> {
+    const { requests } = this.#node.subsystems;
+    if (requests === undefined) return;
+    const seen = new Set<Work>();
+    const fresh = (): Work[] => this.#handlers().filter((work) => !seen.has(work));
+    // Requests that were in flight can begin while the node drains.
+    do {
+      const handlers = fresh();
+      for (const work of handlers) seen.add(work);
+      this.#run.timedOut((await this.#run.work(handlers, limit)).map(({ name }) => name));
+      const left = this.#handlers().filter((work) => seen.has(work));
+      // After `leave` the handlers may still respond, and their callers still wait.
+      if (!this.#context.isClosing() && left.length > 0) return;
+      for (const work of left) work.giveUp();
+      await this.#deadline.wait(
+        requests.drain(),
+        this.#deadline.limit("lastMessages", RESPONSE_MS),
+      );
+    } while (fresh().length > 0 && this.#deadline.leftMs(limit) > 0);
+    this.#run.timedOut(fresh().map(({ name }) => name));
+  }
+
+  async #endWork(all: readonly Work[], limit: Limit): Promise<void> {
+    const stuck = await this.#run.work(all, limit);
+    this.#run.timedOut(stuck.map(({ name }) => name));
+    for (const work of stuck) work.giveUp();
+  }
+
+  /** The running handlers of requests. */
+  #handlers(): Work[] {
+    return this.#node.subsystems.requests?.handlers.running() ?? [];
+  }
+}

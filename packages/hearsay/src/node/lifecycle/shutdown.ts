@@ -1,0 +1,176 @@
+/**
+ * The shutdown of a node: runs the phases of `shutdown-phases.ts`, and resolves overlapping calls of
+ * `close`, `leave` and `stop`.
+ * @see docs/production.md#shutdown
+ * @module
+ */
+import { HearsayError } from "../../core/kernel/index.ts";
+import { isLargeCluster, nextTurn } from "../../runtime/calls/pacing.ts";
+import type { Clock } from "../../runtime/host/clock.ts";
+import { noop } from "../../runtime/calls/noop.ts";
+import { CloseHooks } from "./close-hooks.ts";
+import { Deadline } from "./deadline.ts";
+import { Drain } from "./drain.ts";
+import { SHUTDOWN_PHASES } from "./shutdown-phases.ts";
+import { ShutdownRun } from "./shutdown-run.ts";
+import { ShutdownSteps } from "./shutdown-steps.ts";
+import type { ShutdownContext, ShutdownNode } from "./shutdown-steps.ts";
+
+export class Shutdown {
+  readonly hooks: CloseHooks;
+  readonly #node: ShutdownNode;
+  readonly #clock: Clock;
+  readonly #deadline: Deadline;
+  readonly #context: ShutdownContext;
+  /** The run of `close` or `stop`, whichever came first. */
+  #final: ShutdownRun | undefined;
+  #drain: Drain | undefined;
+  #beforeAdapters: (() => Promise<void>) | undefined;
+
+  constructor(node: ShutdownNode, clock: Clock) {
+    this.#node = node;
+    this.#clock = clock;
+    this.#deadline = new Deadline(clock);
+    this.hooks = new CloseHooks((what, error) => node.threw(what, error));
+    this.#context = {
+      node,
+      clock,
+      deadline: this.#deadline,
+      missedSuccessors: [],
+      isClosing: () => this.#closing !== undefined,
+      endHooks: () => this.hooks.endEach(this.#beforeAdapters),
+    };
+  }
+
+  /** Whether `close` or `stop` was called. */
+  get hasBegun(): boolean {
+    return this.#final !== undefined;
+  }
+
+  /** Hands over what the cluster needs from this node, which keeps serving. A further call flushes at once. */
+  drain(): void {
+    if (this.#drain !== undefined) return this.#drain.review();
+    if (this.#final !== undefined || this.#node.running === undefined) return;
+    this.#drain = new Drain(this.#node, this.#clock);
+    this.hooks.drain();
+    this.#drain.start();
+  }
+
+  /** Names something that an exit at this moment would lose, interrupt or skip. */
+  get unfinished(): string | undefined {
+    const hook = this.hooks.unfinished;
+    if (hook !== undefined) return `closing ${JSON.stringify(hook)}`;
+    if (this.#drain === undefined || this.#node.running === undefined) return "its shutdown";
+    return this.#drain.unfinished;
+  }
+
+  /** @param beforeAdapters see `CloseHooks.endEach` */
+  async close(timeoutMs: number, beforeAdapters?: () => Promise<void>): Promise<void> {
+    this.#deadline.set(timeoutMs);
+    if (this.#final !== undefined || this.#node.running === undefined) return this.stop();
+    this.#beforeAdapters = beforeAdapters;
+    await this.#end("close").outcome;
+  }
+
+  async leave(): Promise<boolean> {
+    this.#node.need();
+    try {
+      return await (this.#closing ?? this.#beginLeave()).outcome;
+    } catch (error) {
+      // A `close` has overtaken it, and has announced the leave.
+      const overtaker = this.#closing;
+      if (overtaker === undefined) throw error;
+      return overtaker.outcome;
+    }
+  }
+
+  async stop(): Promise<void> {
+    // A simulated process that was killed flushes nothing, and its timers would never end the waits.
+    if (this.#isKilled) this.#deadline.interrupt(stopped());
+    await (this.#final ?? this.#end("stop")).outcome;
+  }
+
+  /** Resolves with whether another member has received the leave. */
+  async #runPhases(run: ShutdownRun): Promise<boolean> {
+    const { method } = run;
+    const deadline = this.#deadline;
+    const steps = new ShutdownSteps(this.#context, run);
+    const isStarted = this.#node.running !== undefined;
+    for (const { until, rows, runsUnstarted, readsAllMembers } of SHUTDOWN_PHASES) {
+      if (!isStarted && !runsUnstarted) continue;
+      const yields =
+        readsAllMembers && method === "leave" && isLargeCluster(this.#node.need().membership);
+      const pending: Promise<unknown>[] = [];
+      for (const { step, [method]: timeout } of rows) {
+        if (timeout === undefined) continue;
+        if (yields) await deadline.wait(nextTurn(this.#clock), deadline.limit(until));
+        const timeoutMs = typeof timeout === "number" ? timeout : timeout(steps);
+        const finished = steps[step](deadline.limit(until, timeoutMs));
+        if (finished === undefined) continue;
+        // The step may fail before it is awaited.
+        finished.catch(noop);
+        pending.push(finished);
+      }
+      // Without jobs and discovery, the node has given up its keys when the call of `leave` returns.
+      if (pending.length > 0) await Promise.all(pending);
+    }
+    if (method === "leave") this.#report(run);
+    return steps.isLeaveKnown;
+  }
+
+  /** Runs the phases, and then closes the sockets, whatever has happened. */
+  #end(method: "close" | "stop"): ShutdownRun {
+    // The steps call the program, which may call `close` again.
+    const run = (this.#final = new ShutdownRun(method, this.#deadline));
+    const all = async (): Promise<boolean> => {
+      try {
+        return !this.#isKilled && (await this.#runPhases(run));
+      } catch (error) {
+        if (this.#isKilled) return false;
+        throw error;
+      } finally {
+        await this.#closeSockets(run);
+      }
+    };
+    run.start(all());
+    return run;
+  }
+
+  #beginLeave(): ShutdownRun {
+    const run = new ShutdownRun("leave", this.#deadline);
+    run.start(this.#runPhases(run));
+    return run;
+  }
+
+  async #closeSockets(run: ShutdownRun): Promise<void> {
+    try {
+      this.#node.halt();
+      this.#drain?.stop();
+      const released = this.#node.release();
+      this.#deadline.interrupt(stopped());
+      if (this.#isKilled) return await released;
+      await run.wait(released, this.#deadline.limit("sockets"), "the closing of the sockets");
+      this.#report(run);
+    } catch (error) {
+      if (!this.#isKilled) throw error;
+    } finally {
+      this.#node.finish();
+    }
+  }
+
+  #report({ trouble }: ShutdownRun): void {
+    if (trouble !== undefined) this.#node.trouble(trouble);
+  }
+
+  get #closing(): ShutdownRun | undefined {
+    return this.#final?.method === "close" ? this.#final : undefined;
+  }
+
+  get #isKilled(): boolean {
+    return this.#clock.isEnded === true;
+  }
+}
+
+export function stopped(reason = ""): HearsayError {
+  return new HearsayError("ERR_STATE", `the node was stopped${reason}`);
+}

@@ -1,0 +1,62 @@
+/**
+ * The checked options of each protocol of a node. Some depend on other options, such as on the room that encryption leaves in a
+ * packet. No machine is needed to check them, so `createNode` can do that before the protocols are loaded.
+ * @module
+ */
+import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
+import { resolveAntiEntropyConfig } from "../../gossip/anti-entropy/index.ts";
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import type { CompositionConfig } from "../../core/composition/index.ts";
+import { resolveDetectionConfig } from "../../gossip/detection/index.ts";
+import { resolveMembershipConfig } from "../../gossip/swim/index.ts";
+import type { MembershipConfig } from "../../gossip/swim/index.ts";
+import { resolveMessagingConfig } from "../../gossip/messaging/index.ts";
+import {
+  LEAST_PACKET_BYTES,
+  resolveStateConfig,
+  STATE_DEFAULTS,
+} from "../../gossip/scuttlebutt/protocol/index.ts";
+import type { StateConfig } from "../../gossip/scuttlebutt/protocol/index.ts";
+import { AGGREGATES_DEFAULTS } from "../../gossip/aggregation/api/aggregates-options.ts";
+import { deliveryConfigs } from "../../cluster/topics/api/delivery-options.ts";
+import type { DeliveryConfigs } from "../../cluster/topics/api/delivery-options.ts";
+import type { Blueprint, Boot } from "./blueprint.ts";
+import { datagramBytesOf } from "../../runtime/driver/node-wire.ts";
+
+export interface Configs extends Pick<
+  Blueprint,
+  "messaging" | "aggregates" | "maps" | "detection" | "state"
+> {
+  readonly composition: CompositionConfig;
+  /** The largest message that fits into a packet. A larger broadcast would wait in its queue for ever. */
+  readonly datagramBytes: number;
+  readonly membership: MembershipConfig;
+  readonly topics: DeliveryConfigs | undefined;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function configsOf(blueprint: Omit<Blueprint, keyof Boot>): Configs {
+  const { topics, aggregates, maps, detection, state } = blueprint;
+  const composition = resolveCompositionConfig(blueprint.composition);
+  const packetBytes = datagramBytesOf(composition.packetBytes, blueprint.envelopeBytes);
+  return {
+    composition,
+    datagramBytes: packetBytes,
+    membership: resolveMembershipConfig(blueprint.membership),
+    messaging: resolveMessagingConfig({ datagramBytes: packetBytes, ...blueprint.messaging }),
+    topics: topics && deliveryConfigs(topics, packetBytes),
+    aggregates: aggregates && resolveAveragingConfig({ ...AGGREGATES_DEFAULTS, ...aggregates }),
+    maps: maps && {
+      ...maps,
+      antiEntropy: resolveAntiEntropyConfig({ packetBytes, ...maps.antiEntropy }),
+    },
+    detection: detection && resolveDetectionConfig({ packetBytes, ...detection }),
+    state: state && stateConfig(state, packetBytes),
+  };
+}
+
+function stateConfig(options: Partial<StateConfig>, datagramBytes: number): StateConfig {
+  const { budgetBytes = STATE_DEFAULTS.budgetBytes } = options;
+  const packetBytes = Math.max(LEAST_PACKET_BYTES, Math.min(datagramBytes, budgetBytes));
+  return resolveStateConfig({ packetBytes, ...options });
+}

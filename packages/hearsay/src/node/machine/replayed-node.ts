@@ -1,0 +1,67 @@
+/**
+ * A recording of a node, run again: see `core/recording/replayer.ts`.
+ * @module
+ */
+import type { Saved, Tenant } from "../../core/kernel/index.ts";
+import type { Membership } from "../../gossip/swim/index.ts";
+import { RecordingError, Replayer } from "../../core/recording/index.ts";
+import type { Recording } from "../../core/recording/index.ts";
+import { makeNode } from "./make-node.ts";
+import type { Blueprint, NodeHooks } from "./blueprint.ts";
+import type { MadeNode } from "./make-node.ts";
+import type { TenantContext } from "../../runtime/options/tenant-context.ts";
+
+export interface ReplayedHearsayNode {
+  readonly blueprint: Blueprint;
+  readonly replayer: Replayer;
+  /** The members as the recorded node saw them at the latest step. */
+  readonly membership: Membership;
+}
+
+/**
+ * Recreates a recorded node in its state at the start of the recording. `replayer.step()` runs the
+ * node.
+ * @param tenants the recorded node's option `tenants`
+ * @throws RecordingError `ERR_RECORDING` when it is no recording of such a node
+ */
+export function replayNode(
+  recording: Recording,
+  tenants: (context: TenantContext) => readonly Tenant[] = () => [],
+): ReplayedHearsayNode {
+  const { kind, config } = recording.head;
+  if (kind !== "node") throw new RecordingError(1, 'a recording of a "node"', `a "${kind}"`);
+  const blueprint = blueprintIn(config);
+  let made: MadeNode | undefined;
+  const replayer = new Replayer(recording, (_, { ask }) => {
+    const { admit, admitMerge, allows, matchPattern } = blueprint.asks;
+    const hooks: NodeHooks = {
+      ...(admit && { admit: ask }),
+      ...(admitMerge && { admitMerge: ask }),
+      ...(allows && { allows: ask }),
+      ...(matchPattern && { matchPattern: ask }),
+    };
+    made = madeOf(blueprint, hooks, tenants);
+    return made;
+  });
+  const { membership } = made as unknown as MadeNode;
+  return { blueprint, replayer, membership };
+}
+
+/** The file can contain any options, so every error here is an error of the recording. */
+function madeOf(...parts: Parameters<typeof makeNode>): MadeNode {
+  try {
+    return makeNode(...parts);
+  } catch (error) {
+    const received = error instanceof Error ? error.message : String(error);
+    throw new RecordingError(1, "valid options of a node", received, error);
+  }
+}
+
+/** Missing fields of a record are `undefined`; required ones are checked. */
+function blueprintIn(config: Saved): Blueprint {
+  const blueprint = config as Partial<Blueprint> | undefined;
+  if (typeof blueprint?.name === "string" && typeof blueprint.asks === "object") {
+    return config as Blueprint;
+  }
+  throw new RecordingError(1, "the configuration of a node", "another");
+}

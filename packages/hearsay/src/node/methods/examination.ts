@@ -1,0 +1,218 @@
+/**
+ * A node examines itself and its paths to the others, for a diagnosis.
+ *
+ *     members ─▶ a trial of each, some at a time ─▶ smaller packets where large ones were lost ─┐
+ *     the dead that it has forgotten ─▶ a connection to each ───────────────────────────────────┼─▶ NodeReport
+ *     conflicts, refusals, pauses ──────────────────────────────────────────────────────────────┘
+ *
+ * @see cluster/diagnosis/api/diagnose.ts, docs/troubleshooting.md#doctor
+ * @module
+ */
+import { reportOf, SAFE_PACKET_BYTES } from "../../cluster/diagnosis/api/index.ts";
+import type { NodeReport, TriedPort } from "../../cluster/diagnosis/api/index.ts";
+import { HearsayError, NO_CHANNELS } from "../../core/kernel/index.ts";
+import {
+  channelsIn,
+  clusterIn,
+  namesTwoClusters,
+  resolveMembershipConfig,
+} from "../../gossip/swim/index.ts";
+import type { MembershipOptions, MemberView, PathTried } from "../../gossip/swim/index.ts";
+import type { Clock } from "../../runtime/host/clock.ts";
+import type { Lifecycle } from "../lifecycle/lifecycle.ts";
+import type { RunningNode } from "../lifecycle/running-node.ts";
+import { paced, nextTurn } from "../../runtime/calls/pacing.ts";
+
+// Enough to show a pattern, and done in seconds.
+/**
+ * Members that `examine` tests. In a larger cluster, half of the tests are reserved for suspect and
+ * dead members, and the rest go to an even sample of the other members.
+ */
+const MAX_TRIED = 64;
+// RFC 6298, section 2: a first timeout of 1 s, which doubles.
+/** TCP itself tries again after one second and after three. */
+const CONNECT_TIMEOUT_MS = 4000;
+// Few sizes, because each failed trial takes seconds.
+/** What tunnels usually leave of a packet, largest first. */
+const PACKET_SIZES = [1350, 1200, 1000, 800, SAFE_PACKET_BYTES];
+/** Pings have no checksum, so they are this much smaller than other packets. */
+const CHECKSUM_BYTES = 5;
+// A person waits for the doctor.
+/** After this time, no further size is tried. */
+const MEASURE_MS = 15_000;
+
+/** What the node knows now, and the results of trials with other members, which take some seconds. */
+export async function examine(
+  life: Lifecycle,
+  clock: Clock,
+  options: MembershipOptions,
+): Promise<NodeReport> {
+  const node = life.need();
+  const { membership, machine, seeds } = node;
+  const degradedBefore = membership.degradedMembers();
+  const report = await examinePaths({ life, node, clock, options });
+  await nextTurn(clock);
+  const isLarge = membership.memberCount > MAX_TRIED;
+  const work = life.subsystems.need("work");
+  const failingJobs = await work.failingJobsOf(report.name);
+  const { capacities } = life.subsystems;
+  const nearlyFull = await capacities.nearlyFullAt(report.name);
+  const conditions = await life.subsystems.conditions.at(report.name);
+  // A slow member is often suspect, and only alive members are asked below.
+  const suspects = report.paths.filter(({ name, stream }) => {
+    return stream === "answered" && membership.member(name)?.state === "suspect";
+  });
+  const ofSuspects = Promise.all(suspects.map(({ name }) => life.subsystems.conditions.at(name)));
+  const halts = await life.subsystems.need("halts").gather(MAX_TRIED, (names, ask) =>
+    paced(names, clock, async (name) => {
+      // A request to a Serf agent fails at once, so all of them would share one turn.
+      if (isLarge) await nextTurn(clock);
+      const [jobs, full, own] = await Promise.all([
+        work.failingJobsOf(name),
+        capacities.nearlyFullAt(name),
+        life.subsystems.conditions.at(name),
+        ask(name),
+      ]);
+      failingJobs.push(...jobs);
+      nearlyFull.push(...full);
+      conditions.push(...own);
+    }),
+  );
+  conditions.push(...(await ofSuspects).flat());
+  const { maps } = life.subsystems;
+  // A flapping member may have been declared dead during the trials.
+  const degraded = [
+    ...membership.degradedMembers(),
+    ...degradedBefore.filter(({ name }) => membership.member(name)?.state === "dead"),
+  ];
+  return {
+    ...report,
+    snapshots: maps?.snapshots?.troubles ?? [],
+    brokenLinks: machine.brokenLinks(),
+    halts,
+    ...(failingJobs.length > 0 && { failingJobs }),
+    ...(degraded.length > 0 && { degraded }),
+    seeds: seeds.failed.slice(0, MAX_TRIED),
+    ...(nearlyFull.length > 0 && { nearlyFull }),
+    ...(conditions.length > 0 && { conditions }),
+    clockOffMs: maps?.clockOffMs ?? 0,
+  };
+}
+
+interface Examined {
+  readonly life: Lifecycle;
+  readonly node: RunningNode;
+  readonly clock: Clock;
+  readonly options: MembershipOptions;
+}
+
+async function examinePaths(examined: Examined): Promise<NodeReport> {
+  const { clock } = examined;
+  const { membership, driver } = examined.node;
+  const began = clock.now();
+  const own = membership.local.name;
+  const members = [...membership.members(), ...membership.gone(began)];
+  const others = members.filter(({ name, state }) => name !== own && state !== "left");
+  const alive = others.filter(({ state }) => state === "alive");
+  const taken = new Set(alive.map(({ address }) => address));
+  const notAlive = sample(
+    others.filter(({ state }) => state !== "alive"),
+    Math.max(MAX_TRIED / 2, MAX_TRIED - alive.length),
+  );
+  const trials: PathTried[] = [];
+  const ports = new Map<string, TriedPort | undefined>();
+  const chosen = [...notAlive, ...sample(alive, MAX_TRIED - notAlive.length)];
+  // Only a large cluster needs a pause here.
+  if (others.length > MAX_TRIED) await nextTurn(clock);
+  const foreign = new Set<string>();
+  const stalled = new Set<string>();
+  await paced(chosen, clock, async (member) => {
+    const { name, address, state } = member;
+    const trial = await tried(examined, name, 0);
+    if (trial !== undefined) trials.push(trial);
+    // If another member has the address now, its port shows nothing about this one.
+    else if (!taken.has(address)) ports.set(name, await driver.knock(address, CONNECT_TIMEOUT_MS));
+    // Serf and memberlist would log the probes as errors.
+    const isTestable = trial?.stream === "answered" && channelsIn(member.meta) !== NO_CHANNELS;
+    if (isTestable && (await driver.paths.isStalled(address))) return void stalled.add(name);
+    const isRunning = trial?.stream === "answered" || ports.get(name) === "open";
+    // The lists of a large cluster are long. There, state exchanges must have found the member first.
+    const isCheap = state !== "alive" || others.length <= MAX_TRIED;
+    if (isRunning && isCheap && (await isInOtherCluster(examined, member))) foreign.add(name);
+  });
+  const sizes = await fittingSizes(
+    examined,
+    trials.filter(({ name }) => !stalled.has(name)),
+  );
+  const report = reportOf(membership, driver.troubles, trials, members, clock.now());
+  return {
+    ...report,
+    examinedMs: clock.now() - began,
+    members: report.members.map((member) => {
+      if (foreign.has(member.name)) Object.assign(member, { isInOtherCluster: true });
+      const port = ports.get(member.name);
+      return port === undefined ? member : Object.assign(member, { port });
+    }),
+    paths: report.paths.map((path) => {
+      if (stalled.has(path.name)) return Object.assign(path, { isStalled: true });
+      const fittingBytes = sizes.get(path.name);
+      return fittingBytes === undefined ? path : Object.assign(path, { fittingBytes });
+    }),
+  };
+}
+
+/** Pings carry no cluster name. A request for the member's list has the name that it last had. */
+async function isInOtherCluster({ node, options }: Examined, member: MemberView): Promise<boolean> {
+  if (clusterIn(member.meta) === undefined) return false;
+  const config = { ...resolveMembershipConfig(options), streamTimeoutMs: CONNECT_TIMEOUT_MS };
+  return node.driver.memberLists.read(member, config).then(
+    () => false,
+    (error: Error) => namesTwoClusters(error.message),
+  );
+}
+
+function sample(all: readonly MemberView[], count: number): MemberView[] {
+  return all.filter((_, at) => (at * count) % all.length < count);
+}
+
+/** For each path that loses only large packets, a size that gets through. A size that one path has lost is not tried again. */
+async function fittingSizes(
+  examined: Examined,
+  trials: readonly PathTried[],
+): Promise<Map<string, number>> {
+  const { clock } = examined;
+  const { packetBytes } = examined.node;
+  const end = clock.now() + MEASURE_MS;
+  const sizes = PACKET_SIZES.filter((size) => size < packetBytes - CHECKSUM_BYTES);
+  const fitting = new Map<string, number>();
+  for (const { name, packets, largePackets } of trials) {
+    if (2 * packets.answered < (packets.sent || 1) || largePackets.answered > 0) continue;
+    while (!fitting.has(name) && clock.now() < end) {
+      const [size = 0] = sizes;
+      const trial =
+        size > 0 ? await tried(examined, name, packetBytes - CHECKSUM_BYTES - size) : undefined;
+      if (size === 0 || trial?.largePackets.answered) fitting.set(name, size);
+      else if (trial?.packets.answered) sizes.shift();
+      else break;
+    }
+  }
+  return fitting;
+}
+
+async function tried(
+  { life }: Examined,
+  name: string,
+  lessBytes: number,
+): Promise<PathTried | undefined> {
+  try {
+    return await life.request<PathTried>("membership", (id) => ({
+      type: "tryPath",
+      id,
+      name,
+      lessBytes,
+    }));
+  } catch (error) {
+    if (error instanceof HearsayError && error.code === "ERR_UNKNOWN_MEMBER") return undefined;
+    throw error;
+  }
+}

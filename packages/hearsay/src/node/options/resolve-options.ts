@@ -1,0 +1,272 @@
+/**
+ * The options of a node, with all defaults filled in and every rule checked, before anything is opened.
+ * @module
+ */
+import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
+import { utf8Size } from "../../core/codec/index.ts";
+import type { CompositionConfig } from "../../core/composition/index.ts";
+import { resolveDetectionConfig } from "../../gossip/detection/index.ts";
+import type { DetectionOptions } from "../../gossip/detection/index.ts";
+import {
+  HearsayError,
+  optionError,
+  parseAddress,
+  parseIp,
+  addressBytes,
+  addressPort,
+  splitHostPort,
+} from "../../core/kernel/index.ts";
+import type { Address, Discovery, Tenant } from "../../core/kernel/index.ts";
+import {
+  CAPABILITY_TAG,
+  CLUSTER_TAG,
+  encodeTags,
+  ownVersions,
+  resolveMembershipConfig,
+} from "../../gossip/swim/index.ts";
+import type {
+  ApplicationVersions,
+  MembershipHooks,
+  MembershipOptions,
+} from "../../gossip/swim/index.ts";
+import type { MessagingConfig } from "../../gossip/messaging/index.ts";
+import { RECORDING_OPTIONS } from "../../core/recording/index.ts";
+import { resolveRequestsConfig } from "../../cluster/requests/protocol/index.ts";
+import type { RequestsConfig } from "../../cluster/requests/protocol/index.ts";
+import type { RecordingOptions } from "../../core/recording/index.ts";
+import type { AggregatesOptions } from "../../gossip/aggregation/api/aggregates-options.ts";
+import { checkTopics } from "../../cluster/topics/api/delivery-options.ts";
+import type { TopicsOptions } from "../../cluster/topics/api/delivery-options.ts";
+import { SILENT } from "../../runtime/host/clock.ts";
+import { GuardedLogger } from "../../runtime/host/logger.ts";
+import type { Logger } from "../../runtime/host/clock.ts";
+import { EVENT_BUFFER_OPTIONS } from "../../runtime/events/emitter.ts";
+import type { EventBuffer } from "../../runtime/events/emitter.ts";
+import type { DatabaseServices } from "../../core/kernel/index.ts";
+import { providerOf } from "../../runtime/options/discovery-options.ts";
+import { resolveWireOptions } from "../../runtime/options/encryption-options.ts";
+import type { ResolvedWireOptions } from "../../runtime/options/encryption-options.ts";
+import { resolveMaps } from "../../cluster/maps/api/map-options.ts";
+import type { ResolvedMaps } from "../../cluster/maps/api/map-options.ts";
+import { encodeMetadata, METADATA_TAG } from "./metadata.ts";
+import type { MetadataCodec } from "./metadata.ts";
+import { DEFAULT_PORT, NODE_OPTIONS } from "./node-options.ts";
+import type { NodeOptions } from "./node-options.ts";
+import { checkStateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
+import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
+import { checkTracing } from "../../runtime/options/tracing.ts";
+import type { Tracing } from "../../runtime/options/tracing.ts";
+import { resolveSerfOptions } from "../../gossip/serf/api/serf-options.ts";
+import type { ResolvedSerfOptions } from "../../gossip/serf/api/serf-options.ts";
+import type { TenantContext } from "../../runtime/options/tenant-context.ts";
+import type { Transport } from "../../runtime/host/transport.ts";
+
+/**
+ * Every option, filled and checked.
+ * @internal
+ */
+export interface CheckedNodeOptions<Metadata = unknown> {
+  readonly name: string;
+  readonly bind: { readonly host: string; readonly port: number };
+  readonly advertise: Address | undefined;
+  readonly seeds: readonly string[];
+  readonly discovery: Discovery | undefined;
+  readonly database: DatabaseServices | undefined;
+  readonly cluster: string | undefined;
+  readonly tags: ReadonlyMap<string, string>;
+  readonly metadataCodec: MetadataCodec<Metadata>;
+  /** Envelopes of packets and streams, and allowed addresses. */
+  readonly wire: ResolvedWireOptions;
+  readonly membership: MembershipOptions;
+  readonly messaging: Partial<MessagingConfig>;
+  readonly composition: Partial<CompositionConfig>;
+  readonly topics: TopicsOptions | undefined;
+  readonly aggregates: AggregatesOptions | undefined;
+  readonly state: StateOptions | undefined;
+  readonly maps: ResolvedMaps | undefined;
+  readonly requests: RequestsConfig | undefined;
+  readonly detection: DetectionOptions | undefined;
+  readonly applicationVersions: ApplicationVersions | undefined;
+  readonly serf: ResolvedSerfOptions;
+  readonly tenants: (context: TenantContext) => readonly Tenant[];
+  readonly tcpOnly: boolean;
+  readonly transport: Transport | undefined;
+  readonly logger: Logger;
+  readonly tracing: Tracing | undefined;
+  readonly admit: MembershipHooks["admit"];
+  readonly admitMerge: MembershipHooks["admitMerge"];
+  readonly eventBuffer: EventBuffer;
+  readonly recording: RecordingOptions | undefined;
+  readonly seedRetryMs: number;
+  readonly zoneTag: string | false | undefined;
+  readonly aloneAfterMs: number;
+  readonly closeTimeoutMs: number;
+  readonly closeOnSignals: boolean | undefined;
+  readonly degradation?: boolean | undefined;
+  readonly externalWork: boolean | undefined;
+}
+
+/** The default of the option `eventBuffer`. */
+export const DEFAULT_EVENT_BUFFER: EventBuffer = EVENT_BUFFER_OPTIONS.defaults;
+
+/**
+ * Fills defaults and checks every rule, before anything is opened.
+ * @throws HearsayError `ERR_OPTION`, `ERR_KEY`, `ERR_ADDRESS` or `ERR_META_TOO_LARGE`
+ * @internal
+ */
+export function checkNodeOptions<Metadata = unknown>(
+  given: NodeOptions<Metadata>,
+): CheckedNodeOptions<Metadata> {
+  const options = NODE_OPTIONS.resolve(given ?? null);
+  const { cluster, transport, discovery, detection, aggregates, requests } = options;
+  const membership = { ...options.membership, ...(options.preset && { preset: options.preset }) };
+  const { maxNameBytes } = resolveMembershipConfig(membership);
+  const { tcpOnly = options.composition?.streamsOnly ?? false } = options;
+  if (typeof tcpOnly !== "boolean") {
+    throw optionError("composition.streamsOnly", "true or false", tcpOnly);
+  }
+  const metadataCodec = options.metadataCodec as MetadataCodec<Metadata>;
+  if (detection) resolveDetectionConfig(detection);
+  if (aggregates) resolveAveragingConfig(aggregates);
+  ownVersions(options.applicationVersions);
+  if (discovery !== undefined && options.seeds.length > 0) {
+    throw optionError("seeds", "none beside `discovery`", options.seeds);
+  }
+  const database = options.database?.connect(cluster);
+  const defaultDiscovery = options.seeds.length === 0 ? database?.discovery : undefined;
+  return {
+    name: checkNodeName(options.name, maxNameBytes),
+    bind: checkBind(options.bind, transport === undefined),
+    advertise: options.advertise === undefined ? undefined : checkAdvertise(options.advertise),
+    seeds: checkSeeds(options.seeds),
+    discovery: discovery === undefined ? defaultDiscovery : providerOf(discovery),
+    database,
+    cluster,
+    tags: checkTags({ ...options.tags, ...metadataTag(given, metadataCodec) }, cluster),
+    metadataCodec,
+    wire: resolveWireOptions(options),
+    membership,
+    messaging: options.messaging ?? {},
+    composition: { ...options.composition, ...(tcpOnly && { streamsOnly: true }) },
+    topics: checkTopics(options.topics ?? {}),
+    detection: detection || undefined,
+    aggregates: aggregates === false ? undefined : (aggregates ?? {}),
+    state: checkStateOptions(options.state ?? {}),
+    maps: resolveMaps(options.maps ?? {}),
+    requests: requests === false ? undefined : resolveRequestsConfig(requests ?? {}),
+    applicationVersions: options.applicationVersions,
+    serf: resolveSerfOptions(options.serf ?? {}),
+    tenants: options.tenants,
+    tcpOnly,
+    transport,
+    logger: options.logger === SILENT ? SILENT : new GuardedLogger(options.logger),
+    tracing: checkTracing(options.tracing),
+    admit: options.admit,
+    admitMerge: options.admitMerge,
+    eventBuffer: EVENT_BUFFER_OPTIONS.resolve({ ...options.eventBuffer }),
+    recording:
+      options.recording === undefined ? undefined : RECORDING_OPTIONS.resolve(options.recording),
+    seedRetryMs: options.seedRetryMs,
+    zoneTag: options.zoneTag,
+    aloneAfterMs: options.aloneAfterMs,
+    degradation: options.degradation,
+    externalWork: options.externalWork,
+    closeTimeoutMs: options.closeTimeoutMs,
+    closeOnSignals: options.closeOnSignals,
+  };
+}
+
+/**
+ * Tags as they go on the wire.
+ * @throws HearsayError `ERR_OPTION` or `ERR_META_TOO_LARGE`
+ */
+export function checkTags(
+  tags: Readonly<Record<string, string>>,
+  cluster?: string,
+): ReadonlyMap<string, string> {
+  if (typeof tags !== "object" || tags === null) throw optionError("tags", "an object", tags);
+  for (const [key, value] of Object.entries(tags)) {
+    if (typeof value !== "string") throw optionError(`tags.${key}`, "a string", value);
+    if (key === CAPABILITY_TAG || key === CLUSTER_TAG) {
+      throw optionError(`tags.${key}`, `another name: ${key} is reserved by hearsay`, value);
+    }
+  }
+  const map = new Map(Object.entries(tags));
+  encodeTags(cluster === undefined ? map : new Map(map).set(CLUSTER_TAG, cluster));
+  return map;
+}
+
+/** @throws HearsayError `ERR_OPTION` */
+export function checkEventBuffer({ maxEvents, maxBytes }: EventBuffer): EventBuffer {
+  return EVENT_BUFFER_OPTIONS.resolve({ maxEvents, maxBytes });
+}
+
+function metadataTag<Metadata>(
+  { metadata, tags }: NodeOptions<Metadata>,
+  codec: MetadataCodec<Metadata>,
+): Record<string, string> {
+  if (metadata === undefined) return {};
+  if (tags?.[METADATA_TAG] !== undefined) {
+    const expected = `another name: ${METADATA_TAG} carries the metadata`;
+    throw optionError(`tags.${METADATA_TAG}`, expected, tags[METADATA_TAG]);
+  }
+  return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
+}
+
+export function checkNodeName(name: unknown, maxBytes: number): string {
+  const expected = `a string of 1 to ${maxBytes} bytes`;
+  if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
+  if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
+  return name;
+}
+
+/** A transport of the application's own may have hosts of other kinds. */
+export function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
+  const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
+  if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
+    throw optionError("bind", "ip:port of this machine, such as 0.0.0.0:7946", bind);
+  }
+  return { host: split.host, port: split.port ?? DEFAULT_PORT };
+}
+
+export function checkAdvertise(advertise: unknown): Address {
+  const expected = "an IP address that others reach, with a port, such as 10.0.0.7:7946";
+  if (typeof advertise !== "string") throw optionError("advertise", expected, advertise);
+  try {
+    const address = parseAddress(advertise);
+    if (isOneHost(addressBytes(address))) return address;
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+  }
+  throw optionError("advertise", expected, advertise);
+}
+
+/** Neither a wildcard, which stands for all of a machine, nor a group of hosts. */
+function isOneHost(ip: Uint8Array): boolean {
+  const first = ip[0] as number;
+  return ip.some((byte) => byte !== 0) && (ip.length === 4 ? first < 224 : first !== 0xff);
+}
+
+export function checkSeeds(seeds: readonly string[]): readonly string[] {
+  for (const [i, seed] of seeds.entries()) {
+    if (typeof seed !== "string" || splitHostPort(seed) === undefined) {
+      throw optionError(`seeds[${i}]`, "host[:port], such as node1.example:7946", seed);
+    }
+    const port = splitHostPort(seed)?.port;
+    if (port === 0) throw optionError(`seeds[${i}]`, "a port other than 0", seed);
+  }
+  return [...seeds];
+}
+
+/**
+ * The address to announce: the option `advertise` with its port filled in, or the bound address.
+ */
+export function advertisedAddress(
+  advertise: Address | undefined,
+  bound: Address,
+  advertisable: (bound: Address) => Address,
+): Address {
+  if (advertise === undefined) return advertisable(bound);
+  if (addressPort(advertise) !== 0) return advertise;
+  return `${advertise.slice(0, advertise.lastIndexOf(":"))}:${addressPort(bound)}` as Address;
+}

@@ -1,0 +1,179 @@
+/**
+ * Chooses the options that a program with `discovery` or a `database` has left out: provider, name,
+ * port and address.
+ *
+ *     the program's options ──▶ HEARSAY_* ──▶ the database ──▶ the platform's variables ──▶ this machine alone
+ *
+ * @see docs/discovery.md
+ * @module
+ */
+import crypto from "node:crypto";
+import { dirname } from "node:path";
+import { HearsayError, parseIp } from "../../../core/kernel/index.ts";
+import type { Discovery } from "../../../core/kernel/index.ts";
+import { DEFAULT_PORT } from "../../options/node-options.ts";
+import { MAKE_SECRET, secretsIn } from "../../../runtime/options/secret.ts";
+import { providerOf } from "../../../runtime/options/discovery-options.ts";
+import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
+import type { NodeOptions } from "../../options/node-options.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import { localDiscovery } from "../../../runtime/platform/discovery/local.ts";
+import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
+import { keyOfSecret } from "../../../runtime/platform/secret-key.ts";
+import { toAddress } from "../../../runtime/platform/socket-address.ts";
+import { applicationFolder, linksTo } from "./application.ts";
+import type { Launch } from "./application.ts";
+import { isLoopback, outerAddress } from "../../../runtime/platform/network.ts";
+import { watchSettings } from "./platform-settings.ts";
+import { platformOf } from "./platforms.ts";
+import type { Platform } from "./platforms.ts";
+import { testPlatformOf, testRunName } from "./test-run.ts";
+import { withVariables } from "./variables.ts";
+import { isVisible, probe, visibleHostname } from "../../../runtime/platform/probes.ts";
+
+export interface Chosen<Metadata> {
+  readonly options: NodeOptions<Metadata>;
+  readonly choice: NonNullable<Ports["choice"]>;
+  /** Whether any free port will do if the usual one is taken. */
+  readonly mayMove: boolean;
+}
+
+type Given = Partial<NodeOptions<never>>;
+
+/** @throws HearsayError `ERR_OPTION`, `ERR_KEY` */
+export function choose<Metadata>(
+  asked: Partial<NodeOptions<Metadata>>,
+  launch: Launch,
+): Chosen<Metadata> {
+  const given = withVariables(asked as Given, launch.env);
+  const platform = testPlatformOf(launch) ?? platformOf(launch.env, isContainer);
+  const { source, option, reason, doubt } = sourceOf(given, launch, platform);
+  const isLocal = source === "local";
+  const discovery = isLocal ? localOf(given, launch) : providerIn(source, option);
+  const providerName = discovery?.name ?? "its database";
+  const { name = nameOf(platform) } = given;
+  const addresses = isLocal ? { bind: given.bind ?? "127.0.0.1:0" } : addressesOf(given, platform);
+  const localHint = given.bind === undefined ? "HEARSAY_DISCOVERY=local" : "bind 127.0.0.1";
+  requireSecret({ ...given, ...addresses }, providerName, reason, localHint);
+  const { region } = platform;
+  const { closeTimeoutMs = platform.closeTimeoutMs } = given;
+  const tags = region && !isLocal ? { tags: { region, ...given.tags } } : {};
+  const seeds = option === "seeds" ? { seeds: [] } : {};
+  return {
+    options: {
+      ...given,
+      ...addresses,
+      ...tags,
+      ...seeds,
+      ...(closeTimeoutMs !== undefined && { closeTimeoutMs }),
+      name,
+      discovery,
+    } as NodeOptions<Metadata>,
+    choice: {
+      reason,
+      doubt: doubt ? new HearsayError("ERR_DISCOVERY", `${reason}, and ${doubt}`) : undefined,
+      isAddressGuessed: given.advertise === undefined && parseIp(platform.ip ?? "") === undefined,
+      watch: (timeoutMs, report) => {
+        const host = { env: launch.env, folder: folderOf(launch), isNetworked: !isLocal };
+        return watchSettings(host, timeoutMs, report);
+      },
+    },
+    mayMove: given.bind === undefined && given.advertise === undefined,
+  };
+}
+
+interface Source {
+  /** `undefined` leaves discovery to the database. */
+  readonly source: DiscoveryOption | undefined;
+  /** The option that errors name. */
+  readonly option: string;
+  readonly reason: string;
+  readonly doubt?: string | undefined;
+}
+
+function sourceOf(
+  { discovery = "auto", seeds, database }: Given,
+  { env }: Launch,
+  platform: Platform,
+): Source {
+  const reason = "the program's options specify it";
+  if (discovery !== "auto") return { source: discovery, option: "discovery", reason };
+  if (seeds !== undefined && seeds.length > 0) return { source: seeds, option: "seeds", reason };
+  const [text, joined] = [env["HEARSAY_DISCOVERY"], env["HEARSAY_JOIN"]];
+  if (text && text !== "auto") {
+    return { source: text, option: "HEARSAY_DISCOVERY", reason: "HEARSAY_DISCOVERY is set" };
+  }
+  if (joined) {
+    return { source: `list:${joined}`, option: "HEARSAY_JOIN", reason: "HEARSAY_JOIN is set" };
+  }
+  if (database !== undefined) {
+    return { source: undefined, option: "database", reason: "the option `database` is set" };
+  }
+  return { ...platform, source: platform.discovery, option: "discovery" };
+}
+
+function providerIn(source: Source["source"], option: string): Discovery | undefined {
+  if (source === undefined) return undefined;
+  return typeof source === "string" ? providerFromText(source, option) : providerOf(source, option);
+}
+
+/** Nodes without a secret in common could not read each other, so they are not listed to each other. */
+function localOf({ cluster, secret }: Given, launch: Launch): Discovery {
+  const application = cluster === undefined ? folderOf(launch) : `the cluster ${cluster}`;
+  const run = testRunName(launch);
+  const secrets = typeof secret === "string" ? secretsIn(secret) : [];
+  const keys = secrets.map((one) => Buffer.from(keyOfSecret(one)).toString("hex"));
+  const names = [application, ...(cluster === undefined ? linksTo(application, launch) : [])];
+  const identities = (keys.length > 0 ? keys : [""]).flatMap((key) =>
+    names.map((one) => [one, run, key].join("\n")),
+  );
+  const name = `the list of this machine's processes of ${application}${run && ` in this ${run}`}`;
+  return localDiscovery(identities, name, [application, run].join("\n"));
+}
+
+/** A sandbox can refuse the search for a `package.json`, and the main script's folder counts then. */
+function folderOf(launch: Launch): string {
+  const main = launch.env["pm_exec_path"] || launch.script;
+  return probe(() => applicationFolder(launch)) ?? (main ? dirname(main) : launch.cwd);
+}
+
+/** Listens on both families, and announces one. */
+function addressesOf(
+  { bind, advertise, transport }: Given,
+  { ip, prefersIpv6 }: Platform,
+): Pick<NodeOptions, "bind" | "advertise"> {
+  if (bind !== undefined || transport !== undefined) return {};
+  const [four, six] = [outerAddress(4), outerAddress(6)];
+  const named = ip !== undefined && parseIp(ip) !== undefined ? toAddress(ip, 0) : undefined;
+  const own = advertise ?? named ?? (prefersIpv6 === true ? (six ?? four) : (four ?? six));
+  const isDual = six !== undefined || own?.startsWith?.("[") === true;
+  return { bind: `${isDual ? "[::]" : "0.0.0.0"}:${DEFAULT_PORT}`, ...(own && { advertise: own }) };
+}
+
+/** @param localHint the setting that keeps the node on this machine */
+function requireSecret(
+  options: Given,
+  providerName: string,
+  reason: string,
+  localHint: string,
+): void {
+  const { bind, secret, encryption, transport } = options;
+  if ((secret ?? encryption ?? transport) !== undefined) return;
+  if (typeof bind !== "string" || isLoopback(bind)) return;
+  const expected = "a secret, for a node that listens on the network";
+  const why = `It would find others by ${providerName}, because ${reason}`;
+  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, pass \`secret: false\`; for this machine alone, ${localHint}`;
+  const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
+  throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
+}
+
+/** New for each process: old and new ones overlap in a deployment, and several may share a machine. */
+function nameOf({ instance }: Platform): string {
+  const machine = (instance || visibleHostname().split(".")[0] || "node").slice(0, 40);
+  return `${machine}-${crypto.randomBytes(4).toString("hex")}`;
+}
+
+/** Docker and Podman leave these files. */
+function isContainer(): boolean {
+  return ["/.dockerenv", "/run/.containerenv"].some((path) => isVisible(path));
+}

@@ -1,0 +1,136 @@
+/**
+ * Creates the nodes of this process, and keeps its default node, which adapters use. That is the program's first node with discovery
+ * or a database, or else the shared node: the node that `sharedNode` creates, and the only node that drains at a signal.
+ * @module
+ */
+import { checkOptions, HearsayError } from "../../core/kernel/index.ts";
+import { HearsayNode } from "../node.ts";
+import { resolveNodeOptions } from "../lifecycle/engine.ts";
+import type { NodeOptions } from "../options/node-options.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import type { SimulatedNodes } from "../simulated-nodes.ts";
+import { choose } from "./auto/choose.ts";
+import { withNetworkDefaults } from "../../runtime/platform/network-defaults.ts";
+import { closeOnSignals } from "./automatic-shutdown.ts";
+import { reloads } from "./development/reloads.ts";
+import { noteCall, watchForStart } from "./forgotten-start.ts";
+import { ifTaken } from "../../runtime/platform/if-taken.ts";
+import { describeOptions } from "./option-description.ts";
+import { nodePorts } from "../../runtime/platform/ports.ts";
+import { stopAfterTestFile } from "./test-file-end.ts";
+import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
+import { warnOfWeakSecret } from "../../runtime/platform/weak-secret.ts";
+
+/** A program may load the library twice, and a development server loads it again after each change. */
+const DEFAULT_NODE = Symbol.for("hearsay.node");
+/** A property of a node that `sharedNode` has created. It is a function, because options can contain secrets. */
+const HAS_OPTIONS = Symbol.for("hearsay.has-options");
+const SIMULATED = Symbol.for("hearsay.simulator");
+const globals = globalThis as {
+  [DEFAULT_NODE]?: HearsayNode | undefined;
+  [SIMULATED]?: SimulatedNodes;
+};
+
+/** @internal */
+export function makeProcessNode<Metadata>(
+  given: Partial<NodeOptions<Metadata>>,
+): HearsayNode<Metadata> {
+  if (typeof given !== "object" || given === null) return construct(given, nodePorts());
+  const simulated = globals[SIMULATED]?.createNode(given as Partial<NodeOptions>);
+  if (simulated !== undefined) return simulated as HearsayNode<Metadata>;
+  const options = given as Partial<NodeOptions>;
+  const create = (replaced?: HearsayNode): HearsayNode => {
+    const node: HearsayNode = newNode(
+      options,
+      { ...nodePorts(), onCall: (method) => noteCall(node, method) },
+      replaced,
+    );
+    watchForStart(node);
+    stopAfterTestFile(node);
+    return node;
+  };
+  return (reloads()?.node(options, create) ?? create()) as HearsayNode<Metadata>;
+}
+
+/** If the new node cannot start, the rejection is left unhandled on purpose: it terminates the process. @internal */
+export function sharedProcessNode(given: Partial<NodeOptions> | undefined): HearsayNode {
+  if (given !== undefined) checkOptions(given);
+  const simulated = globals[SIMULATED]?.sharedNode(given);
+  if (simulated !== undefined) return simulated;
+  warnOfEarlierTestFile(globals[DEFAULT_NODE]);
+  const development = reloads();
+  const start = (): HearsayNode => startSharedNode(given ?? {});
+  const node = globals[DEFAULT_NODE] ?? development?.outside(start) ?? start();
+  if (given !== undefined) checkSameOptions(node, given);
+  noteCall(node, "sharedNode");
+  development?.shared(node);
+  return node;
+}
+
+/** The same call may run again, after a hot reload or in a second bundle. Other options would silently have no effect. */
+function checkSameOptions(node: HearsayNode, given: Partial<NodeOptions>): void {
+  const hasOptions = Reflect.get(node, HAS_OPTIONS) as ((given: object) => boolean) | undefined;
+  if (hasOptions?.(given) === true || Object.keys(given).length === 0) return;
+  const message = `sharedNode(options): the default node ${node.name} already exists with other options. Pass the options before the first adapter, createNode() or sharedNode() call; to change them, restart the process`;
+  throw new HearsayError("ERR_STATE", message);
+}
+
+function startSharedNode(given: Partial<NodeOptions>): HearsayNode {
+  const defaults = {
+    discovery: given.discovery ?? "auto",
+    closeOnSignals: given.closeOnSignals ?? true,
+  };
+  const onSignal: Ports["onSignal"] = (close, isByDefault, managed) =>
+    closeOnSignals(close, isByDefault, managed, true);
+  const node = newNode({ ...given, ...defaults }, { ...nodePorts(), onSignal });
+  const description = describeOptions(given);
+  const value = (others: object): boolean => describeOptions(others) === description;
+  Object.defineProperty(node, HAS_OPTIONS, { value });
+  stopAfterTestFile(node);
+  void node.start().catch((error: unknown) => {
+    // `ERR_STATE` means that the program has closed the node meanwhile.
+    if (!(error instanceof HearsayError) || error.code !== "ERR_STATE") throw error;
+  });
+  return node;
+}
+
+/**
+ * @param replaced a node that is about to close, and whose successor becomes the default node in its place
+ * @internal
+ */
+export function newNode(
+  given: Partial<NodeOptions>,
+  ports: Ports,
+  replaced?: HearsayNode,
+): HearsayNode {
+  const named = given as NodeOptions;
+  const discoversByDatabase = given.database !== undefined && !given.seeds?.length;
+  if (given.name !== undefined && given.discovery === undefined && !discoversByDatabase) {
+    const node = construct(withNetworkDefaults(named), ports);
+    warnOfWeakSecret(named);
+    return node;
+  }
+  const launch = { env: process.env, script: process.argv[1], cwd: process.cwd() };
+  const { options, choice, mayMove } = choose(given, launch);
+  const transport: Ports["transport"] = (host, port, tcpOnly) => {
+    const at = (chosen: number) => ports.transport(host, chosen, tcpOnly);
+    return mayMove && port !== 0 ? ifTaken(at(port), () => at(0)) : at(port);
+  };
+  const node = construct(withNetworkDefaults(options), { ...ports, choice, transport });
+  warnOfWeakSecret(options);
+  warnOfEarlierTestFile(globals[DEFAULT_NODE]);
+  if (globals[DEFAULT_NODE] === undefined || globals[DEFAULT_NODE] === replaced) makeDefault(node);
+  return node;
+}
+
+function construct<Metadata>(options: NodeOptions<Metadata>, ports: Ports): HearsayNode<Metadata> {
+  return new HearsayNode(resolveNodeOptions(options), ports);
+}
+
+function makeDefault(node: HearsayNode): void {
+  globals[DEFAULT_NODE] = node;
+  noteTestFile(node);
+  node.addLibraryHook("the default node", () => {
+    if (globals[DEFAULT_NODE] === node) globals[DEFAULT_NODE] = undefined;
+  });
+}

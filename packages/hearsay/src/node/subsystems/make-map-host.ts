@@ -1,0 +1,69 @@
+/**
+ * Connects the host of maps to a node's driver, clock and snapshots.
+ * @module
+ */
+import { later } from "../../core/kernel/index.ts";
+import { MAP_RING_PREFIX } from "../../coordination/agreement/protocol/index.ts";
+import { NodeMapHost } from "../../gossip/maps/protocol/index.ts";
+import type { MapNode } from "../../gossip/maps/protocol/index.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import { Snapshots } from "../../cluster/maps/api/snapshots.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
+
+const TENANT = "antiEntropy";
+
+export function makeMapHost(
+  host: SubsystemHost,
+  { clock, crc32 }: Ports,
+  hasSeeds: boolean,
+  storage: ReplicaStorage | undefined,
+): NodeMapHost<Snapshots> {
+  // For platforms that only know the second of their boot.
+  const wallOrigin = 1000 * clock.epochSeconds() - clock.now();
+  const wallMs = (): number => clock.wallMs?.() ?? wallOrigin + clock.now();
+  const node: MapNode = {
+    now: () => clock.now(),
+    wallMs,
+    after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
+    nextTurn: (callback) => clock.afterIo(callback, () => 0),
+    machine: () => host.running?.antiEntropy,
+    directory: () => host.running?.directory,
+    send: (command) => host.running?.driver.command(TENANT, command),
+    ask: (command, done) => host.ask(TENANT, command, done),
+    sendLifecycle: (command) => {
+      const { driver, replicas } = host.running ?? {};
+      if (replicas !== undefined) driver?.command(replicas.name, command);
+      return replicas;
+    },
+    isAlone: () => {
+      const membership = host.running?.membership;
+      // The count first: the list copies each member.
+      if (hasSeeds || membership === undefined || membership.aliveCount > 1) return false;
+      return membership.members().length === 1;
+    },
+    isJoining: () => host.firstJoin() !== undefined,
+  };
+  const trouble = (error: Error): void => host.trouble(error);
+  const ledgers = {
+    isKept: (map: string): boolean =>
+      host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsLedger === true,
+    discard: (map: string): void => {
+      const { driver, agreement } = host.running ?? {};
+      const command = { type: "discard", ring: MAP_RING_PREFIX + map };
+      if (agreement !== undefined) driver?.command(agreement.name, command);
+    },
+  };
+  return new NodeMapHost(
+    node,
+    storage &&
+      new Snapshots({
+        storage,
+        trouble,
+        crc32,
+        wallMs,
+        ledgers,
+        nextTurn: node.nextTurn,
+      }),
+  );
+}

@@ -1,0 +1,79 @@
+/**
+ * Makes the parts that decide which node may act: the node's readiness, its part in agreement, and
+ * its rings, jobs and locks.
+ * @module
+ */
+import { timingOf } from "../../coordination/agreement/protocol/index.ts";
+import { resolveMembershipConfig } from "../../gossip/swim/index.ts";
+import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
+import { Groups } from "../../coordination/agreement/api/groups.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import { Halts } from "../../coordination/rings/api/halts.ts";
+import { Readiness } from "../../runtime/subsystem/readiness.ts";
+import { Rings } from "../../coordination/rings/api/rings.ts";
+import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
+import { Locks } from "../../coordination/locks/api/locks.ts";
+import { Singles } from "../../coordination/locks/api/singles.ts";
+import { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+
+type Options = Pick<
+  CheckedNodeOptions,
+  "name" | "seeds" | "discovery" | "database" | "aloneAfterMs" | "eventBuffer" | "membership"
+>;
+
+export interface Ownership {
+  readonly groups: Groups;
+  readonly rings: Rings;
+  readonly singles: Singles;
+  readonly halts: Halts;
+  readonly locks: Locks;
+  readonly work: WorkSurvey;
+  readonly readiness: Readiness;
+}
+
+export function makeOwnership(
+  { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
+  { clock, rng }: Ports,
+  host: SubsystemHost,
+  storage: ReplicaStorage | undefined,
+  requests: () => NodeRequests | undefined,
+): Ownership {
+  const membership = resolveMembershipConfig(asked);
+  const { leaseMs } = timingOf(membership.probeIntervalMs);
+  const readiness: Readiness = new Readiness({
+    clock,
+    hasSeeds: seeds.length > 0,
+    hasDiscovery: discovery !== undefined,
+    aloneAfterMs,
+    emit: (event) => host.emit(event),
+    changed: () => {
+      const { driver, directory, exits } = host.running ?? {};
+      exits?.name(false);
+      if (discovery !== undefined && readiness.by === "joined" && directory !== undefined) {
+        driver?.command(directory.name, { type: "survey" });
+      }
+      rings.ready();
+      groups.refresh();
+    },
+  });
+  const groups: Groups = new Groups(host, clock, readiness, storage, leaseMs);
+  const halted = (): void => halts.answer();
+  const rings: Rings = new Rings({
+    self: name,
+    groups,
+    database,
+    rng,
+    membership,
+    buffer: eventBuffer,
+    requests,
+    halted,
+  });
+  const singles = new Singles(rings);
+  const halts = new Halts(rings, () => [...rings.halts(), ...singles.halts()]);
+  const locks = new Locks(rings);
+  const work = new WorkSurvey(rings, singles, locks);
+  // Subsystems close in this order. Locks come first, so that their calls fail because of the shutdown, not of a closed ring.
+  return { locks, groups, rings, singles, halts, work, readiness };
+}

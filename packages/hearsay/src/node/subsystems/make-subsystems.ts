@@ -1,0 +1,190 @@
+/**
+ * Makes the subsystems of a node, each with what it asks of the node.
+ * @module
+ */
+import { areSerfs } from "../../gossip/swim/index.ts";
+import { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
+import type { Requests } from "../../cluster/requests/protocol/index.ts";
+import type { ThreeWayExchange } from "../../gossip/scuttlebutt/protocol/index.ts";
+import type { Groups } from "../../coordination/agreement/api/groups.ts";
+import { Aggregates } from "../../gossip/aggregation/api/aggregates.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import { NodeChannels } from "../../cluster/channels/api/node-channels.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import { Maps } from "../../cluster/maps/api/maps.ts";
+import { RowCalls } from "../../coordination/database/api/row-calls.ts";
+import { separatedReplicas } from "../../cluster/maps/api/replica-checks.ts";
+import { StrandedCalls } from "../../coordination/updates/api/stranded-calls.ts";
+import { withinHeap } from "../../cluster/maps/api/map-options.ts";
+import type { ResolvedMaps } from "../../cluster/maps/api/map-options.ts";
+import { UPDATE_REQUESTS } from "../../coordination/updates/protocol/index.ts";
+import { makeMapHost } from "./make-map-host.ts";
+import { NodeState } from "../../gossip/scuttlebutt/api/node-state.ts";
+import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
+import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import { NodePresence } from "../../cluster/presence/api/node-presence.ts";
+import { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
+import type { Locks } from "../../coordination/locks/api/locks.ts";
+import type { Singles } from "../../coordination/locks/api/singles.ts";
+import type { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
+import { NodeSerf } from "../../gossip/serf/api/node-serf.ts";
+import { isLargeCluster } from "../../runtime/calls/pacing.ts";
+import type { Halts } from "../../coordination/rings/api/halts.ts";
+import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import type { Rings } from "../../coordination/rings/api/rings.ts";
+import { makeOwnership } from "./make-ownership.ts";
+import { Topics } from "../../cluster/topics/api/topics.ts";
+import { detachedStore } from "../../gossip/maps/api/detached-store.ts";
+
+export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
+
+/** A subsystem that the options leave out is not made. */
+export interface MadeSubsystems {
+  readonly topics: Topics | undefined;
+  readonly aggregates: Aggregates | undefined;
+  readonly state: NodeState | undefined;
+  readonly maps: Maps | undefined;
+  readonly rowCalls: RowCalls | undefined;
+  readonly requests: NodeRequests | undefined;
+  readonly channels: NodeChannels;
+  readonly presence: NodePresence;
+  readonly serf: NodeSerf | undefined;
+  readonly readiness: Readiness;
+  readonly groups: Groups;
+  readonly rings: Rings;
+  readonly singles: Singles;
+  readonly locks: Locks;
+  readonly halts: Halts;
+  readonly work: WorkSurvey;
+}
+
+/** Reports a message or a value that its encoding did not read. */
+type Undecodable = (what: Readonly<Record<string, unknown>>, message: string) => void;
+
+export function makeSubsystems(
+  options: SubsystemOptions,
+  ports: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+): MadeSubsystems {
+  const { topics, aggregates, state, maps, requests } = options;
+  const place = maps?.snapshots;
+  const given = typeof place === "string" ? ports.snapshots?.(place) : place;
+  const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
+  const ownership = makeOwnership(options, ports, host, storage, () => nodeRequests);
+  const { rings, readiness } = ownership;
+  const sharedMaps = maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness);
+  const nodeRequests: NodeRequests | undefined =
+    requests && makeRequests(options, ports, host, rings);
+  const channels = new NodeChannels({ host, clock: ports.clock, readiness });
+  if (nodeRequests !== undefined)
+    sharedMaps?.connect({ rings, requests: nodeRequests, stranded: new StrandedCalls(rings) });
+  return {
+    ...ownership,
+    topics: topics && new Topics(options, ports, host, undecodable, channels, readiness),
+    aggregates: aggregates && makeAggregates(options, ports, host),
+    state: state && makeState(options, state, ports, host, undecodable),
+    maps: sharedMaps,
+    rowCalls: options.database && new RowCalls(options.database, host, ports.clock),
+    requests: nodeRequests,
+    channels,
+    presence: new NodePresence(options.name, host, channels, readiness),
+    serf: areSerfs(options.applicationVersions)
+      ? new NodeSerf(host, options.wire.encryption, options.serf.matchPattern)
+      : undefined,
+  };
+}
+
+function makeAggregates(
+  { eventBuffer }: SubsystemOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+): Aggregates {
+  return new Aggregates({
+    calls: host.calls,
+    command: (command) => host.running?.driver.command("averaging", command),
+    result: (aggregate, inProgress) => {
+      return host.running?.averaging?.result(aggregate, clock.now(), inProgress);
+    },
+    onError: (error) => host.threw("the function of an aggregate", error),
+    buffer: eventBuffer,
+  });
+}
+
+function makeRequests(
+  { name: self, tracing }: SubsystemOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+  rings: Rings,
+): NodeRequests {
+  const machine = (): Requests => host.need().requests as Requests;
+  return new NodeRequests({
+    calls: host.calls,
+    self,
+    tracing,
+    now: () => clock.now(),
+    isLargeCluster: () => isLargeCluster(host.need().membership),
+    isRunning: () => host.running !== undefined,
+    checksOwner: (name) => name === UPDATE_REQUESTS,
+    attemptsOf: (id) => machine().attemptsOf(id),
+    endsLine: (name, member, rank) => machine().endsLine(name, member, rank),
+    command: (command) => host.need().driver.post(machine().name, command),
+    ring: (name) => rings.followed(name),
+    maxValueBytes: () => machine().maxValueBytes,
+    whenRead: (callback) => host.need().driver.whenRead(callback),
+  });
+}
+
+function makeState(
+  { logger, eventBuffer }: SubsystemOptions,
+  options: StateOptions,
+  { clock }: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+): NodeState {
+  return new NodeState(options, {
+    calls: host.calls,
+    machine: () => host.need().exchange as ThreeWayExchange,
+    now: () => clock.now(),
+    command: (command) => host.need().driver.command("state", command),
+    undecodable: (member, key, err) => {
+      undecodable({ member, key, err }, "a value of a member's state does not decode");
+    },
+    defended: (generation) => {
+      const message = "a peer has a newer version of this node's state; starting a new generation";
+      logger.warn({ generation }, message);
+    },
+    onError: (error) => host.threw("a watcher of the state", error),
+    buffer: eventBuffer,
+  });
+}
+
+function makeMaps(
+  { eventBuffer, seeds, discovery, database }: SubsystemOptions,
+  options: ResolvedMaps,
+  storage: ReplicaStorage | undefined,
+  ports: Ports,
+  host: SubsystemHost,
+  undecodable: Undecodable,
+  readiness: Readiness,
+): Maps {
+  const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, storage);
+  return new Maps({
+    calls: host.calls,
+    options: withinHeap(options, ports.heapBytes),
+    host: mapHost,
+    durableNode: database && host,
+    separated: (store) => separatedReplicas(host.need(), store, ports.clock.now()),
+    soon: ports.clock.soon?.bind(ports.clock),
+    snapshots: mapHost.snapshots,
+    rng: ports.rng,
+    readiness,
+    trouble: (error) => host.trouble(error),
+    ready: (map, from) => host.emit({ type: "mapReady", map, from }),
+    undecodable: (map, key, err) => {
+      undecodable({ map, key, err }, "a value of a map does not decode");
+    },
+    onError: (error) => host.threw("a watcher or merge function of a map", error),
+    buffer: eventBuffer,
+  });
+}

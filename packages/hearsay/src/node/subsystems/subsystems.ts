@@ -1,0 +1,117 @@
+/**
+ * The subsystems of a node: its features apart from membership.
+ *
+ *     node.topic ────▶ Topics ────┐            ┌──▶ commands ──▶ driver ──▶ machine
+ *     node.aggregate ▶ Aggregates ┼──▶ host ───┤
+ *     node.state ────▶ NodeState ─┤            └──▶ tenants, to read
+ *     node.map ──────▶ Maps ──────┤           (sets and counters, too)
+ *     node.serf ─────▶ NodeSerf ──┤
+ *     node.ring ─────▶ Rings ─────┤
+ *     node.request ──▶ Requests ──┘
+ *         ▲                                                          │
+ *         └───────────────────────── events ◀────────────────────────┘
+ *
+ * @module
+ */
+import { HearsayError, LazyMap, Throttle } from "../../core/kernel/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { Aggregates } from "../../gossip/aggregation/api/aggregates.ts";
+import type { Ports } from "../../runtime/host/clock.ts";
+import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import { makeSubsystems } from "./make-subsystems.ts";
+import type { SubsystemOptions, MadeSubsystems } from "./make-subsystems.ts";
+import type { Maps } from "../../cluster/maps/api/maps.ts";
+import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import type { Topics } from "../../cluster/topics/api/topics.ts";
+import { Capacities } from "./capacities.ts";
+import { Conditions } from "./conditions.ts";
+
+/**
+ * A value that breaks a schema in the same way is reported once in this time. Often enough to be
+ * noticed, and rare enough for a log.
+ */
+const REPEAT_MS = 60_000;
+/**
+ * Kinds of schema violations that a node reports in one minute. Values with further kinds of
+ * violations are only counted.
+ */
+const MAX_KINDS = 16;
+
+export class Subsystems {
+  readonly capacities: Capacities;
+  readonly conditions: Conditions;
+  readonly #made: MadeSubsystems;
+  readonly #all: readonly Subsystem[];
+  /** The subsystem that has taken each type of event. */
+  readonly #owners = new LazyMap<string, Subsystem>();
+  #undecodable = 0;
+
+  constructor(options: SubsystemOptions, ports: Ports, host: SubsystemHost) {
+    const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
+    this.#made = makeSubsystems(options, ports, host, (what, message) => {
+      const { err } = what;
+      this.#undecodable++;
+      if (!(err instanceof HearsayError) || !["ERR_INVALID", "ERR_QUEUE_FULL"].includes(err.code)) {
+        options.logger.warn(what, message);
+      } else if (invalid.passes(err.message, ports.clock.now())) host.trouble(err);
+    });
+    const subsystems: readonly (Subsystem | undefined)[] = Object.values(this.#made);
+    this.#all = subsystems.filter((subsystem) => subsystem !== undefined);
+    this.capacities = new Capacities(this.#all, host, this.requests);
+    this.conditions = new Conditions(this.#made, host, ports.clock);
+    host.calls.onRefusal = (error) => this.capacities.refused(error, ports.clock.now());
+  }
+
+  /** Messages and values that their encoding did not read. */
+  get undecodable(): number {
+    return this.#undecodable;
+  }
+
+  get topics(): Topics | undefined {
+    return this.#made.topics;
+  }
+
+  get aggregates(): Aggregates | undefined {
+    return this.#made.aggregates;
+  }
+
+  get readiness(): Readiness {
+    return this.#made.readiness;
+  }
+
+  get maps(): Maps | undefined {
+    return this.#made.maps;
+  }
+
+  get requests(): MadeSubsystems["requests"] {
+    return this.#made.requests;
+  }
+
+  /** @throws HearsayError `ERR_STATE` for a subsystem that the options leave out */
+  need<Name extends keyof MadeSubsystems>(name: Name): NonNullable<MadeSubsystems[Name]> {
+    const subsystem = this.#made[name];
+    if (subsystem !== undefined) return subsystem;
+    const reason =
+      name === "serf"
+        ? "the option `applicationVersions` names another application"
+        : `its option is \`${name}: false\``;
+    throw new HearsayError("ERR_STATE", `this node has no ${name}: ${reason}`);
+  }
+
+  start(): void {
+    for (const subsystem of this.#all) subsystem.start();
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const known = this.#owners.get(event.type);
+    if (known !== undefined) return known.deliver(event);
+    const owner = this.#all.find((subsystem) => subsystem.deliver(event));
+    if (owner !== undefined) this.#owners.set(event.type, owner);
+    return owner !== undefined;
+  }
+
+  close(error: Error): void {
+    for (const subsystem of this.#all) subsystem.close(error);
+  }
+}

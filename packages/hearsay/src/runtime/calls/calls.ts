@@ -1,0 +1,124 @@
+/**
+ * The boundary between a program and its node. Every public method that returns a promise passes through `run`, and the node
+ * calls the program's listeners through `notify`.
+ * @see docs/guides/development.md#async-context
+ * @module
+ */
+import { abortable, HearsayError } from "../../core/kernel/index.ts";
+import type { AbortOptions } from "../../core/kernel/index.ts";
+import { detached } from "../host/clock.ts";
+import type { Clock } from "../host/clock.ts";
+import { noop } from "./noop.ts";
+import { withCallerFrames } from "./caller-frames.ts";
+import { callListener } from "./listener.ts";
+import { OpenWaits } from "./open-waits.ts";
+import { TimeSlice } from "./time-slice.ts";
+
+type CallsClock = Pick<Clock, "now" | "afterIo" | "isEnded" | "detached">;
+
+const DONE = /* @__PURE__ */ Promise.resolve();
+
+/** @internal */
+export class Calls {
+  /** Called when `pending` goes from 0 to 1, or from 1 to 0. */
+  onPendingChange: () => void = noop;
+  /** Called when a call fails with `ERR_QUEUE_FULL`. */
+  onRefusal: (error: HearsayError) => void = noop;
+  readonly waits: OpenWaits = new OpenWaits();
+  readonly #clock: CallsClock;
+  readonly #slice: TimeSlice;
+  #pending = 0;
+
+  constructor(clock: CallsClock) {
+    this.#clock = clock;
+    this.#slice = new TimeSlice(clock);
+  }
+
+  /** Calls of the program that have not settled. Subscriptions and the node's background work do not count. */
+  get pending(): number {
+    return this.#pending;
+  }
+
+  /**
+   * Starts a call at once, in the caller's context. Only its outcome may wait for the event loop, so calls keep their order.
+   * @param call may throw, and returns nothing if it has already finished
+   * @param options of the call: the reason of their signal belongs to the program, and stays unchanged
+   */
+  run<T>(call: () => Promise<T>, options?: AbortOptions): Promise<T>;
+  run<T>(call: () => Promise<T> | void, options?: AbortOptions): Promise<T | void>;
+  run(call: () => Promise<unknown> | void, options?: AbortOptions): Promise<unknown> {
+    let outcome: Promise<unknown> | void;
+    try {
+      outcome = call();
+    } catch (error) {
+      outcome = Promise.reject(error);
+    }
+    if (outcome === undefined) return this.#slice.spend() ?? DONE;
+    return this.#settle(outcome, options);
+  }
+
+  /** Reports that a synchronous call has reached a limit, and returns the error to throw. `run` reports by itself. */
+  refused(error: HearsayError): HearsayError {
+    this.onRefusal(error);
+    return error;
+  }
+
+  /** Like `run`, for a call that does not watch its signal itself. */
+  abortable<T>(call: () => Promise<T>, options: AbortOptions): Promise<T> {
+    return this.run(() => abortable(call, options), options);
+  }
+
+  /** Makes each step of a response stream a call. */
+  stream<T>(parts: AsyncIterator<T>, options: AbortOptions): AsyncIterableIterator<T> {
+    const end = (value?: unknown): Promise<IteratorResult<T>> =>
+      this.run(async () => (await parts.return?.(value)) ?? { done: true, value });
+    const stream = {
+      next: () => this.run(() => parts.next(), options),
+      return: end,
+      throw: (error: unknown) => end().then(() => Promise.reject(error)),
+      [Symbol.asyncDispose]: () => end().then(noop),
+      [Symbol.asyncIterator]: () => stream,
+    };
+    return stream;
+  }
+
+  /** For a call that consists of many steps. Returns a promise if the event loop must run before the next step. */
+  pause(steps: number): Promise<void> | undefined {
+    return this.#slice.spend(steps);
+  }
+
+  /** Runs `task` outside the async context of any call. */
+  detached<T>(task: () => T): T {
+    return detached(this.#clock, task);
+  }
+
+  /** Calls a listener outside the async context of any call. `onError` gets its exception or its rejection. */
+  notify<E>(
+    listener: (event: E) => unknown,
+    event: E,
+    onError: (error: unknown, event: E) => void,
+  ): void {
+    this.detached(() => callListener(listener, event, onError, this.#slice));
+  }
+
+  /** Delivers the outcomes that wait for the event loop, which never runs again in a simulated process that was killed. */
+  flush(): void {
+    this.#slice.renew();
+  }
+
+  async #settle<T>(outcome: Promise<T>, options: AbortOptions | undefined): Promise<T> {
+    const period = this.waits.begin();
+    if (this.#pending++ === 0) this.onPendingChange();
+    try {
+      return await outcome;
+    } catch (error) {
+      if (error instanceof HearsayError && error.code === "ERR_QUEUE_FULL") this.onRefusal(error);
+      throw error === options?.signal?.reason ? error : withCallerFrames(error);
+    } finally {
+      const pause = this.#slice.spend();
+      if (pause !== undefined) await pause;
+      this.waits.end(period);
+      if (--this.#pending === 0) this.onPendingChange();
+    }
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * Checks the address of a running node. It keeps a node that advertises loopback away from other
+ * hosts, and notices when the host loses the node's address.
+ * @see docs/internals/discovery.md
+ * @module
+ */
+import { addressHost, HearsayError, later, SECOND_MS } from "../../core/kernel/index.ts";
+import type { Address } from "../../core/kernel/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import type { Ports } from "../host/clock.ts";
+import { DEAF_LISTENER, INERT_STREAM } from "../host/transport.ts";
+import type { Transport } from "../host/transport.ts";
+import { noop } from "../calls/noop.ts";
+
+type GuardPorts = Pick<Ports, "clock" | "ownHosts">;
+export type AddressTroubles = Pick<Troubles, "reportThrottled" | "warnIfUnheard">;
+
+const CHECK_MS = 5 * SECOND_MS;
+
+export function isLoopbackAddress(address: Address): boolean {
+  return address.startsWith("127.") || address.startsWith("[::1]:");
+}
+
+export class AddressGuard {
+  /** Set while the node needs a restart to become reachable. */
+  error: HearsayError | undefined;
+  readonly #ports: GuardPorts;
+  readonly #troubles: AddressTroubles;
+  #isActive = false;
+  /** Set if the node advertises loopback without the option `advertise`. */
+  #loopback: { readonly address: Address; readonly isFallback: boolean } | undefined;
+  #hosts: readonly string[] | undefined;
+  #hostsReadAt = -Infinity;
+  #cancel: () => void = noop;
+
+  constructor(ports: GuardPorts, troubles: AddressTroubles) {
+    this.#ports = ports;
+    this.#troubles = troubles;
+  }
+
+  /** Only for the platform's transport: the addresses of a program's own transport need not be the host's. */
+  protect(transport: Transport): Transport {
+    if (this.#ports.ownHosts === undefined) return transport;
+    this.#isActive = true;
+    return {
+      bind: (listener) =>
+        transport.bind({
+          datagram: (from, bytes) => listener.datagram(from, bytes),
+          trouble: (error) => listener.trouble(error),
+          accept: (stream, from) => {
+            if (this.#allows(from)) return listener.accept(stream, from);
+            stream.abort();
+            return DEAF_LISTENER;
+          },
+        }),
+      send: (to, bytes) => {
+        if (this.#allows(to)) transport.send(to, bytes);
+      },
+      open: (to, listener) => {
+        if (this.#allows(to)) return transport.open(to, listener);
+        // Not "refused", which discovery takes as evidence that no instance runs there.
+        return { ...INERT_STREAM, abort: this.#defer(() => listener.failed("reset")) };
+      },
+      close: () => {
+        this.#isActive = false;
+        this.#cancel();
+        return transport.close();
+      },
+    };
+  }
+
+  /** @param isExplicit whether `advertise` is set; a tunnel can make even loopback correct */
+  start(address: Address, bound: Address, isExplicit: boolean): void {
+    if (!this.#isActive) return;
+    if (isLoopbackAddress(address) && !isExplicit) {
+      this.#loopback = { address, isFallback: address !== bound };
+    }
+    // Behind NAT, the host never has the advertised address.
+    const watched = [address, bound].filter((one) => !isLoopbackAddress(one) && this.#has(one));
+    if (watched.length > 0) this.#watch(watched, false);
+  }
+
+  /** A single miss does not count, because a renewal by DHCP can remove an address for a moment. */
+  #watch(watched: readonly Address[], wasMissing: boolean): void {
+    const { clock } = this.#ports;
+    this.#cancel = clock.wake(later(clock.now(), CHECK_MS), () => {
+      const missing = watched.find((one) => this.#has(one) === false);
+      this.#watch(watched, missing !== undefined);
+      if (missing === undefined) this.error = undefined;
+      else if (wasMissing) this.#report("address lost", (this.error ??= addressLost(missing)));
+    });
+  }
+
+  #allows(peer: Address): boolean {
+    const loopback = this.#loopback;
+    if (loopback === undefined || isLoopbackAddress(peer)) return true;
+    // A connection to a wildcard address goes to this host.
+    if (/^(?:0\.0\.0\.0|\[::\]):/u.test(peer) || this.#has(peer) !== false) return true;
+    const error = this.error ?? loopbackOnly(loopback.address, peer, loopback.isFallback);
+    if (loopback.isFallback) this.error = error;
+    this.#defer(() => this.#report("loopback", error));
+    return false;
+  }
+
+  /** `undefined` if the system does not list its addresses. */
+  #has(address: Address): boolean | undefined {
+    const now = this.#ports.clock.now();
+    if (now - this.#hostsReadAt >= SECOND_MS) {
+      this.#hosts = this.#ports.ownHosts?.();
+      this.#hostsReadAt = now;
+    }
+    return this.#hosts?.includes(addressHost(address));
+  }
+
+  /** A transport must not call back before it has returned. Returns a function that cancels the task. */
+  #defer(task: () => void): () => void {
+    const { clock } = this.#ports;
+    return clock.wake(clock.now(), () => this.#isActive && task());
+  }
+
+  #report(key: string, error: HearsayError): void {
+    this.#troubles.reportThrottled(key, () => error);
+    this.#troubles.warnIfUnheard(() => error, error.code);
+  }
+}
+
+function addressLost(address: Address): HearsayError {
+  const message = `this host no longer has the address ${addressHost(address)}, so other members cannot reach this node. Restore the address, or restart the node`;
+  return new HearsayError("ERR_ADDRESS_UNAVAILABLE", message, { received: address });
+}
+
+function loopbackOnly(address: Address, peer: Address, isFallback: boolean): HearsayError {
+  const remedy = isFallback
+    ? "This host had no other address when the node started. Restart the node once the network is up"
+    : "Set `bind` to an address that other hosts can reach, or set `advertise`";
+  const message = `this node advertises the loopback address ${address}, so it does not communicate with the host ${addressHost(peer)}. ${remedy}`;
+  return new HearsayError("ERR_ADDRESS_UNAVAILABLE", message, { received: address });
+}

@@ -1,0 +1,45 @@
+/**
+ * Creates the driver of a node, with the same label and encryption for datagrams and streams.
+ * @module
+ */
+import { StreamEnvelope } from "../../core/codec/index.ts";
+import type { OwnMessageDropped } from "../../core/composition/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import type { AddressGuard } from "../discovery/address-guard.ts";
+import type { Troubles } from "../events/troubles.ts";
+import { detached } from "../host/clock.ts";
+import type { Ports } from "../host/clock.ts";
+import { Driver } from "./driver.ts";
+import type { CheckedNodeOptions } from "../../node/options/resolve-options.ts";
+import type { NodeWire } from "./node-wire.ts";
+import { reportDropped, reportRefusal } from "./reports.ts";
+
+export function makeDriver(
+  {
+    bind,
+    transport,
+    tcpOnly,
+    wire,
+  }: Pick<CheckedNodeOptions, "bind" | "transport" | "tcpOnly" | "wire">,
+  ports: Ports,
+  { envelope, sealing }: NodeWire,
+  troubles: Troubles,
+  guard: AddressGuard,
+  onEvent: (event: NodeEvent) => void,
+): Driver {
+  const { clock, rng } = ports;
+  return new Driver({
+    transport: transport ?? guard.protect(ports.transport(bind.host, bind.port, tcpOnly)),
+    clock,
+    rng,
+    envelope,
+    streams: new StreamEnvelope(wire.label, sealing),
+    allows: wire.allows,
+    onEvent: (event) => {
+      if (event.type === "ownMessageDropped") reportDropped(troubles, event as OwnMessageDropped);
+      else onEvent(event);
+    },
+    onTrouble: (error) => detached(clock, () => troubles.reportFromDriver(error)),
+    onRefused: (reason, from) => reportRefusal(troubles, reason, from),
+  });
+}

@@ -1,0 +1,83 @@
+/**
+ * What a running node reports about its address and about strangers.
+ * @module
+ */
+import { describeRefusal } from "../../cluster/diagnosis/api/index.ts";
+import type { OwnMessageDropped } from "../../core/composition/index.ts";
+import { HearsayError, splitHostPort } from "../../core/kernel/index.ts";
+import type { Address } from "../../core/kernel/index.ts";
+import type { ConflictEvent } from "../../gossip/swim/index.ts";
+import type { Troubles } from "../events/troubles.ts";
+import type { Logger, Ports } from "../host/clock.ts";
+import type { CheckedNodeOptions } from "../../node/options/resolve-options.ts";
+
+export function reportStart(
+  {
+    advertise,
+    logger,
+    transport,
+    wire,
+  }: Pick<CheckedNodeOptions, "advertise" | "logger" | "transport" | "wire">,
+  ports: Ports,
+  { name, address }: { readonly name: string; readonly address: Address },
+  bound: Address,
+): void {
+  logger.info({ name, bound, address }, "node started");
+  if (wire.encryption?.verifyOutgoing !== true) {
+    ports.onUnencrypted?.({
+      name,
+      bound,
+      hasOwnTransport: transport !== undefined,
+      isIntended: wire.refusesSecret === true,
+      hasKeys: wire.encryption !== undefined,
+    });
+  }
+  const isChosen = advertise === undefined && address !== bound;
+  if (isChosen) logChosenAddress(logger, ports, bound, address);
+}
+
+/** An address that was chosen may be the wrong one, and then the others lose this node again and again. @internal */
+export function logChosenAddress(
+  logger: Logger,
+  ports: Ports,
+  bound: Address,
+  address: Address,
+): void {
+  const others = ports.otherAddresses?.(bound) ?? [];
+  const message = "chose the address to advertise; set `advertise` to override it";
+  logger.info({ address, others }, message);
+}
+
+/** A sender with another key or label may be a member with a wrong configuration, which gets no answer. @internal */
+export function reportRefusal(troubles: Troubles, reason: string, from: Address): void {
+  const described = describeRefusal(reason);
+  if (described === undefined) return;
+  const host = splitHostPort(from)?.host ?? from;
+  troubles.reportThrottled(`${reason} ${host}`, () => {
+    const message = `rejected traffic from ${host}: ${described.why}. ${described.cure}`;
+    return new HearsayError("ERR_STRANGER", message, { received: host });
+  });
+}
+
+/** @internal */
+export function reportDropped(
+  troubles: Troubles,
+  { tenant, from, path, why }: OwnMessageDropped,
+): void {
+  const describe = (): HearsayError => {
+    const message = `the protocol "${tenant}" dropped a message from ${from}: ${path}: ${why}. Validate the value before you send it, or change the field on every node`;
+    return new HearsayError("ERR_DECODE", message);
+  };
+  troubles.reportThrottled(`dropped ${tenant}`, describe);
+  troubles.warnIfUnheard(describe, `dropped ${tenant}`);
+}
+
+/** @internal */
+export function reportConflict(troubles: Troubles, { member, claimed }: ConflictEvent): void {
+  const { name, address } = member;
+  troubles.reportThrottled(`conflict ${name}`, () => {
+    const cure = "Restart one of them with a different name";
+    const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
+    return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
+  });
+}

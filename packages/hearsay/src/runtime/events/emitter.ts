@@ -1,0 +1,311 @@
+/**
+ * Typed events: listeners by type, and async iterators with a bounded buffer.
+ * @module
+ */
+import { Fifo, LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
+import type { OptionTable } from "../../core/kernel/index.ts";
+import { noop } from "../calls/noop.ts";
+import type { Calls } from "../calls/calls.ts";
+import { callListener } from "../calls/listener.ts";
+
+/** Removes the listener. You can call it more than once. */
+export type Unsubscribe = () => void;
+
+interface Typed {
+  readonly type: string;
+}
+
+/** The buffer of an iterator. When it is full, the oldest events are dropped and counted. */
+export interface EventBuffer {
+  /**
+   * The maximum number of buffered events. Beyond it, the oldest events are dropped, and the reader
+   * gets a `missed` event. A topic's history, and a burst for a waiting reader, do not count.
+   */
+  readonly maxEvents: number;
+  /** Bytes that the buffered events may use. Each event counts as 256 bytes plus its payload. */
+  readonly maxBytes: number;
+}
+
+export const EVENT_BUFFER_OPTIONS: OptionTable<EventBuffer> = optionTable<EventBuffer>(
+  {
+    // Room for the events of a thousand members that join at once.
+    maxEvents: option.integer(1, 1 << 20, 1024),
+    maxBytes: option.integer(1024, 1 << 30, 16 << 20),
+  },
+  { group: "eventBuffer", isQualified: true },
+);
+
+/**
+ * The item that an iterator yields in place of events that were dropped because its reader was too
+ * slow.
+ */
+export interface MissedEvents {
+  readonly type: "missed";
+  readonly count: number;
+}
+
+interface IteratorLimits<E> extends EventBuffer {
+  /**
+   * For events that arrive in bulk. An event of the history counts only toward `maxBytes`, and so
+   * does an event that arrives before a waiting reader has had its turn.
+   */
+  readonly isHistory?: (event: E) => boolean;
+}
+
+type EmitterCalls = Pick<Calls, "notify"> & Partial<Pick<Calls, "waits">>;
+
+type Listener = (event: never) => void;
+
+const NONE: readonly never[] = [];
+
+// Only an endless cycle gets there.
+/**
+ * Length of a chain of events in which the listener of each event causes the next. Further events
+ * are dropped, and a `trouble` event reports the loop.
+ */
+const MAX_NESTED_EVENTS = 10_000;
+
+/** An event that a listener has caused. `depth` counts its causes. */
+interface Nested<E> {
+  readonly event: E;
+  readonly bytes: number;
+  readonly depth: number;
+}
+
+export class Emitter<E extends Typed> {
+  /** By type: what is called, for each listener that was given. While an event is handed out, its map is copied and not changed. */
+  readonly #listeners = new Map<string, Map<Listener, Listener>>();
+  #called: ReadonlyMap<Listener, Listener> | undefined;
+  /** They wait until all listeners have had the event at hand, so that each sees the same order. */
+  #nested: Nested<E>[] | undefined;
+  /** Nesting depth of the event being emitted; -1 without one. */
+  #depth = -1;
+  readonly #iterators = new LazySet<BufferedIterator<E>>();
+  readonly #onError: (error: unknown, event: E) => void;
+  readonly #bytesOf: (event: E) => number;
+  readonly #calls: EmitterCalls;
+  #missed = 0;
+  #observers = 0;
+  #isClosed = false;
+
+  /** `onError` gets the exceptions and rejections of listeners, so that one listener cannot stop the others. */
+  constructor(
+    onError: (error: unknown, event: E) => void,
+    bytesOf: (event: E) => number = () => 0,
+    calls: EmitterCalls = { notify: callListener },
+  ) {
+    this.#onError = onError;
+    this.#bytesOf = bytesOf;
+    this.#calls = calls;
+  }
+
+  /** Events that lagging readers have missed. */
+  get missed(): number {
+    return this.#missed;
+  }
+
+  /** Calls `listener` for every event of a type, until you call the returned function. */
+  on<T extends E["type"]>(
+    type: T,
+    listener: (event: Extract<E, { type: T }>) => void,
+  ): Unsubscribe {
+    return this.#add(type, listener, listener);
+  }
+
+  /** Calls `listener` for the next event of a type. */
+  once<T extends E["type"]>(
+    type: T,
+    listener: (event: Extract<E, { type: T }>) => void,
+  ): Unsubscribe {
+    const off = this.#add(type, listener, (event: Extract<E, { type: T }>) => {
+      off();
+      return listener(event);
+    });
+    return off;
+  }
+
+  /** Takes a listener off again; harmless if it is not there. */
+  off<T extends E["type"]>(type: T, listener: (event: Extract<E, { type: T }>) => void): void {
+    this.#toChange(type).delete(listener);
+  }
+
+  /** Whether there is a listener for events of this type. */
+  hears(type: E["type"]): boolean {
+    return this.#iterators.size > this.#observers || (this.#listeners.get(type)?.size ?? 0) > 0;
+  }
+
+  /** Gives an event to all listeners and readers. One that a listener causes follows the event at hand. */
+  emit(event: E): void {
+    const bytes = this.#bytesOf(event);
+    if (this.#depth >= 0)
+      return void (this.#nested ??= []).push({ event, bytes, depth: this.#depth + 1 });
+    const wasClosed = this.#isClosed;
+    try {
+      this.#dispatch(event, bytes, 0);
+      // An array grows while it is walked.
+      for (const one of this.#nested ?? NONE) {
+        if (this.#isClosed !== wasClosed) break;
+        if (one.depth <= MAX_NESTED_EVENTS) this.#dispatch(one.event, one.bytes, one.depth);
+        else return this.#reportCycle(one.event);
+      }
+    } finally {
+      this.#depth = -1;
+      this.#nested = this.#called = undefined;
+    }
+  }
+
+  #dispatch(event: E, bytes: number, depth: number): void {
+    const wasClosed = this.#isClosed;
+    const listeners = (this.#called = this.#listeners.get(event.type));
+    this.#depth = depth;
+    if (this.#iterators.size > 0) {
+      for (const iterator of this.#iterators)
+        this.#missed += iterator.push(event, EVENT_BYTES + bytes);
+    }
+    for (const [given, called] of listeners ?? NONE) {
+      const present = this.#listeners.get(event.type);
+      if (this.#isClosed !== wasClosed) return;
+      if (present !== listeners && present?.get(given) !== called) continue;
+      this.#calls.notify(called as (event: E) => unknown, event, this.#onError);
+    }
+  }
+
+  #reportCycle(event: E): void {
+    this.#depth = -1;
+    this.#nested = undefined;
+    const reason = `the listener has triggered its own event ${MAX_NESTED_EVENTS} times in a row`;
+    this.#onError(new RangeError(`${reason}: make it ignore the events that it causes`), event);
+  }
+
+  #toChange(type: string): Map<Listener, Listener> {
+    const known = this.#listeners.get(type);
+    if (known !== undefined && known !== this.#called) return known;
+    const listeners = new Map(known);
+    this.#listeners.set(type, listeners);
+    return listeners;
+  }
+
+  /** All events from now on; none after `close`. A reader that lags by more than the buffer holds misses the oldest. */
+  events(
+    buffer: IteratorLimits<E>,
+    onEnd: () => void = noop,
+  ): AsyncIterableIterator<E | MissedEvents> {
+    const period = this.#calls.waits?.begin() ?? 0;
+    const ended = (): void => {
+      this.#calls.waits?.end(period);
+      onEnd();
+    };
+    return this.#iterate(buffer, ended);
+  }
+
+  #iterate(buffer: IteratorLimits<E>, onEnd: () => void): AsyncIterableIterator<E | MissedEvents> {
+    const iterator: BufferedIterator<E> = new BufferedIterator<E>(buffer, () => {
+      if (this.#iterators.delete(iterator)) onEnd();
+    });
+    this.#iterators.add(iterator);
+    if (this.#isClosed) void iterator.return();
+    return iterator;
+  }
+
+  /** As `events`, for a reader that does not count as a listener. */
+  observe(buffer: EventBuffer): AsyncIterableIterator<E | MissedEvents> {
+    this.#observers++;
+    return this.#iterate(buffer, () => this.#observers--);
+  }
+
+  #add(type: string, given: Listener, called: Listener): Unsubscribe {
+    if (typeof given !== "function") throw optionError("handler", "a function", given);
+    this.#toChange(type).set(given, called);
+    return () => {
+      if (this.#listeners.get(type)?.get(given) === called) this.#toChange(type).delete(given);
+    };
+  }
+
+  /** Ends every iterator, also later ones. */
+  close(): void {
+    this.#isClosed = true;
+    for (const iterator of this.#iterators) void iterator.return();
+  }
+}
+
+/** Our estimate of the memory of an event without its payload, rounded up. */
+const EVENT_BYTES = 256;
+
+type Waiting<E> = (result: IteratorResult<E | MissedEvents>) => void;
+
+class BufferedIterator<E> implements AsyncIterableIterator<E | MissedEvents> {
+  readonly #limits: IteratorLimits<E>;
+  readonly #onEnd: () => void;
+  readonly #buffer = new Fifo<{
+    readonly event: E;
+    readonly bytes: number;
+    readonly count: 0 | 1;
+  }>();
+  #bytes = 0;
+  #count = 0;
+  /** Whether a waiting reader has been given an event, and has not run since. */
+  #isWaking = false;
+  readonly #waiting: Waiting<E>[] = [];
+  #missed = 0;
+  #ended = false;
+
+  constructor(limits: IteratorLimits<E>, onEnd: () => void) {
+    this.#limits = limits;
+    this.#onEnd = onEnd;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  /** Returns how many events were dropped to make room, perhaps this one too. */
+  push(event: E, bytes: number): number {
+    const reader = this.#waiting.shift();
+    if (reader !== undefined) {
+      if (this.#limits.isHistory !== undefined && !this.#isWaking) {
+        this.#isWaking = true;
+        void Promise.resolve().then(() => (this.#isWaking = false));
+      }
+      reader({ done: false, value: event });
+      return 0;
+    }
+    const { maxEvents, maxBytes, isHistory } = this.#limits;
+    const before = this.#missed;
+    const count = this.#isWaking || isHistory?.(event) === true ? 0 : 1;
+    this.#buffer.push({ event, bytes, count });
+    this.#bytes += bytes;
+    this.#count += count;
+    while (this.#count > maxEvents || this.#bytes > maxBytes) {
+      this.#shift();
+      this.#missed++;
+    }
+    return this.#missed - before;
+  }
+
+  #shift(): E | undefined {
+    const first = this.#buffer.shift();
+    this.#bytes -= first?.bytes ?? 0;
+    this.#count -= first?.count ?? 0;
+    return first?.event;
+  }
+
+  next(): Promise<IteratorResult<E | MissedEvents>> {
+    if (this.#missed > 0) {
+      const value: MissedEvents = { type: "missed", count: this.#missed };
+      this.#missed = 0;
+      return Promise.resolve({ done: false, value });
+    }
+    const value = this.#shift();
+    if (value !== undefined) return Promise.resolve({ done: false, value });
+    if (this.#ended) return Promise.resolve({ done: true, value: undefined });
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  /** Ends the iteration. Buffered items can still be read. */
+  return(): Promise<IteratorResult<E | MissedEvents>> {
+    this.#ended = true;
+    this.#onEnd();
+    for (const reader of this.#waiting.splice(0)) reader({ done: true, value: undefined });
+    return Promise.resolve({ done: true, value: undefined });
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * AES-GCM and nonces by `node:crypto`.
+ * @module
+ */
+import crypto from "node:crypto";
+import type { CipherGCMTypes, KeyObject } from "node:crypto";
+import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
+import type { Aead, AeadKey, NonceSource } from "../../core/codec/index.ts";
+
+/** 64 bits of the hash distinguish the keys of a keyring. */
+const FINGERPRINT_DIGITS = 16;
+
+export const nodeAead: Aead = { importKey: (bytes) => new AesGcmKey(bytes) };
+
+class AesGcmKey implements AeadKey {
+  readonly fingerprint: string;
+  readonly #algorithm: CipherGCMTypes;
+  readonly #key: KeyObject;
+
+  constructor(bytes: Uint8Array) {
+    const { createHash, createSecretKey } = crypto;
+    this.fingerprint = createHash("sha256")
+      .update(bytes)
+      .digest("hex")
+      .slice(0, FINGERPRINT_DIGITS);
+    this.#algorithm = `aes-${(8 * bytes.length) as 128 | 192 | 256}-gcm`;
+    this.#key = createSecretKey(bytes);
+  }
+
+  seal(buffer: Uint8Array, start: number, end: number, aad: Uint8Array): void {
+    const nonce = buffer.subarray(start - NONCE_BYTES, start);
+    const cipher = crypto.createCipheriv(this.#algorithm, this.#key, nonce);
+    if (aad.length > 0) cipher.setAAD(aad);
+    // Node has no way to encrypt in place. For GCM `update` returns everything, `final` nothing.
+    buffer.set(cipher.update(buffer.subarray(start, end)), start);
+    cipher.final();
+    buffer.set(cipher.getAuthTag(), end);
+  }
+
+  open(bytes: Uint8Array, start: number, end: number, aad: Uint8Array): Uint8Array | undefined {
+    const nonce = bytes.subarray(start - NONCE_BYTES, start);
+    const decipher = crypto.createDecipheriv(this.#algorithm, this.#key, nonce);
+    if (aad.length > 0) decipher.setAAD(aad);
+    decipher.setAuthTag(bytes.subarray(end, end + TAG_BYTES));
+    const plain = decipher.update(bytes.subarray(start, end));
+    try {
+      decipher.final();
+    } catch {
+      // `final` throws only for a wrong tag.
+      return undefined;
+    }
+    return plain;
+  }
+}
+
+/**
+ * Nonces that count up from a random 96-bit start. Two processes repeat a nonce only if their ranges
+ * overlap. The name dates from 0.3, which drew each nonce from a pool of random bytes.
+ * @see docs/internals/encryption.md
+ */
+export class PooledNonces implements NonceSource {
+  /** Drawn at the first use, so that a start-up snapshot of the process does not contain it. */
+  #next: Uint8Array | undefined;
+
+  write(target: Uint8Array, at: number): void {
+    const next = (this.#next ??= crypto.randomFillSync(new Uint8Array(NONCE_BYTES)));
+    target.set(next, at);
+    for (let i = NONCE_BYTES - 1; i >= 0; i--) {
+      next[i] = (next[i] as number) + 1;
+      if (next[i] !== 0) return;
+    }
+  }
+}

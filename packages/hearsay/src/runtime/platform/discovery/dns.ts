@@ -1,0 +1,151 @@
+/**
+ * A provider that asks DNS: for A and AAAA records, or for SRV records.
+ * @module
+ */
+import { ADDRCONFIG } from "node:dns";
+import dns from "node:dns/promises";
+import { option, optionError, optionTable, splitHostPort } from "../../../core/kernel/index.ts";
+import { later, RESPONSE_MS, within } from "../../../core/kernel/index.ts";
+import type { AbortSignalLike, Discovery, OptionTable } from "../../../core/kernel/index.ts";
+import { isHostPort } from "../../options/discovery-options.ts";
+import { NodeClock } from "../clock.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { systemCode } from "../socket-error.ts";
+import { afterLookup, lookUpName } from "../system-lookup.ts";
+import { searchedNames } from "./search-domains.ts";
+
+/** Options of `dnsDiscovery`. */
+export interface DnsDiscoveryOptions {
+  /**
+   * Whether to look up SRV records, which include a port for each instance.
+   * @default false: A and AAAA records
+   */
+  readonly srv?: boolean | undefined;
+  /**
+   * The `ip[:port]` addresses of the name servers, such as Consul's `127.0.0.1:8600`.
+   * @default the system's name servers
+   */
+  readonly servers?: readonly string[] | undefined;
+}
+
+export const DNS_DISCOVERY_OPTIONS: OptionTable<DnsDiscoveryOptions> =
+  optionTable<DnsDiscoveryOptions>({
+    srv: option.parsed<boolean | undefined>("true or false", (_, value) => Boolean(value), false),
+    // The resolver checks the entries.
+    servers: option.rule("an array of ip[:port]", Array.isArray, undefined),
+  });
+
+type Resolver = InstanceType<(typeof dns)["Resolver"]>;
+
+/** A name server gives these codes for a service that has no instances yet. */
+const NO_RECORDS: ReadonlySet<string> = new Set(["ENOTFOUND", "ENODATA"]);
+
+/**
+ * Discovers instances by resolving a DNS name.
+ * @param target `name[:port]`; the port defaults to the port of this node's `bind`, or 7946
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function dnsDiscovery(target: string, options: DnsDiscoveryOptions = {}): Discovery {
+  const { srv, servers } = DNS_DISCOVERY_OPTIONS.resolve(options);
+  const split = isHostPort(target) ? splitHostPort(target) : undefined;
+  if (split === undefined || (srv && split.port !== undefined)) {
+    throw optionError("name", srv ? "a DNS name" : "name[:port], such as app.internal", target);
+  }
+  if (servers !== undefined) resolverOf(servers);
+  const { host, port } = split;
+  const find = async (signal: AbortSignalLike): Promise<string[]> => {
+    if (!srv && servers === undefined) return withPort(await bySearch(host, signal), port);
+    const resolver = resolverOf(servers);
+    signal.addEventListener("abort", () => resolver.cancel());
+    if (!srv) return withPort(await byServers(resolver, host), port);
+    const names = servers ? [host] : searchedNames(host);
+    const records = await firstFound(names, (name) => orNone(resolver.resolveSrv(name)), signal);
+    const clock = new NodeClock();
+    const found = records.map(async ({ name, port: its }) => {
+      // RFC 2782: the target "." says that there is no such service.
+      if (name === "" || name === ".") return [];
+      // A target that fails or hangs is listed by name. The node then uses the other targets, and
+      // treats the list as incomplete until the name resolves.
+      const byName = (): string[] => [name];
+      const deadline = { clock, at: later(clock.now(), RESPONSE_MS), onTimeout: byName };
+      const hosts = servers ? byServers(resolver, name) : within(bySystem(name), { deadline });
+      return withPort(await within(hosts.catch(byName), { signal }), its);
+    });
+    return (await Promise.all(found)).flat();
+  };
+  return { name: `the DNS name ${target}`, listsAll: true, find: ({ signal }) => find(signal) };
+}
+
+/**
+ * If the query with a search domain times out or is refused, glibc tries the bare name, and reports
+ * only that the bare name does not exist. So an empty answer counts once each domain confirms it.
+ */
+async function bySearch(host: string, signal: AbortSignalLike): Promise<readonly string[]> {
+  const lookUp = async (name: string): Promise<string[]> => {
+    // Rings rely on the age of a list, so the answer to an earlier query must not count as new.
+    await within(afterLookup(name), { signal });
+    return bySystem(name);
+  };
+  const found = await lookUp(host);
+  if (found.length > 0) return found;
+  const searched = searchedNames(host).filter((name) => name !== host);
+  // A final dot turns the search off.
+  return firstFound(searched, (name) => lookUp(name.replace(/\.?$/u, ".")), signal);
+}
+
+/** The system knows search domains and `/etc/hosts`, and leaves out a family that this machine lacks. */
+async function bySystem(name: string): Promise<string[]> {
+  const found = await orNone(lookUpName(name, { hints: ADDRCONFIG }));
+  return found.map(({ address }) => address);
+}
+
+/** The records of the first name that has some. A failure counts only if no other name has records. */
+async function firstFound<T>(
+  names: readonly string[],
+  lookUp: (name: string) => Promise<readonly T[]>,
+  signal: AbortSignalLike,
+): Promise<readonly T[]> {
+  let failure: unknown;
+  for (const name of names) {
+    try {
+      const records = await lookUp(name);
+      if (records.length > 0) return records;
+    } catch (error) {
+      if (signal.aborted) throw error;
+      failure ??= error;
+    }
+  }
+  if (failure !== undefined) throw failure;
+  return [];
+}
+
+async function byServers(resolver: Resolver, name: string): Promise<string[]> {
+  const families = [resolver.resolve4(name), resolver.resolve6(name)];
+  return (await Promise.all(families.map((one) => orNone(one)))).flat();
+}
+
+function resolverOf(servers: readonly string[] | undefined): Resolver {
+  // Two short tries, because discovery asks again anyway.
+  const resolver = new dns.Resolver({ timeout: 1000, tries: 2 });
+  try {
+    if (servers !== undefined) resolver.setServers(servers);
+  } catch {
+    throw optionError("servers", "an array of ip[:port]", servers);
+  }
+  return resolver;
+}
+
+async function orNone<T>(records: Promise<readonly T[]>): Promise<readonly T[]> {
+  try {
+    return await records;
+  } catch (cause) {
+    const received = systemCode(cause);
+    if (NO_RECORDS.has(received)) return [];
+    const cure = "check this machine's network and DNS settings";
+    throw new ServiceFailure({ expected: "an answer from a name server", received, cure, cause });
+  }
+}
+
+export function withPort(ips: readonly string[], port: number | undefined): string[] {
+  return ips.map((ip) => (ip.includes(":") ? `[${ip}]` : ip) + (port ? `:${port}` : ""));
+}

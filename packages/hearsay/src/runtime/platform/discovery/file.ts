@@ -1,0 +1,51 @@
+/**
+ * A provider that reads a file, as a template of Nomad or Consul writes it.
+ * @module
+ */
+import disk from "node:fs/promises";
+import { resolve } from "node:path";
+import { optionError } from "../../../core/kernel/index.ts";
+import type { Discovery } from "../../../core/kernel/index.ts";
+import { fileText } from "../file-text.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { systemCode } from "../socket-error.ts";
+
+/**
+ * Bytes of the file of `fileDiscovery`. A larger one counts as a failure. The limit leaves room for
+ * the longest list of addresses that a provider may return.
+ */
+const MAX_LIST_FILE_BYTES: number = 1 << 20;
+
+/**
+ * Discovers instances from a file, which is read again for each lookup. The file lists
+ * `host[:port]` addresses, separated by newlines, spaces or commas. `#` starts a comment.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function fileDiscovery(path: string): Discovery {
+  if (typeof path !== "string" || path === "") throw optionError("path", "a path", path);
+  const whole = resolve(path);
+  // A read from a stalled network file system cannot be cancelled, and each read takes a thread.
+  let reading: Promise<string> | undefined;
+  const find = async (): Promise<string[]> => {
+    reading ??= textOf(whole).finally(() => (reading = undefined));
+    const entries = (await reading).replaceAll(/#.*/gu, "").split(/[\s,]+/u);
+    return entries.filter((entry) => entry !== "");
+  };
+  return { name: `the file ${whole}`, find };
+}
+
+async function textOf(path: string): Promise<string> {
+  const expected = `a file of at most ${MAX_LIST_FILE_BYTES} bytes`;
+  const cure = "write it with one host[:port] in each line, and let this user read it";
+  let received: string;
+  try {
+    // Opening a pipe would block a thread forever.
+    const stats = await disk.stat(path);
+    const isSound = stats.isFile() && stats.size <= MAX_LIST_FILE_BYTES;
+    if (isSound) return fileText(await disk.readFile(path));
+    received = stats.isFile() ? `${stats.size} bytes` : "no regular file";
+  } catch (cause) {
+    received = systemCode(cause);
+  }
+  throw new ServiceFailure({ expected, received, cure });
+}

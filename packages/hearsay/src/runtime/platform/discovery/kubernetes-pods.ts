@@ -1,0 +1,174 @@
+/**
+ * Reads and watches the pods of one namespace.
+ * @module
+ */
+import { cutText, MINUTE_MS } from "../../../core/kernel/index.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import { KubernetesApi, OversizedAnswer } from "../services/kubernetes-api.ts";
+import { resolveKubernetesOptions } from "../services/kubernetes-options.ts";
+import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import type { Pod } from "./kubernetes-exits.ts";
+import { realTime } from "../real-time.ts";
+
+/** The fields that are read of a PodList, a Status and a WatchEvent. */
+interface ApiObject {
+  readonly metadata?: { readonly continue?: string; readonly resourceVersion?: string };
+  readonly items?: readonly Pod[];
+  readonly message?: string;
+  readonly type?: string;
+  readonly object?: (Pod & Pick<ApiObject, "metadata">) | null;
+}
+
+/** Pods in one answer, at first. Most have up to 10 kB, but sidecars and many variables can make them far larger. */
+const PAGE_PODS = 50;
+/** A watch is renewed after this time, because a proxy may have dropped it silently. A refused watch is retried then. */
+const WATCH_MS = 5 * MINUTE_MS;
+
+export class Pods {
+  readonly #api: KubernetesApi;
+  readonly #namespace: string;
+  readonly #observe: (pod: Pod) => void;
+  #pagePods = PAGE_PODS;
+  /** The latest list, while its pods are to be watched. */
+  #listed: { readonly labelSelector: string; readonly version: string } | undefined;
+  /** Where the next watch continues. A new list cannot replace the events since then, because it omits deleted pods. */
+  #watchedVersion: string | undefined;
+  /** The latest watch, until it ends normally or is due for renewal. */
+  #watch: { readonly until: number; isOpen: boolean; stop(): void } | undefined;
+
+  /** @param observe gets every pod that is read or that changes */
+  constructor(options: KubernetesArbiterOptions, observe: (pod: Pod) => void) {
+    const target = resolveKubernetesOptions(options);
+    this.#api = new KubernetesApi(target);
+    this.#namespace = target.namespace;
+    this.#observe = observe;
+  }
+
+  /** Whether changes of the listed pods arrive by themselves. */
+  get isWatching(): boolean {
+    return this.#watch?.isOpen === true;
+  }
+
+  /** Lists the pods, and watches them from then on if the Role allows it. */
+  async list(labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
+    const pods: Pod[] = [];
+    const query = new URLSearchParams({ labelSelector });
+    for (;;) {
+      const { items, metadata } = await this.#page(query, abort);
+      if (!Array.isArray(items)) throw this.#failure(200, "no list");
+      pods.push(...(items as readonly Pod[]));
+      if (metadata?.continue) {
+        query.set("continue", metadata.continue);
+        continue;
+      }
+      for (const pod of pods) this.#observe(pod);
+      if (metadata?.resourceVersion)
+        this.#listed = { labelSelector, version: metadata.resourceVersion };
+      this.#keepWatching();
+      return pods;
+    }
+  }
+
+  async get(name: string, abort: AbortOptions): Promise<Pod> {
+    const pod = (await this.#get(`/${encodeURIComponent(name)}`, abort)) as Pod;
+    this.#observe(pod);
+    return pod;
+  }
+
+  /** Reads a pod that may have been deleted, and resumes a watch that has ended. */
+  async refresh(name: string, abort: AbortOptions): Promise<void> {
+    this.#observe((await this.#get(`/${encodeURIComponent(name)}`, abort, true)) as Pod);
+    this.#keepWatching();
+  }
+
+  stopWatching(): void {
+    this.#watch?.stop();
+    this.#watch = undefined;
+    this.#listed = undefined;
+  }
+
+  /** A deleted pod shows its terminated containers only for a moment, which polling would miss. */
+  #keepWatching(): void {
+    if (this.#listed === undefined) return;
+    if (this.#watch !== undefined && realTime.now() < this.#watch.until) return;
+    this.#watch?.stop();
+    const query = new URLSearchParams({
+      labelSelector: this.#listed.labelSelector,
+      resourceVersion: (this.#watchedVersion ??= this.#listed.version),
+      watch: "true",
+      // Bookmarks keep the version from expiring while no pod changes.
+      allowWatchBookmarks: "true",
+    });
+    const stop = this.#api.watch(`${this.#path}?${query}`, {
+      line: (line) => this.#onEvent(parse(line) ?? {}),
+      end: (status) => {
+        watch.isOpen = false;
+        if (status === 410) this.#watchedVersion = undefined;
+        if (status !== 403 && this.#watch === watch) this.#watch = undefined;
+      },
+    });
+    const watch = { until: realTime.now() + WATCH_MS, isOpen: true, stop };
+    this.#watch = watch;
+  }
+
+  #onEvent({ type, object }: ApiObject): void {
+    if (type === "ERROR") {
+      // The server cannot replay from this version, so the next watch starts at the latest list.
+      this.#watchedVersion = undefined;
+      return;
+    }
+    this.#watchedVersion = object?.metadata?.resourceVersion ?? this.#watchedVersion;
+    if (type !== "BOOKMARK") this.#observe(object ?? {});
+  }
+
+  /** Halves the size of this page and all later ones until the answer fits. */
+  async #page(query: URLSearchParams, abort: AbortOptions): Promise<ApiObject> {
+    for (;;) {
+      query.set("limit", `${this.#pagePods}`);
+      try {
+        return await this.#get(`?${query}`, abort);
+      } catch (error) {
+        if (!(error instanceof OversizedAnswer) || this.#pagePods === 1) throw error;
+        this.#pagePods = Math.ceil(this.#pagePods / 2);
+      }
+    }
+  }
+
+  get #path(): string {
+    return `/api/v1/namespaces/${this.#namespace}/pods`;
+  }
+
+  async #get(rest: string, abort: AbortOptions, mayBeMissing = false): Promise<ApiObject> {
+    const { status, text } = await this.#api.send(
+      { method: "GET", path: this.#path + rest },
+      abort,
+    );
+    const answer = parse(text);
+    if (status === 200 && answer !== undefined) return answer;
+    if (status === 404 && mayBeMissing) return {};
+    throw this.#failure(status, String(answer?.message ?? text));
+  }
+
+  #failure(status: number, detail: string): ServiceFailure {
+    const cures: Record<number, string> = {
+      400: "check the selector",
+      401: "check that the service account exists, and that its token has not expired",
+      403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs watch, get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
+      404: "set POD_NAME to the name of this pod, or HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+    };
+    return new ServiceFailure({
+      expected: `pods of the namespace ${this.#namespace}`,
+      received: `status ${status} (${cutText(detail, 300)})`,
+      cure: cures[status] ?? "check the health of the API server",
+    });
+  }
+}
+
+function parse(text: string): ApiObject | undefined {
+  try {
+    return (JSON.parse(text) as ApiObject | null) ?? undefined;
+  } catch {
+    return undefined;
+  }
+}

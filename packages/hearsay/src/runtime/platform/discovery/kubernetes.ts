@@ -1,0 +1,168 @@
+/**
+ * A provider that lists pods at the API server of Kubernetes, also those that are not ready.
+ * @module
+ */
+import os from "node:os";
+import { option, optionTable, splitHostPort } from "../../../core/kernel/index.ts";
+import type { Discovery, OptionTable } from "../../../core/kernel/index.ts";
+import { KUBERNETES_ARBITER_OPTIONS } from "../services/kubernetes-options.ts";
+import type { KubernetesArbiterOptions } from "../services/kubernetes-options.ts";
+import { ServiceFailure } from "../services/service-failure.ts";
+import { withPort } from "./dns.ts";
+import {
+  formatPodProcess,
+  mayRun,
+  ownContainer,
+  ownPodUid,
+  parsePodProcess,
+  PodHistory,
+} from "./kubernetes-exits.ts";
+import type { Pod } from "./kubernetes-exits.ts";
+import { Pods } from "./kubernetes-pods.ts";
+import { realTime } from "../real-time.ts";
+
+/** Options of `kubernetesDiscovery`. Inside a pod, every option has a default. */
+export interface KubernetesDiscoveryOptions extends Pick<
+  KubernetesArbiterOptions,
+  "server" | "serviceAccountDirectory"
+> {
+  /**
+   * A label selector, such as `app=shop`.
+   * @default the labels that identify this pod's application
+   */
+  readonly selector?: string | undefined;
+  /** The namespace of the pods. @default the namespace of the service account */
+  readonly namespace?: string | undefined;
+  /** The port of the nodes. @default the port of this node's `bind`, or 7946 */
+  readonly port?: number | undefined;
+}
+
+export const KUBERNETES_DISCOVERY_OPTIONS: OptionTable<KubernetesDiscoveryOptions> =
+  optionTable<KubernetesDiscoveryOptions>(
+    {
+      selector: option.rule(
+        "a label selector, such as app=shop",
+        (value) => typeof value === "string" && value.trim() !== "",
+        undefined,
+      ),
+      namespace: KUBERNETES_ARBITER_OPTIONS.rows.namespace,
+      port: option.integer(1, 65_535, undefined),
+      server: KUBERNETES_ARBITER_OPTIONS.rows.server,
+      serviceAccountDirectory: KUBERNETES_ARBITER_OPTIONS.rows.serviceAccountDirectory,
+    },
+    { needsObject: true },
+  );
+
+/**
+ * The first is recommended by Kubernetes, the second is older. `PART_LABELS` distinguish the parts
+ * of an application.
+ */
+const NAME_LABELS = ["app.kubernetes.io/name", "app"];
+const COMPONENT_LABEL = "app.kubernetes.io/component";
+const PART_LABELS = ["app.kubernetes.io/instance", COMPONENT_LABEL];
+/** Labels that differ between the pods of one workload, or between its revisions. */
+const UNSTABLE_LABELS =
+  /hash$|generation$|pod-name$|pod-index$|version$|^topology\.|controller-uid$/u;
+
+/** Without a watch, the pod of a missing process is read at most once in this time. */
+const POLL_MS = 200;
+
+/**
+ * Discovers the pods of an application through the Kubernetes API, and reports when their
+ * containers exit. The pod's service account needs the verbs `get` and `list` on `pods`. If it also
+ * has `watch`, the provider reports the exit of a container whose pod is being deleted.
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): Discovery {
+  const { selector: given, port, ...target } = KUBERNETES_DISCOVERY_OPTIONS.resolve(options);
+  const history = new PodHistory();
+  const container = ownContainer();
+  let uid = ownPodUid(target.serviceAccountDirectory as string);
+  let pods: Pods | undefined;
+  let selector = given;
+  let overdue: readonly string[] = [];
+  let mayDescribe = false;
+  /** When the pods of recently missed processes were last read. */
+  const polledAt = new Map<string, number>();
+  const addressesOf = (some: readonly Pod[]): string[] =>
+    withPort(
+      some.flatMap(({ status }) => status?.podIP ?? []),
+      port,
+    );
+  return {
+    name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
+    listsAll: true,
+    isExact: true,
+    async find({ signal, address }) {
+      pods ??= new Pods(target, (pod) => history.observe(pod));
+      selector ??= selectorOf(await pods.get(podName(), { signal }));
+      const all = await pods.list(selector, { signal });
+      uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;
+      mayDescribe = true;
+      // A pod that has ended keeps its address in the list, and another pod may have it by now.
+      const running = all.filter((pod) => !hasEnded(pod) && mayRun(pod, container));
+      const late = running.filter(isOverdue);
+      overdue = addressesOf(late);
+      return addressesOf(running.filter((pod) => !late.includes(pod)));
+    },
+    overdue: () => overdue,
+    describeProcess() {
+      // The first call waits for the pod's status, which corrects a process whose clock is faked.
+      const isKnown = mayDescribe;
+      mayDescribe = true;
+      if (!isKnown || uid === undefined) return undefined;
+      const runningAt = Math.max(realTime.wallMs(), history.latestChangeOf(uid));
+      return formatPodProcess({ uid, container, runningAt });
+    },
+    async hasExited(description, abort) {
+      const other = parsePodProcess(description);
+      if (other === undefined) return false;
+      const [name, now] = [history.nameOf(other.uid), realTime.now()];
+      for (const [pod, at] of polledAt) if (now - at >= POLL_MS) polledAt.delete(pod);
+      const isCurrent = pods?.isWatching === true || history.hasExited(other);
+      if (!isCurrent && name !== undefined && !polledAt.has(name)) {
+        polledAt.set(name, now);
+        await pods?.refresh(name, abort);
+      }
+      return history.hasExited(other);
+    },
+    withdraw: () => pods?.stopWatching(),
+  };
+}
+
+function hasEnded({ status }: Pod): boolean {
+  return status?.phase === "Succeeded" || status?.phase === "Failed";
+}
+
+/** `deletionTimestamp` is the end of the grace period. */
+function isOverdue({ metadata }: Pod): boolean {
+  return Date.parse(metadata?.deletionTimestamp ?? "") < realTime.wallMs();
+}
+
+/** For a token that names no pod. The name alone may belong to the replacement of a force-deleted pod. */
+function isOwn({ metadata, status }: Pod, address: string): boolean {
+  const ips = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
+  return metadata?.name === podName() && ips.includes(splitHostPort(address)?.host ?? "");
+}
+
+/** Not `HOSTNAME`: the usual Dockerfile of Next.js sets that to 0.0.0.0. */
+function podName(): string {
+  return process.env["POD_NAME"] || os.hostname();
+}
+
+function selectorOf({ metadata }: Pod): string {
+  const labels = Object.entries(metadata?.labels ?? {});
+  const isNamed = labels.some(([key]) => NAME_LABELS.includes(key));
+  const chosen = labels.filter(([key]) => {
+    return isNamed ? [...NAME_LABELS, ...PART_LABELS].includes(key) : !UNSTABLE_LABELS.test(key);
+  });
+  const terms = chosen.map(([key, value]) => `${key}=${value}`);
+  // Pods with a component would not select this pod either.
+  if (!chosen.some(([key]) => key === COMPONENT_LABEL)) terms.push(`!${COMPONENT_LABEL}`);
+  if (chosen.length > 0) return terms.join(",");
+  throw new ServiceFailure({
+    expected: "a label that names this pod's application",
+    received: "none",
+    cure: "give the pod the label app, or set HEARSAY_DISCOVERY=kubernetes:SELECTOR",
+  });
+}

@@ -1,0 +1,30 @@
+/**
+ * Providers as text, for `HEARSAY_DISCOVERY`, the option `discovery` and the agent's flag.
+ * @module
+ */
+import { optionError } from "../../../core/kernel/index.ts";
+import type { Discovery } from "../../../core/kernel/index.ts";
+import { providerOf } from "../../options/discovery-options.ts";
+import { dnsDiscovery } from "./dns.ts";
+import { fileDiscovery } from "./file.ts";
+import { kubernetesDiscovery } from "./kubernetes.ts";
+
+const EXPECTED =
+  "auto, local, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…";
+
+/**
+ * All but `auto` and `local`, which depend on the program.
+ * @param option names the text in errors
+ * @throws HearsayError `ERR_OPTION`
+ */
+export function providerFromText(text: string, option: string): Discovery {
+  const [, kind, rest] = /^([a-z]+)(?::(.+))?$/u.exec(text) ?? [];
+  if (kind === "kubernetes") return kubernetesDiscovery({ selector: rest });
+  if (rest !== undefined) {
+    if (kind === "dns" || kind === "srv") return dnsDiscovery(rest, { srv: kind === "srv" });
+    if (kind === "file") return fileDiscovery(rest);
+    if (kind === "list") return providerOf(rest.trim().split(/[\s,]+/u), option);
+  }
+  // A connection string has a password.
+  throw optionError(option, EXPECTED, text.replace(/\/\/.*@/su, "//…@"));
+}

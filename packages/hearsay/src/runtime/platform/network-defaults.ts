@@ -1,0 +1,50 @@
+/**
+ * The defaults of every node that depend on the machine's network.
+ * @module
+ */
+import { resolveCompositionConfig } from "../../core/composition/index.ts";
+import { parseIp, splitHostPort } from "../../core/kernel/index.ts";
+import { DEFAULT_PORT } from "../../node/options/node-options.ts";
+import type { NodeOptions } from "../../node/options/node-options.ts";
+import { chooseAddress } from "./advertised-address.ts";
+import { toAddress } from "./socket-address.ts";
+import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
+
+type NetworkOptions = Pick<NodeOptions, "bind" | "advertise" | "composition" | "transport"> & {
+  readonly seeds?: unknown;
+};
+
+/** Leaves wrong options as they are, for their own checks. */
+export function withNetworkDefaults<Options extends NetworkOptions>(
+  options: Options,
+): Options & Pick<NodeOptions, "bind" | "composition"> {
+  if (options.transport !== undefined) return options;
+  const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
+    options;
+  const { composition } = options;
+  const packetBytes = composition?.packetBytes ?? fittingPacketBytes(bind, options.advertise);
+  const isDefault = packetBytes === undefined || typeof (composition ?? {}) !== "object";
+  return { ...options, bind, ...(!isDefault && { composition: { ...composition, packetBytes } }) };
+}
+
+/** A program that has not asked for IPv6 listens on it only if it could not work otherwise. */
+function needsIpv6({ seeds, advertise }: NetworkOptions): boolean {
+  if (advertise !== undefined) return ipOf(advertise)?.length === 16;
+  const ips = Array.isArray(seeds) ? seeds.map(ipOf) : [];
+  const isNeeded = ips.length > 0 && ips.every((ip) => ip?.length === 16);
+  return (isNeeded || outerAddress(4) === undefined) && outerAddress(6) !== undefined;
+}
+
+function fittingPacketBytes(bind: string, advertise: string | undefined): number | undefined {
+  if (ipOf(bind) === undefined || isLoopback(bind)) return undefined;
+  const limits = [advertise, bind].map((text) => {
+    const address = ipOf(text) && toAddress(splitHostPort(text as string)?.host as string, 0);
+    return address && maxDatagramBytes(chooseAddress(address).address);
+  });
+  const limit = limits.find((one) => one !== undefined) ?? Infinity;
+  return limit < resolveCompositionConfig().packetBytes ? limit : undefined;
+}
+
+function ipOf(text: unknown): Uint8Array | undefined {
+  return typeof text === "string" ? parseIp(splitHostPort(text)?.host ?? "") : undefined;
+}

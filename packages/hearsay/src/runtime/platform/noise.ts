@@ -1,0 +1,110 @@
+/**
+ * The primitives of the handshake, by `node:crypto`.
+ * @module
+ */
+import crypto from "node:crypto";
+import type { JsonWebKey, KeyObject } from "node:crypto";
+import { NONCE_BYTES, TAG_BYTES } from "../../core/codec/index.ts";
+import type { NoiseCipher, NoiseKeyPair, NoisePrimitives } from "../../core/codec/index.ts";
+import { withAlgorithm } from "./essentials.ts";
+
+export const nodeNoise: NoisePrimitives = {
+  keyPair,
+  hash: (data) => crypto.createHash("sha256").update(data).digest(),
+  hmac: (key, data) => crypto.createHmac("sha256", key).update(data).digest(),
+  cipher: (key) => new AesGcm(key),
+};
+
+/** The primitives of one node, which checks them when it starts. */
+export function checkedNoise(): NoisePrimitives {
+  let isSupported = false;
+  return {
+    ...nodeNoise,
+    checkSupport() {
+      if (!isSupported) runAlgorithms();
+      isSupported = true;
+    },
+  };
+}
+
+/** OpenSSL can list an algorithm that its active provider refuses, so only a run is proof. */
+function runAlgorithms(): void {
+  const secret = withAlgorithm("X25519", () => {
+    const pair = keyPair();
+    const shared = pair.dh(pair.publicKey);
+    if (shared === undefined) throw new Error("the key agreement failed");
+    return shared;
+  });
+  const empty = new Uint8Array();
+  const key = withAlgorithm("HMAC-SHA256", () => nodeNoise.hmac(secret, empty));
+  withAlgorithm("AES-GCM", () =>
+    new AesGcm(key).encrypt(0, empty, empty, new Uint8Array(TAG_BYTES), 0),
+  );
+}
+
+/** Node's types know no pair of which only one key is encoded. */
+type Generate = (type: string, options: object) => { publicKey: JsonWebKey; privateKey: KeyObject };
+
+/** OpenSSL 3 reads JWK many times as fast as DER. Exporting a generated key later can deadlock with the garbage collector. */
+function keyPair(): NoiseKeyPair {
+  const generate = crypto.generateKeyPairSync as unknown as Generate;
+  const { publicKey, privateKey } = generate("x25519", { publicKeyEncoding: { format: "jwk" } });
+  return keyPairOf(privateKey, Buffer.from(publicKey.x as string, "base64url"));
+}
+
+export function keyPairOf(privateKey: KeyObject, publicKey: Uint8Array): NoiseKeyPair {
+  return {
+    publicKey,
+    dh(otherKey) {
+      const { createPublicKey, diffieHellman } = crypto;
+      const key = { kty: "OKP", crv: "X25519", x: Buffer.from(otherKey).toString("base64url") };
+      try {
+        return diffieHellman({ privateKey, publicKey: createPublicKey({ key, format: "jwk" }) });
+      } catch {
+        // A point of low order, whose result would be zero.
+        return undefined;
+      }
+    },
+  };
+}
+
+const TWO_32 = 0x1_0000_0000;
+/** Each call of OpenSSL copies it. */
+const nonce = /* @__PURE__ */ Buffer.alloc(NONCE_BYTES);
+
+function nonceOf(count: number): Buffer {
+  nonce.writeUInt32BE(Math.floor(count / TWO_32), 4);
+  nonce.writeUInt32BE(count % TWO_32, 8);
+  return nonce;
+}
+
+class AesGcm implements NoiseCipher {
+  readonly #key: KeyObject;
+
+  constructor(key: Uint8Array) {
+    this.#key = crypto.createSecretKey(key);
+  }
+
+  encrypt(count: number, ad: Uint8Array, plain: Uint8Array, target: Uint8Array, at: number): void {
+    const cipher = crypto.createCipheriv("aes-256-gcm", this.#key, nonceOf(count));
+    if (ad.length > 0) cipher.setAAD(ad);
+    target.set(cipher.update(plain), at);
+    cipher.final();
+    target.set(cipher.getAuthTag(), at + plain.length);
+  }
+
+  decrypt(count: number, ad: Uint8Array, message: Uint8Array): Uint8Array | undefined {
+    const end = message.length - TAG_BYTES;
+    const decipher = crypto.createDecipheriv("aes-256-gcm", this.#key, nonceOf(count));
+    if (ad.length > 0) decipher.setAAD(ad);
+    decipher.setAuthTag(message.subarray(end));
+    const plain = decipher.update(message.subarray(0, end));
+    try {
+      decipher.final();
+    } catch {
+      // `final` throws only for a wrong tag.
+      return undefined;
+    }
+    return plain;
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * What a node takes from this machine.
+ * @module
+ */
+import type { Ports } from "../host/clock.ts";
+import { useNativeUtf8 } from "../../core/codec/index.ts";
+import { nodeAead, PooledNonces } from "./aead.ts";
+import { NodeClock } from "./clock.ts";
+import { nativeCrc32 } from "./crc32.ts";
+import { entropyRng } from "./entropy.ts";
+import { beforeProcessExit } from "./exit-hook.ts";
+import { heapBytes } from "./heap.ts";
+import { hostProcess } from "./host-process.ts";
+import { hostNetworks, ownHosts } from "./networks.ts";
+import { checkedNoise } from "./noise.ts";
+import { DnsResolver } from "./resolver.ts";
+import { keyOfSecret } from "./secret-key.ts";
+import { closeOnSignals } from "../../node/platform/automatic-shutdown.ts";
+import { SnapshotFiles } from "../../cluster/maps/platform/snapshot-files.ts";
+import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
+import { tcpAlone, udpTcp } from "./udp-tcp.ts";
+import { warnOfUnencrypted } from "./unencrypted.ts";
+import { nativeUtf8 } from "./utf8.ts";
+
+/** The platform of a node that runs on Node.js. */
+export function nodePorts(): Ports {
+  useNativeUtf8(nativeUtf8());
+  const clock = new NodeClock();
+  const { handles } = clock;
+  return {
+    clock,
+    rng: entropyRng(),
+    resolver: new DnsResolver(),
+    aead: nodeAead,
+    nonces: new PooledNonces(),
+    noise: checkedNoise(),
+    keyOfSecret,
+    advertisable: advertisableAddress,
+    otherAddresses: (bound) => chooseAddress(bound).others,
+    networks: hostNetworks,
+    ownHosts,
+    transport: (host, port, tcpOnly) => {
+      const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+      return tcpOnly ? tcpAlone({ bind, handles }) : udpTcp({ bind, handles });
+    },
+    snapshots: (directory) => new SnapshotFiles(directory),
+    unheard: ({ message, code, cause }) => {
+      const detail = cause instanceof Error ? cause.stack : undefined;
+      process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
+    },
+    warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
+    onUnencrypted: warnOfUnencrypted,
+    onSignal: closeOnSignals,
+    unref: (onIdle) => handles.unref(onIdle),
+    process: hostProcess,
+    onExit: beforeProcessExit,
+    crc32: nativeCrc32,
+    heapBytes,
+  };
+}

@@ -1,0 +1,261 @@
+/**
+ * One TCP connection as a stream.
+ *
+ *     our side     writing ── finish ──▶ finishing ── all taken ──▶ FIN sent
+ *     their side   reading ── FIN ─────▶ ended
+ *     both ended, failed or aborted ──▶ silent
+ *
+ * Note: when the own side has ended, a reset of the other side right after its last data may look
+ * like an end (see `#probeEnd`). Protocols should send their lengths, as memberlist's do.
+ * @module
+ */
+import type { Socket } from "node:net";
+import { DEAF_LISTENER } from "../host/transport.ts";
+import type { StreamFailure } from "../../core/kernel/index.ts";
+import type { StreamListener, TransportStream } from "../host/transport.ts";
+import { systemCode } from "./socket-error.ts";
+import { realTime } from "./real-time.ts";
+
+export interface TcpStreamLimits {
+  readonly maxUnsentBytes: number;
+  readonly lingerMs: number;
+}
+
+export interface TcpStreamOwner {
+  readonly limits: TcpStreamLimits;
+  /** The process has run out of file descriptors or memory. */
+  starved(error: Error): void;
+}
+
+const NOTHING = new Uint8Array(0);
+/**
+ * Writes up to this size are copied together: that costs less than a call of the socket for each.
+ * One page of memory.
+ */
+const SMALL_BYTES = 4096;
+/** What libuv asks a socket for in one read. A shorter chunk has emptied the socket. */
+export const READ_BYTES = 65_536;
+
+export class TcpStream implements TransportStream {
+  /** The streams that have written since the last flush. They share one tick. */
+  static #written: TcpStream[] = [];
+
+  /** Sends the data of all streams first, because listeners may take long. */
+  static #flushAll(): void {
+    const streams = TcpStream.#written;
+    TcpStream.#written = [];
+    for (const stream of streams) stream.#flush();
+    for (const stream of streams) stream.#confirm();
+  }
+
+  readonly #socket: Socket;
+  readonly #owner: TcpStreamOwner;
+  /** Resolves when the system has let go of the socket. */
+  readonly #closed: Promise<void>;
+  #listener: StreamListener = DEAF_LISTENER;
+  #connected: boolean;
+  #pendingWrites = 0;
+  /** Small writes have no callback, which would cost a tick each. Until `#confirm`, they count as one pending write. */
+  #isUnconfirmed = false;
+  /** The first large write of a turn goes at once: the peer works on it while this process makes the rest. */
+  #hasSentEarly = false;
+  /** Data written in one turn of the event loop is sent with one call of the system, at its end. */
+  #writesInTurn = 0;
+  /** After a turn with a single write, the next one goes at once: the peer wakes while this process ends its turn. */
+  #wasLone = false;
+  /** Small writes of this turn. */
+  #small: Uint8Array[] = [];
+  #smallBytes = 0;
+  #finishing = false;
+  #hasPeerEnded = false;
+  /** The listener gets no more calls. */
+  #silent = false;
+  /** Known before the socket says that it is closed. */
+  #failure: StreamFailure | undefined;
+
+  constructor(socket: Socket, owner: TcpStreamOwner) {
+    this.#socket = socket;
+    this.#owner = owner;
+    this.#connected = !socket.connecting;
+    this.#closed = new Promise((resolve) => socket.once("close", () => resolve()));
+    socket.on("connect", () => {
+      this.#connected = true;
+      if (!this.#silent) this.#listener.opened();
+    });
+    socket.on("data", ({ buffer, byteOffset, length }: Uint8Array) => {
+      // Parts of a plain array cost less than those of a `Buffer`.
+      this.receive(new Uint8Array(buffer, byteOffset, length));
+    });
+    socket.on("end", () => this.#probeEnd());
+    // This listener is never removed: an 'error' event without a listener would end the process.
+    socket.on("error", (error) => this.#fail(this.#failureOf(error)));
+    socket.on("close", () => this.#fail(this.#failure ?? "reset"));
+  }
+
+  listen(listener: StreamListener): void {
+    this.#listener = listener;
+  }
+
+  /** Takes what one read of the socket has brought. */
+  receive(chunk: Uint8Array): void {
+    if (!this.#silent) this.#listener.chunk(chunk, chunk.length < READ_BYTES);
+  }
+
+  write(bytes: Uint8Array): void {
+    if (this.#silent || this.#finishing) return;
+    const socket = this.#socket;
+    const unsentBytes = socket.writableLength + this.#smallBytes;
+    if (unsentBytes + bytes.length > this.#owner.limits.maxUnsentBytes) {
+      this.#failure = "overLimit";
+      this.#reset();
+      realTime.nextTick(() => this.#fail("overLimit"));
+      return;
+    }
+    if (this.#writesInTurn++ === 0 && TcpStream.#written.push(this) === 1) {
+      realTime.nextTick(TcpStream.#flushAll);
+    }
+    if (bytes.length <= SMALL_BYTES) {
+      this.#small.push(bytes);
+      this.#smallBytes += bytes.length;
+      if (this.#wasLone && this.#writesInTurn === 1) this.#writeSmall();
+      return;
+    }
+    // Only large writes wait in the socket: its queue costs more than that of the small ones.
+    if (socket.writableCorked === 0) socket.cork();
+    this.#writeSmall();
+    this.#pendingWrites++;
+    socket.write(bytes, this.#onWritten);
+    if (this.#hasSentEarly) return;
+    this.#hasSentEarly = true;
+    socket.uncork();
+    socket.cork();
+  }
+
+  /** Hands the small writes of this turn to the socket as one. */
+  #writeSmall(): void {
+    const [first] = this.#small;
+    if (first === undefined) return;
+    const all = this.#small.length === 1 ? first : Buffer.concat(this.#small, this.#smallBytes);
+    this.#small = [];
+    this.#smallBytes = 0;
+    if (!this.#isUnconfirmed) this.#pendingWrites++;
+    this.#isUnconfirmed = true;
+    this.#socket.write(all);
+  }
+
+  finish(): void {
+    if (this.#silent || this.#finishing) return;
+    this.#writeSmall();
+    this.#finishing = true;
+    // Ending the socket only now would make a later `reset` impossible while writes wait.
+    if (this.#pendingWrites === 0) this.#socket.end();
+    if (this.#hasPeerEnded) this.#linger();
+  }
+
+  abort(): void {
+    if (this.#silent) return;
+    this.#silent = true;
+    // A node announces its exit in the same iteration of the event loop that aborts its links.
+    if (this.#connected && !this.#finishing) {
+      this.#writeSmall();
+      this.#socket.uncork();
+    }
+    this.#reset();
+  }
+
+  /** The transport closes: a finished stream closes normally, and any other is reset. */
+  leave(): Promise<void> {
+    this.#silent = true;
+    if (this.#socket.writableFinished) this.#socket.destroy();
+    else this.#reset();
+    return this.#closed;
+  }
+
+  #flush(): void {
+    this.#wasLone = this.#writesInTurn === 1;
+    this.#writesInTurn = 0;
+    this.#hasSentEarly = false;
+    if (!this.#silent) this.#writeSmall();
+    this.#socket.uncork();
+  }
+
+  /** The system usually takes small writes at once. Otherwise an empty write reports when it has. */
+  #confirm(): void {
+    if (!this.#isUnconfirmed) return;
+    this.#isUnconfirmed = false;
+    const socket = this.#socket;
+    if (!socket.writable) return;
+    if (socket.writableLength === 0) this.#onWritten();
+    else socket.write(NOTHING, this.#onWritten);
+  }
+
+  /** The system has taken one write. */
+  readonly #onWritten = (error?: Error | null): void => {
+    this.#pendingWrites--;
+    if (this.#pendingWrites > 0 || error) return;
+    if (this.#finishing) this.#socket.end();
+    else if (!this.#silent) this.#listener.writable();
+  };
+
+  /**
+   * libuv reports a reset that came right after data as an end. While the own side is open, the
+   * system can distinguish them: an empty write sends nothing, and fails if the connection is gone.
+   */
+  #probeEnd(): void {
+    if (this.#silent) return;
+    const canProbe = !this.#finishing && this.#socket.writableLength + this.#smallBytes === 0;
+    if (!canProbe) return this.#onPeerEnd();
+    this.#socket.write(NOTHING, (error) => {
+      if (!error) this.#onPeerEnd();
+    });
+  }
+
+  #onPeerEnd(): void {
+    if (this.#silent) return;
+    this.#hasPeerEnded = true;
+    this.#listener.ended();
+    if (this.#finishing) this.#linger();
+  }
+
+  /** Both sides have ended. A peer that does not read must not hold our bytes for ever. */
+  #linger(): void {
+    this.#silent = true;
+    this.#socket.setTimeout(this.#owner.limits.lingerMs, () => this.#reset());
+  }
+
+  #fail(reason: StreamFailure): void {
+    if (this.#silent) return;
+    this.#silent = true;
+    this.#listener.failed(reason);
+  }
+
+  #failureOf(error: Error): StreamFailure {
+    switch (systemCode(error)) {
+      case "ETIMEDOUT":
+        return "timedOut";
+      case "EMFILE":
+      case "ENFILE":
+      case "ENOBUFS":
+      case "ENOMEM":
+        this.#owner.starved(error);
+        return "overLimit";
+      default:
+        // The host has lost the bound address, or has no free port. That says nothing about the peer.
+        if ((error as NodeJS.ErrnoException).syscall === "bind") {
+          this.#owner.starved(error);
+          return "overLimit";
+        }
+        return this.#connected ? "reset" : "refused";
+    }
+  }
+
+  /** Sends RST where there is a connection that we have not ended, and drops the socket in any case. */
+  #reset(): void {
+    const socket = this.#socket;
+    if (socket.destroyed) return;
+    // libuv refuses to reset a socket whose FIN is on its way, and Node would leak it then. The
+    // other side already knows that this one has ended.
+    if (!this.#connected || socket.writableEnded) socket.destroy();
+    else socket.resetAndDestroy();
+  }
+}

@@ -1,0 +1,243 @@
+/**
+ * Streams over TCP.
+ *
+ * Each side ends by itself (`allowHalfOpen`): `finish` sends FIN after all that was written,
+ * `abort` sends RST, so that the other side never takes a stream that broke for one that ended.
+ *
+ * There is only one time limit here: a stream that has ended on both sides but still has bytes that
+ * the peer does not take is dropped after `lingerMs`. For other limits, the caller aborts.
+ * @see Node's documentation of `node:net`
+ * @module
+ */
+import net from "node:net";
+import type { Server, Socket } from "node:net";
+import {
+  addressHost,
+  addressPort,
+  option,
+  optionTable,
+  parseAddress,
+  Slab,
+} from "../../core/kernel/index.ts";
+import type { Address, OptionTable } from "../../core/kernel/index.ts";
+import { INERT_STREAM } from "../host/transport.ts";
+import type {
+  StreamAcceptor,
+  StreamListener,
+  StreamTransport,
+  TransportStream,
+} from "../host/transport.ts";
+import type { ProcessHandles } from "./process-handles.ts";
+import { familyOf, isDualStack, sourceHost, toAddress } from "./socket-address.ts";
+import { bindError, stateError, systemCode } from "./socket-error.ts";
+import { READ_BYTES, TcpStream } from "./tcp-stream.ts";
+import type { TcpStreamOwner } from "./tcp-stream.ts";
+import { SocketTroubles } from "./troubles.ts";
+
+/** Options of `TcpStreams`. */
+export interface TcpOptions {
+  /** `ip:port`; port 0 takes a free one. `[::]` takes both IPv4 and IPv6. */
+  readonly bind: string;
+  /** Leaves IPv4 to another socket when `bind` is `[::]`. @default false */
+  readonly ipv6Only?: boolean;
+  /** @internal */
+  readonly handles?: ProcessHandles;
+  /**
+   * The maximum number of concurrent accepted streams. Further streams are reset and counted as
+   * `acceptedStreams`.
+   * @default 4096
+   */
+  readonly maxAcceptedStreams?: number;
+  /**
+   * Bytes of one stream that may wait for the operating system. Beyond the limit, the stream fails
+   * with `overLimit`. The limit must exceed the largest state that is written in one piece.
+   * @default 32 MiB
+   */
+  readonly maxUnsentBytes?: number;
+  /**
+   * How long the remaining bytes of a stream may stall after both sides have finished.
+   * @default 10000
+   */
+  readonly lingerMs?: number;
+}
+
+type TcpLimits = Required<Omit<TcpOptions, "bind" | "ipv6Only" | "handles">>;
+
+/** Bounds on the descriptors, memory and time that peers can take, far above normal use. */
+export const TCP_OPTIONS: OptionTable<TcpLimits> = optionTable<TcpLimits>({
+  maxAcceptedStreams: option.integer(1, 1 << 20, 4096),
+  maxUnsentBytes: option.integer(1, 1 << 30, 32 << 20),
+  lingerMs: option.integer(1, 1 << 30, 10_000),
+});
+
+/** Connections that the system queues until they are accepted. Node's default. */
+const BACKLOG = 511;
+
+/** All dialed sockets read into this buffer, and their chunks are copied from it. */
+let readBuffer: Uint8Array | undefined;
+const CHUNKS = /* @__PURE__ */ new Slab();
+
+export class TcpStreams implements StreamTransport {
+  readonly #at: Address;
+  readonly #isDual: boolean;
+  readonly #handles: ProcessHandles | undefined;
+  readonly #maxAccepted: number;
+  readonly #owner: TcpStreamOwner;
+  readonly #troubles = new SocketTroubles((error) => this.#acceptor?.trouble(error));
+  readonly #streams = new Set<TcpStream>();
+  #accepted = 0;
+  #state: "fresh" | "binding" | "bound" | "closed" = "fresh";
+  #server: Server | undefined;
+  /** Set while something may be delivered. */
+  #acceptor: StreamAcceptor | undefined;
+  #closing: Promise<void> | undefined;
+
+  /** @throws HearsayError `ERR_ADDRESS` or `ERR_OPTION` */
+  constructor(options: TcpOptions) {
+    this.#at = parseAddress(options.bind);
+    this.#isDual = isDualStack(this.#at, options);
+    this.#handles = options.handles;
+    // The object may also have the options of UDP.
+    const { maxAcceptedStreams, ...limits } = TCP_OPTIONS.resolve({
+      maxAcceptedStreams: options.maxAcceptedStreams ?? undefined,
+      maxUnsentBytes: options.maxUnsentBytes ?? undefined,
+      lingerMs: options.lingerMs ?? undefined,
+    });
+    this.#maxAccepted = maxAcceptedStreams;
+    this.#owner = {
+      limits,
+      starved: (error) => this.#noteError(error),
+    };
+  }
+
+  /** Refusals and errors: system codes, `acceptedStreams`. */
+  get troubles(): ReadonlyMap<string, number> {
+    return this.#troubles.counts;
+  }
+
+  /** The number of open sockets, both dialed and accepted. */
+  get openStreams(): number {
+    return this.#streams.size;
+  }
+
+  async bind(acceptor: StreamAcceptor): Promise<Address> {
+    if (this.#state !== "fresh") throw stateError(this.#state);
+    this.#state = "binding";
+    const server = net.createServer({ allowHalfOpen: true, noDelay: true });
+    this.#server = server;
+    try {
+      await listening(server, this.#at, this.#isDual);
+    } catch (error) {
+      if (this.#isClosed()) throw stateError("closed");
+      await this.close();
+      throw bindError(error, "TCP", this.#at);
+    }
+    const local = server.address();
+    if (this.#isClosed() || local === null || typeof local === "string") throw stateError("closed");
+    server.on("error", (error) => this.#noteError(error));
+    server.on("connection", (socket) => this.#accept(socket));
+    this.#handles?.addSocket(server);
+    this.#acceptor = acceptor;
+    this.#state = "bound";
+    return toAddress(local.address, local.port) as Address;
+  }
+
+  open(to: Address, listener: StreamListener): TransportStream {
+    if (this.#state !== "bound") return INERT_STREAM;
+    const buffer = (readBuffer ??= new Uint8Array(READ_BYTES));
+    // Bun passes a buffer of its own, and leaves ours empty.
+    const callback = (length: number, filled: Uint8Array): boolean => {
+      stream.receive(CHUNKS.copyOf(filled.subarray(0, length)));
+      return true;
+    };
+    const localAddress = sourceHost(this.#at, to);
+    const socket = net.connect({
+      ...(localAddress !== undefined && { localAddress }),
+      host: addressHost(to),
+      port: addressPort(to),
+      allowHalfOpen: true,
+      noDelay: true,
+      // Saves a buffer and a pass through `Readable` for each read. Servers lack this option.
+      onread: { buffer, callback },
+    });
+    const stream = this.#keep(socket);
+    stream.listen(listener);
+    return stream;
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#closeAll();
+    return this.#closing;
+  }
+
+  async #closeAll(): Promise<void> {
+    this.#state = "closed";
+    this.#acceptor = undefined;
+    const server = this.#server;
+    const stopped = new Promise<void>((resolve) => {
+      if (server === undefined) resolve();
+      else server.close(() => resolve());
+    });
+    await Promise.all([stopped, ...Array.from(this.#streams, (stream) => stream.leave())]);
+  }
+
+  /** Called after an `await`, where the compiler assumes that nothing has changed. */
+  #isClosed(): boolean {
+    return this.#state === "closed";
+  }
+
+  #accept(socket: Socket): void {
+    const stream = this.#keep(socket);
+    const { remoteAddress, remotePort } = socket;
+    const acceptor = this.#acceptor;
+    // The peer may be gone already; then its address is unknown.
+    const from =
+      remoteAddress === undefined ? undefined : toAddress(remoteAddress, remotePort ?? 0);
+    if (acceptor === undefined || from === undefined) {
+      stream.abort();
+      return;
+    }
+    if (this.#accepted >= this.#maxAccepted) {
+      const rule = `${this.#maxAccepted} are already open (maxAcceptedStreams)`;
+      this.#troubles.note("acceptedStreams", "ERR_SOCKET", () => `a stream from ${from}: ${rule}`);
+      stream.abort();
+      return;
+    }
+    this.#accepted++;
+    socket.once("close", () => this.#accepted--);
+    stream.listen(acceptor.accept(stream, from));
+  }
+
+  #keep(socket: Socket): TcpStream {
+    const stream = new TcpStream(socket, this.#owner);
+    this.#handles?.addSocket(socket);
+    this.#streams.add(stream);
+    socket.once("close", () => this.#streams.delete(stream));
+    return stream;
+  }
+
+  #noteError(error: Error): void {
+    const code = systemCode(error);
+    const describe = (): string => `the TCP socket at ${this.#at} reports ${error.message}`;
+    this.#troubles.note(code, "ERR_SOCKET", describe, error);
+  }
+}
+
+function listening(server: Server, at: Address, isDual: boolean): Promise<void> {
+  return new Promise((resolve, reject) => {
+    // This listener is never removed, so that no later error is unhandled.
+    server.on("error", reject);
+    server.on("close", () => reject(new Error("closed while binding")));
+    server.listen(
+      {
+        host: addressHost(at),
+        port: addressPort(at),
+        backlog: BACKLOG,
+        ipv6Only: familyOf(at) === 6 && !isDual,
+        // Workers of `node:cluster` would otherwise share the port.
+        exclusive: true,
+      },
+      resolve,
+    );
+  });
+}

@@ -1,0 +1,149 @@
+/**
+ * When a node knows its cluster. Rings, maps, channels and presence all wait for this.
+ *
+ *     start ──▶ waiting ──state of another member──▶ ready by "joined"
+ *                 ├── no seeds, or none but this node ──▶ ready by "first"
+ *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
+ *
+ * @module
+ */
+import { Latch, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
+import type { MemberEvent } from "../../gossip/swim/index.ts";
+import type { Subsystem } from "./subsystem.ts";
+import type { Clock } from "../host/clock.ts";
+import type { ReadyBy, ReadyEvent } from "../../node/events/node-events.ts";
+import { noop } from "../calls/noop.ts";
+
+export interface ReadinessPorts {
+  readonly clock: Clock;
+  readonly hasSeeds: boolean;
+  /** Discovery decides when the node is ready. */
+  readonly hasDiscovery: boolean;
+  readonly aloneAfterMs: number;
+  readonly emit: (event: ReadyEvent) => void;
+  /** The node is ready, or is no longer alone. */
+  readonly changed: () => void;
+}
+
+/** How long a message for all members waits for the node's first attempt to join. */
+export const FIRST_JOIN_MS: number = 2 * RESPONSE_MS;
+
+/** How long maps wait for the `seeds` of a node without discovery. A second more than the wait for the first join. */
+const SEEDS_WAIT_MS = FIRST_JOIN_MS + 1000;
+
+export class Readiness implements Subsystem {
+  /** Set when a node that shuts down looks for a successor. Hand-overs wait for it. */
+  successorSearch: Promise<void> | undefined;
+  /** Set by `close`. Resolves when a slow successor must no longer delay the close hooks, and thus the hand-over of votes. */
+  successorOverdue: Promise<unknown> | undefined;
+  readonly #ports: ReadinessPorts;
+  readonly #latch = new Latch();
+  readonly #contacted = new Latch();
+  #by: ReadyBy | undefined;
+  #unreachedUntil = -Infinity;
+  #cancel: () => void = noop;
+  /** Set while the first attempt to join is under way. */
+  #firstJoin: Latch | undefined;
+  #cancelFirstJoin: (() => void) | undefined;
+
+  constructor(ports: ReadinessPorts) {
+    this.#ports = ports;
+  }
+
+  /** How the node became ready; `undefined` before. */
+  get by(): ReadyBy | undefined {
+    return this.#by;
+  }
+
+  /** How long maps wait for the node to become ready. */
+  get maxJoinMs(): number {
+    return this.#ports.hasDiscovery ? Infinity : SEEDS_WAIT_MS;
+  }
+
+  /** Whether seeds or listed instances may be running although they are not members. */
+  get hasUnreached(): boolean {
+    return (this.#by ?? "alone") === "alone" || this.#ports.clock.now() < this.#unreachedUntil;
+  }
+
+  /** Discovery has stopped waiting for listed instances. After an outage's length, they count as gone, like dead members. */
+  gaveUp(): void {
+    this.#unreachedUntil = this.#ports.clock.now() + OUTAGE_MS;
+  }
+
+  async ready(options: AbortOptions): Promise<ReadyBy> {
+    await this.#latch.wait(options);
+    return this.#by as ReadyBy;
+  }
+
+  /**
+   * Resolves when the node is ready, or earlier when it has tried each instance that discovery lists. Those that have not answered
+   * may still run, so only work that the database protects may start then.
+   */
+  contacted(): Promise<void> {
+    return this.#contacted.wait();
+  }
+
+  markContacted(): void {
+    this.#contacted.resolve();
+  }
+
+  start(): void {
+    const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#ports;
+    if (!hasSeeds && !hasDiscovery) return this.become("first");
+    if (this.#by === undefined) this.#firstJoin = new Latch();
+    if (hasDiscovery || aloneAfterMs === Infinity) return;
+    const at = later(clock.now(), aloneAfterMs);
+    this.#cancel = clock.wake(at, () => this.become("alone"));
+  }
+
+  /**
+   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is not under way. Until then, a
+   * message for all members would reach none.
+   */
+  firstJoin(): Promise<void> | undefined {
+    if (this.#firstJoin === undefined) return undefined;
+    const { clock } = this.#ports;
+    this.#cancelFirstJoin ??= clock.wake(later(clock.now(), FIRST_JOIN_MS), () => this.tried());
+    return this.#firstJoin.wait();
+  }
+
+  /** An attempt to join has ended, with or without success. */
+  tried(): void {
+    this.#cancelFirstJoin?.();
+    this.#firstJoin?.resolve();
+    this.#firstJoin = undefined;
+  }
+
+  deliver(event: NodeEvent): boolean {
+    const isJoined = event.type === "join" && isFromState(event as MemberEvent);
+    if (isJoined && !this.#ports.hasDiscovery) this.become("joined");
+    return false;
+  }
+
+  close(error: Error): void {
+    this.#cancel();
+    this.tried();
+    this.#latch.reject(error);
+    this.#contacted.reject(error);
+  }
+
+  /** Makes the node ready. The reason `alone` can later change to another one; all other reasons are final. */
+  become(by: ReadyBy): void {
+    const before = this.#by;
+    if (before !== undefined && (before !== "alone" || by === "alone")) return;
+    this.#by = by;
+    this.#cancel();
+    this.tried();
+    this.#ports.changed();
+    if (before !== undefined) return;
+    this.#latch.resolve();
+    this.markContacted();
+    this.#ports.emit({ type: "ready", by });
+  }
+}
+
+/** Whether this member came with a whole list of members, in a state exchange. Gossip names only single members. */
+function isFromState({ reason, isSelf }: MemberEvent): boolean {
+  return isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";
+}
