@@ -14,7 +14,7 @@ export { nodeAead, PooledNonces } from "../runtime/platform/aead.ts";
 /** @tier building-block */
 export { NodeClock } from "../runtime/platform/clock.ts";
 /** @tier building-block */
-export { nodePorts } from "../runtime/platform/ports.ts";
+export { nodePorts } from "../node/platform/node-ports.ts";
 /** @tier building-block */
 export { SnapshotFiles } from "../cluster/maps/platform/snapshot-files.ts";
 /** @tier building-block */

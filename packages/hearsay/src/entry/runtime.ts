@@ -121,7 +121,7 @@ export type { Tracing } from "../runtime/options/tracing.ts";
 export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
 
 /** @tier building-block */
-export { DEFAULT_PORT } from "../node/options/node-options.ts";
+export { DEFAULT_PORT } from "../runtime/options/network-options.ts";
 /** @tier building-block */
 export { Driver } from "../runtime/driver/driver.ts";
 /** @tier building-block */
@@ -162,8 +162,6 @@ export type { MapsConfig } from "../gossip/maps/protocol/index.ts";
 /** @tier internal */
 export {
   /** @deprecated Internal. */
-  advertisedAddress,
-  /** @deprecated Internal. */
   checkEventBuffer,
   /** @deprecated Internal. */
   checkNodeOptions,
@@ -172,6 +170,11 @@ export {
   /** @deprecated Internal. */
   DEFAULT_EVENT_BUFFER,
 } from "../node/options/resolve-options.ts";
+/** @tier internal */
+export {
+  /** @deprecated Internal. */
+  advertisedAddress,
+} from "../runtime/options/network-options.ts";
 /** @tier internal */
 export {
   /** @deprecated Internal. */

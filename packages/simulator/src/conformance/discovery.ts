@@ -10,7 +10,7 @@
  */
 import { formatAddress, parseIp, splitHostPort } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Discovery, DiscoveryQuery } from "../../../hearsay/src/core/kernel/index.ts";
-import { DEFAULT_PORT } from "../../../hearsay/src/node/options/node-options.ts";
+import { DEFAULT_PORT } from "../../../hearsay/src/runtime/options/network-options.ts";
 
 /** A platform or registry without instances, for one test case. */
 export interface DiscoveryStage {

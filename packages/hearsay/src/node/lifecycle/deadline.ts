@@ -5,7 +5,7 @@
 import { later, NEVER, waitFor, LazyMap } from "../../core/kernel/index.ts";
 import type { Instant, PendingWait, WaitDeadline } from "../../core/kernel/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
-import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
 
 /**
  * When waits end at the latest, in ms after the call of `close`, so that a stuck phase leaves time

@@ -3,7 +3,10 @@
  * @module
  */
 import type { Averaging } from "../../gossip/aggregation/protocol/index.ts";
-import type { AgreementProtocol } from "../../coordination/agreement/protocol/index.ts";
+import type {
+  AgreementProtocol,
+  AgreementCommand,
+} from "../../coordination/agreement/protocol/index.ts";
 import type { AntiEntropy } from "../../gossip/anti-entropy/index.ts";
 import type { ReplicaProtocol } from "../../gossip/maps/protocol/index.ts";
 import type { DurableProtocol } from "../../coordination/database/protocol/index.ts";
@@ -14,7 +17,6 @@ import type { HeartbeatDetection } from "../../gossip/detection/index.ts";
 import { EXITS_TENANT } from "../../gossip/exits/protocol/index.ts";
 import type { Directory } from "../../cluster/directory/index.ts";
 import { Sfc32 } from "../../core/kernel/index.ts";
-import type { AgreementCommand } from "../../coordination/agreement/protocol/index.ts";
 import type { AbortSignalLike, Address, HearsayError, Rng } from "../../core/kernel/index.ts";
 import type { Membership, MembershipCommand } from "../../gossip/swim/index.ts";
 import type { Messaging } from "../../gossip/messaging/index.ts";
@@ -32,13 +34,12 @@ import type { BroadcastTenants } from "../../cluster/topics/api/broadcast-tenant
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Driver, InputHandler } from "../../runtime/driver/driver.ts";
 import type { NodeWire } from "../../runtime/driver/node-wire.ts";
-import { advertisedAddress } from "../options/resolve-options.ts";
+import { advertisedAddress, DEFAULT_PORT } from "../../runtime/options/network-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { BootstrapRunner } from "../../gossip/bootstrap/api/bootstrap-runner.ts";
 import { ExitWitnesses } from "../../gossip/exits/api/exit-witnesses.ts";
 import type { Troubles } from "../../runtime/events/troubles.ts";
 import { SeedPorts } from "./seed-ports.ts";
-import { DEFAULT_PORT } from "../options/node-options.ts";
 import type { Readiness } from "../../runtime/subsystem/readiness.ts";
 import {
   knowsOthers,

@@ -7,7 +7,7 @@
 import { addressHost, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import type { Ports, Resolver } from "../../runtime/host/clock.ts";
-import { DEFAULT_PORT } from "../options/node-options.ts";
+import { DEFAULT_PORT } from "../../runtime/options/network-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { isLoopbackAddress } from "../../runtime/discovery/address-guard.ts";
 import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";

@@ -5,14 +5,7 @@
 import { utf8Size } from "../../core/codec/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
 import type { DetectionOptions } from "../../gossip/detection/index.ts";
-import {
-  DAY_MS,
-  HOUR_MS,
-  option,
-  optionError,
-  optionTable,
-  RESPONSE_MS,
-} from "../../core/kernel/index.ts";
+import { DAY_MS, option, optionTable } from "../../core/kernel/index.ts";
 import type { Database, OptionRow, OptionTable, Tenant } from "../../core/kernel/index.ts";
 import { MAX_CLUSTER_BYTES } from "../../gossip/swim/index.ts";
 import type {
@@ -28,7 +21,6 @@ import type { AggregatesOptions } from "../../gossip/aggregation/api/aggregates-
 import type { Tracing } from "../../runtime/options/tracing.ts";
 import type { SerfOptions } from "../../gossip/serf/api/serf-options.ts";
 import type { TopicsOptions } from "../../cluster/topics/api/delivery-options.ts";
-import { SILENT } from "../../runtime/host/clock.ts";
 import type { Logger } from "../../runtime/host/clock.ts";
 import type { EventBuffer } from "../../runtime/events/emitter.ts";
 import {
@@ -44,12 +36,7 @@ import type { MetadataCodec } from "./metadata.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { Transport } from "../../runtime/host/transport.ts";
-
-/** Port of memberlist and Serf. */
-export const DEFAULT_PORT = 7946;
-
-/** Below the 10 seconds after which Docker kills a container. */
-export const DEFAULT_CLOSE_TIMEOUT_MS = 8000;
+import { withMethods, NETWORK_ROWS } from "../../runtime/options/network-options.ts";
 
 /** Options of `createNode`. If you omit `name`, `discovery` defaults to `"auto"`. */
 export interface NodeOptions<Metadata = unknown> extends WireOptions, MembershipHooks {
@@ -281,8 +268,8 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
 >(
   {
     name: checkedLater("a string of 1 to 128 bytes"),
-    bind: option.orNull(option.unchecked("ip:port", `0.0.0.0:${DEFAULT_PORT}`)),
-    advertise: checkedLater("ip:port"),
+    bind: NETWORK_ROWS.bind,
+    advertise: NETWORK_ROWS.advertise,
     seeds: option.orNull(
       option.rule<readonly string[]>("an array of host[:port]", Array.isArray, []),
     ),
@@ -308,15 +295,14 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     detection: option.rule(GROUP, isGroup, undefined),
     applicationVersions: option.rule("an object", (value) => value !== null, undefined),
     serf: checkedLater("an object"),
-    tenants: option.function<NonNullable<NodeOptions["tenants"]>>(() => []),
+    tenants: NETWORK_ROWS.tenants,
     tcpOnly: option.boolean(undefined),
-    transport: withMethods(["bind", "send", "open", "close"], undefined),
-    logger: option.orNull(withMethods(["debug", "info", "warn", "error"], SILENT)),
+    transport: NETWORK_ROWS.transport,
+    logger: NETWORK_ROWS.logger,
     tracing: checkedLater("the module @opentelemetry/api"),
     eventBuffer: checkedLater("an object"),
     recording: checkedLater("an object"),
-    // Seeds that start at the same time answer within seconds.
-    seedRetryMs: option.orNull(option.integer<number>(10, HOUR_MS, RESPONSE_MS)),
+    seedRetryMs: NETWORK_ROWS.seedRetryMs,
     zoneTag: option.rule(
       "the name of a tag, or false for no zones",
       (value) => value === false || isName(value),
@@ -324,7 +310,7 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
     ),
     // A shorter wait risks a split brain, and a longer one delays the first node.
     aloneAfterMs: option.orNull(orInfinity(option.integer<number>(0, DAY_MS, 30_000))),
-    closeTimeoutMs: option.integer(0, HOUR_MS, DEFAULT_CLOSE_TIMEOUT_MS),
+    closeTimeoutMs: NETWORK_ROWS.closeTimeoutMs,
     closeOnSignals: option.boolean(undefined),
     externalWork: option.boolean(undefined),
     degradation: option.boolean(true),
@@ -338,17 +324,6 @@ export const NODE_OPTIONS: OptionTable<Filled<NodeOptions, Defaulted>> = optionT
 /** An option that has a table of its own, or that `checkNodeOptions` checks while it converts the value. */
 function checkedLater(expected: string): OptionRow<undefined> {
   return option.unchecked(expected, undefined);
-}
-
-function withMethods<T>(names: readonly string[], byDefault: T): OptionRow<T> {
-  const parse = (name: string, value: unknown): T => {
-    const missing = names.find(
-      (method) => typeof Reflect.get(Object(value), method) !== "function",
-    );
-    if (missing !== undefined) throw optionError(name, `an object with a method ${missing}`, value);
-    return value as T;
-  };
-  return option.parsed<T>(`an object with the methods ${names.join(", ")}`, parse, byDefault);
 }
 
 function orInfinity(row: OptionRow<number>): OptionRow<number> {

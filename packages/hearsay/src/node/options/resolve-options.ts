@@ -3,20 +3,11 @@
  * @module
  */
 import { resolveAveragingConfig } from "../../gossip/aggregation/protocol/index.ts";
-import { utf8Size } from "../../core/codec/index.ts";
 import type { CompositionConfig } from "../../core/composition/index.ts";
 import { resolveDetectionConfig } from "../../gossip/detection/index.ts";
 import type { DetectionOptions } from "../../gossip/detection/index.ts";
-import {
-  HearsayError,
-  optionError,
-  parseAddress,
-  parseIp,
-  addressBytes,
-  addressPort,
-  splitHostPort,
-} from "../../core/kernel/index.ts";
-import type { Address, Discovery, Tenant } from "../../core/kernel/index.ts";
+import { optionError } from "../../core/kernel/index.ts";
+import type { Tenant, DatabaseServices } from "../../core/kernel/index.ts";
 import {
   CAPABILITY_TAG,
   CLUSTER_TAG,
@@ -39,18 +30,21 @@ import { checkTopics } from "../../cluster/topics/api/delivery-options.ts";
 import type { TopicsOptions } from "../../cluster/topics/api/delivery-options.ts";
 import { SILENT } from "../../runtime/host/clock.ts";
 import { GuardedLogger } from "../../runtime/host/logger.ts";
-import type { Logger } from "../../runtime/host/clock.ts";
 import { EVENT_BUFFER_OPTIONS } from "../../runtime/events/emitter.ts";
 import type { EventBuffer } from "../../runtime/events/emitter.ts";
-import type { DatabaseServices } from "../../core/kernel/index.ts";
 import { providerOf } from "../../runtime/options/discovery-options.ts";
 import { resolveWireOptions } from "../../runtime/options/encryption-options.ts";
-import type { ResolvedWireOptions } from "../../runtime/options/encryption-options.ts";
 import { resolveMaps } from "../../cluster/maps/api/map-options.ts";
 import type { ResolvedMaps } from "../../cluster/maps/api/map-options.ts";
 import { encodeMetadata, METADATA_TAG } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
-import { DEFAULT_PORT, NODE_OPTIONS } from "./node-options.ts";
+import { NODE_OPTIONS } from "./node-options.ts";
+import {
+  checkNodeName,
+  checkBind,
+  checkAdvertise,
+  checkSeeds,
+} from "../../runtime/options/network-options.ts";
 import type { NodeOptions } from "./node-options.ts";
 import { checkStateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
@@ -59,24 +53,16 @@ import type { Tracing } from "../../runtime/options/tracing.ts";
 import { resolveSerfOptions } from "../../gossip/serf/api/serf-options.ts";
 import type { ResolvedSerfOptions } from "../../gossip/serf/api/serf-options.ts";
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
-import type { Transport } from "../../runtime/host/transport.ts";
+import type { CheckedNetworkOptions } from "../../runtime/options/network-options.ts";
 
 /**
  * Every option, filled and checked.
  * @internal
  */
-export interface CheckedNodeOptions<Metadata = unknown> {
-  readonly name: string;
-  readonly bind: { readonly host: string; readonly port: number };
-  readonly advertise: Address | undefined;
-  readonly seeds: readonly string[];
-  readonly discovery: Discovery | undefined;
+export interface CheckedNodeOptions<Metadata = unknown> extends CheckedNetworkOptions {
   readonly database: DatabaseServices | undefined;
-  readonly cluster: string | undefined;
   readonly tags: ReadonlyMap<string, string>;
   readonly metadataCodec: MetadataCodec<Metadata>;
-  /** Envelopes of packets and streams, and allowed addresses. */
-  readonly wire: ResolvedWireOptions;
   readonly membership: MembershipOptions;
   readonly messaging: Partial<MessagingConfig>;
   readonly composition: Partial<CompositionConfig>;
@@ -89,9 +75,6 @@ export interface CheckedNodeOptions<Metadata = unknown> {
   readonly applicationVersions: ApplicationVersions | undefined;
   readonly serf: ResolvedSerfOptions;
   readonly tenants: (context: TenantContext) => readonly Tenant[];
-  readonly tcpOnly: boolean;
-  readonly transport: Transport | undefined;
-  readonly logger: Logger;
   readonly tracing: Tracing | undefined;
   readonly admit: MembershipHooks["admit"];
   readonly admitMerge: MembershipHooks["admitMerge"];
@@ -211,62 +194,4 @@ function metadataTag<Metadata>(
     throw optionError(`tags.${METADATA_TAG}`, expected, tags[METADATA_TAG]);
   }
   return { [METADATA_TAG]: encodeMetadata(codec, metadata) };
-}
-
-export function checkNodeName(name: unknown, maxBytes: number): string {
-  const expected = `a string of 1 to ${maxBytes} bytes`;
-  if (typeof name !== "string" || name === "") throw optionError("name", expected, name);
-  if (utf8Size(name) > maxBytes) throw optionError("name", expected, name);
-  return name;
-}
-
-/** A transport of the application's own may have hosts of other kinds. */
-export function checkBind(bind: unknown, isOurs: boolean): CheckedNodeOptions["bind"] {
-  const split = typeof bind === "string" ? splitHostPort(bind) : undefined;
-  if (split === undefined || (isOurs && parseIp(split.host) === undefined)) {
-    throw optionError("bind", "ip:port of this machine, such as 0.0.0.0:7946", bind);
-  }
-  return { host: split.host, port: split.port ?? DEFAULT_PORT };
-}
-
-export function checkAdvertise(advertise: unknown): Address {
-  const expected = "an IP address that others reach, with a port, such as 10.0.0.7:7946";
-  if (typeof advertise !== "string") throw optionError("advertise", expected, advertise);
-  try {
-    const address = parseAddress(advertise);
-    if (isOneHost(addressBytes(address))) return address;
-  } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-  }
-  throw optionError("advertise", expected, advertise);
-}
-
-/** Neither a wildcard, which stands for all of a machine, nor a group of hosts. */
-function isOneHost(ip: Uint8Array): boolean {
-  const first = ip[0] as number;
-  return ip.some((byte) => byte !== 0) && (ip.length === 4 ? first < 224 : first !== 0xff);
-}
-
-export function checkSeeds(seeds: readonly string[]): readonly string[] {
-  for (const [i, seed] of seeds.entries()) {
-    if (typeof seed !== "string" || splitHostPort(seed) === undefined) {
-      throw optionError(`seeds[${i}]`, "host[:port], such as node1.example:7946", seed);
-    }
-    const port = splitHostPort(seed)?.port;
-    if (port === 0) throw optionError(`seeds[${i}]`, "a port other than 0", seed);
-  }
-  return [...seeds];
-}
-
-/**
- * The address to announce: the option `advertise` with its port filled in, or the bound address.
- */
-export function advertisedAddress(
-  advertise: Address | undefined,
-  bound: Address,
-  advertisable: (bound: Address) => Address,
-): Address {
-  if (advertise === undefined) return advertisable(bound);
-  if (addressPort(advertise) !== 0) return advertise;
-  return `${advertise.slice(0, advertise.lastIndexOf(":"))}:${addressPort(bound)}` as Address;
 }

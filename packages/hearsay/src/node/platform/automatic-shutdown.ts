@@ -11,7 +11,7 @@
  * @see docs/advanced/shutdown.md; docs/internals/lifecycle.md#draining
  * @module
  */
-import { DEFAULT_CLOSE_TIMEOUT_MS } from "../options/node-options.ts";
+import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
 import { noop } from "../../runtime/calls/noop.ts";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { HttpServers } from "./http-servers.ts";

@@ -9,7 +9,7 @@ import { HearsayNode as Node } from "../node.ts";
 import { resolveNodeOptions } from "../lifecycle/engine.ts";
 import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import { nodeAead } from "../../runtime/platform/aead.ts";
-import { nodePorts } from "../../runtime/platform/ports.ts";
+import { nodePorts } from "./node-ports.ts";
 
 const nodes: HearsayNode[] = [];
 

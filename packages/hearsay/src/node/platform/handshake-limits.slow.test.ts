@@ -8,7 +8,7 @@ import { HearsayNode } from "../node.ts";
 import { resolveNodeOptions } from "../lifecycle/engine.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { MAX_UNFINISHED_HANDSHAKES } from "../../core/codec/handshake-budget.ts";
-import { nodePorts } from "../../runtime/platform/ports.ts";
+import { nodePorts } from "./node-ports.ts";
 
 const encryption = { keys: [new Uint8Array(32).fill(1)] };
 /** Only Linux has more than one loopback address without setup. */

@@ -7,7 +7,7 @@ import type { NodeOptions } from "../options/node-options.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Transport } from "../../runtime/host/transport.ts";
 import { STREAM_OPENER } from "../../core/codec/index.ts";
-import { nodePorts } from "../../runtime/platform/ports.ts";
+import { nodePorts } from "./node-ports.ts";
 
 const [OLD, NEW] = [1, 2].map((fill) => new Uint8Array(32).fill(fill)) as [Uint8Array, Uint8Array];
 

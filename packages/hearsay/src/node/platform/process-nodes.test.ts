@@ -5,11 +5,11 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { LOOPBACK } from "../../../../../scripts/gate.mjs";
 import * as entry from "../../entry/index.ts";
-import { DEFAULT_PORT } from "../options/node-options.ts";
+import { DEFAULT_PORT } from "../../runtime/options/network-options.ts";
 import type { HearsayNode } from "../node.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { addressPort } from "../../core/kernel/index.ts";
-import { nodePorts } from "../../runtime/platform/ports.ts";
+import { nodePorts } from "./node-ports.ts";
 import { newNode } from "./process-nodes.ts";
 import { followFakeTime } from "./test/fake-time.ts";
 

@@ -16,7 +16,7 @@ import { reloads } from "./development/reloads.ts";
 import { noteCall, watchForStart } from "./forgotten-start.ts";
 import { ifTaken } from "../../runtime/platform/if-taken.ts";
 import { describeOptions } from "./option-description.ts";
-import { nodePorts } from "../../runtime/platform/ports.ts";
+import { nodePorts } from "./node-ports.ts";
 import { stopAfterTestFile } from "./test-file-end.ts";
 import { noteTestFile, warnOfEarlierTestFile } from "./test-file-node.ts";
 import { warnOfWeakSecret } from "../../runtime/platform/weak-secret.ts";

@@ -10,9 +10,9 @@ import type { Troubles } from "../events/troubles.ts";
 import { detached } from "../host/clock.ts";
 import type { Ports } from "../host/clock.ts";
 import { Driver } from "./driver.ts";
-import type { CheckedNodeOptions } from "../../node/options/resolve-options.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { reportDropped, reportRefusal } from "./reports.ts";
+import type { CheckedNetworkOptions } from "../options/network-options.ts";
 
 export function makeDriver(
   {
@@ -20,7 +20,7 @@ export function makeDriver(
     transport,
     tcpOnly,
     wire,
-  }: Pick<CheckedNodeOptions, "bind" | "transport" | "tcpOnly" | "wire">,
+  }: Pick<CheckedNetworkOptions, "bind" | "transport" | "tcpOnly" | "wire">,
   ports: Ports,
   { envelope, sealing }: NodeWire,
   troubles: Troubles,

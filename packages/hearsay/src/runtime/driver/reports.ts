@@ -9,7 +9,7 @@ import type { Address } from "../../core/kernel/index.ts";
 import type { ConflictEvent } from "../../gossip/swim/index.ts";
 import type { Troubles } from "../events/troubles.ts";
 import type { Logger, Ports } from "../host/clock.ts";
-import type { CheckedNodeOptions } from "../../node/options/resolve-options.ts";
+import type { CheckedNetworkOptions } from "../options/network-options.ts";
 
 export function reportStart(
   {
@@ -17,7 +17,7 @@ export function reportStart(
     logger,
     transport,
     wire,
-  }: Pick<CheckedNodeOptions, "advertise" | "logger" | "transport" | "wire">,
+  }: Pick<CheckedNetworkOptions, "advertise" | "logger" | "transport" | "wire">,
   ports: Ports,
   { name, address }: { readonly name: string; readonly address: Address },
   bound: Address,

@@ -4,20 +4,25 @@
  */
 import { resolveCompositionConfig } from "../../core/composition/index.ts";
 import { parseIp, splitHostPort } from "../../core/kernel/index.ts";
-import { DEFAULT_PORT } from "../../node/options/node-options.ts";
-import type { NodeOptions } from "../../node/options/node-options.ts";
+import { DEFAULT_PORT } from "../options/network-options.ts";
 import { chooseAddress } from "./advertised-address.ts";
 import { toAddress } from "./socket-address.ts";
 import { maxDatagramBytes, isLoopback, outerAddress } from "./network.ts";
+import type { CompositionConfig } from "../../core/composition/index.ts";
+import type { Transport } from "../host/transport.ts";
 
-type NetworkOptions = Pick<NodeOptions, "bind" | "advertise" | "composition" | "transport"> & {
+interface NetworkOptions {
+  readonly bind?: string;
+  readonly advertise?: string;
+  readonly composition?: Partial<CompositionConfig>;
+  readonly transport?: Transport;
   readonly seeds?: unknown;
-};
+}
 
 /** Leaves wrong options as they are, for their own checks. */
 export function withNetworkDefaults<Options extends NetworkOptions>(
   options: Options,
-): Options & Pick<NodeOptions, "bind" | "composition"> {
+): Options & Pick<NetworkOptions, "bind" | "composition"> {
   if (options.transport !== undefined) return options;
   const { bind = needsIpv6(options) ? `[::]:${DEFAULT_PORT}` : `0.0.0.0:${DEFAULT_PORT}` } =
     options;

@@ -15,15 +15,13 @@ import { hostNetworks, ownHosts } from "./networks.ts";
 import { checkedNoise } from "./noise.ts";
 import { DnsResolver } from "./resolver.ts";
 import { keyOfSecret } from "./secret-key.ts";
-import { closeOnSignals } from "../../node/platform/automatic-shutdown.ts";
-import { SnapshotFiles } from "../../cluster/maps/platform/snapshot-files.ts";
 import { advertisableAddress, chooseAddress } from "./advertised-address.ts";
 import { tcpAlone, udpTcp } from "./udp-tcp.ts";
 import { warnOfUnencrypted } from "./unencrypted.ts";
 import { nativeUtf8 } from "./utf8.ts";
 
-/** The platform of a node that runs on Node.js. */
-export function nodePorts(): Ports {
+/** The ports that both kinds of node use on Node.js. */
+export function socketPorts(): Ports {
   useNativeUtf8(nativeUtf8());
   const clock = new NodeClock();
   const { handles } = clock;
@@ -43,14 +41,12 @@ export function nodePorts(): Ports {
       const bind = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
       return tcpOnly ? tcpAlone({ bind, handles }) : udpTcp({ bind, handles });
     },
-    snapshots: (directory) => new SnapshotFiles(directory),
     unheard: ({ message, code, cause }) => {
       const detail = cause instanceof Error ? cause.stack : undefined;
       process.emitWarning(message, { type: "HearsayWarning", code, ...(detail && { detail }) });
     },
     warn: ({ message, code }) => process.emitWarning(message, { type: "HearsayWarning", code }),
     onUnencrypted: warnOfUnencrypted,
-    onSignal: closeOnSignals,
     unref: (onIdle) => handles.unref(onIdle),
     process: hostProcess,
     onExit: beforeProcessExit,

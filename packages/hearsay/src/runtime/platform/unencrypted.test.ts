@@ -7,7 +7,7 @@ import { HearsayNode } from "../../node/node.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
 import { resolveNodeOptions } from "../../node/lifecycle/engine.ts";
 import type { NodeOptions } from "../../node/options/node-options.ts";
-import { nodePorts } from "./ports.ts";
+import { nodePorts } from "../../node/platform/node-ports.ts";
 
 const SECRET = "q0Xn3P+8yVdKz1mJb7RfT2wLs9HcE4gA";
 const CODE = { type: "HearsayWarning", code: "HEARSAY_SECRET_UNUSED" };

@@ -5,12 +5,16 @@
  */
 import { GuardedLogger } from "../host/logger.ts";
 import { MAKE_SECRET, secretsIn } from "../options/secret.ts";
-import type { NodeOptions } from "../../node/options/node-options.ts";
+import type { WireOptions } from "../options/encryption-options.ts";
+import type { Logger } from "../host/clock.ts";
 
 const CODE = "HEARSAY_SECRET_WEAK";
 
 /** The warning goes to the node's logger, or else to the process. */
-export function warnOfWeakSecret({ secret, logger }: Pick<NodeOptions, "secret" | "logger">): void {
+export function warnOfWeakSecret({
+  secret,
+  logger,
+}: Pick<WireOptions, "secret"> & { readonly logger?: Logger }): void {
   if (typeof secret !== "string") return;
   const weaknesses = secretsIn(secret).map(weaknessOf);
   const at = weaknesses.findIndex((weakness) => weakness !== undefined);

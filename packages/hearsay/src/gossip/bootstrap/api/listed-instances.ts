@@ -12,15 +12,14 @@ import type {
 } from "../../../core/kernel/index.ts";
 import type { Ports, Resolver } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import { DEFAULT_PORT } from "../../../node/options/node-options.ts";
-import { advertisedAddress } from "../../../node/options/resolve-options.ts";
-import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
+import { DEFAULT_PORT, advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { AddressTroubles } from "../../../runtime/discovery/address-guard.ts";
 import { askProvider, providerHangs } from "./listing.ts";
 import { resolveAll } from "./seeds.ts";
 import { timedResolver } from "../../../runtime/discovery/timed-resolver.ts";
+import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
 
-type Options = Pick<CheckedNodeOptions, "name" | "cluster" | "bind" | "discovery" | "seeds">;
+type Options = Pick<CheckedNetworkOptions, "name" | "cluster" | "bind" | "discovery" | "seeds">;
 
 interface Listed {
   readonly addresses: readonly Address[];

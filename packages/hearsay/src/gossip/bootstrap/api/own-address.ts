@@ -17,22 +17,14 @@ import type { Ports } from "../../../runtime/host/clock.ts";
 import type { HostNetworks } from "../../../runtime/host/networks.ts";
 import { isLoopbackAddress } from "../../../runtime/discovery/address-guard.ts";
 import type { AddressTroubles } from "../../../runtime/discovery/address-guard.ts";
-import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
 import { ListedInstances } from "./listed-instances.ts";
+import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
+import type { CompositionConfig } from "../../../core/composition/index.ts";
 
 type Options = Pick<
-  CheckedNodeOptions,
-  | "name"
-  | "cluster"
-  | "bind"
-  | "advertise"
-  | "transport"
-  | "discovery"
-  | "seeds"
-  | "composition"
-  | "aloneAfterMs"
-  | "logger"
->;
+  CheckedNetworkOptions,
+  "name" | "cluster" | "bind" | "advertise" | "transport" | "discovery" | "seeds" | "logger"
+> & { readonly composition: Partial<CompositionConfig>; readonly aloneAfterMs: number };
 
 /** Replaces these options of the node. @internal */
 export interface OwnAddress extends Pick<Options, "advertise" | "composition"> {

@@ -10,7 +10,7 @@
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import { HearsayError, later, shortenedValue } from "../../../core/kernel/index.ts";
 import type { Membership } from "../../swim/index.ts";
-import { DEFAULT_PORT } from "../../../node/options/node-options.ts";
+import { DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
 import type { Clock, Logger, Resolver } from "../../../runtime/host/clock.ts";
 
 /** The result of `node.join`. */

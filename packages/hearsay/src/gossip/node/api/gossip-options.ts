@@ -20,22 +20,48 @@ import type {
   WireOptions,
 } from "../../../runtime/options/encryption-options.ts";
 import { GuardedLogger } from "../../../runtime/host/logger.ts";
-import { NODE_OPTIONS } from "../../../node/options/node-options.ts";
-import type { NodeOptions } from "../../../node/options/node-options.ts";
 import {
   checkAdvertise,
   checkBind,
   checkNodeName,
   checkSeeds,
-} from "../../../node/options/resolve-options.ts";
-import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
+  NETWORK_ROWS,
+} from "../../../runtime/options/network-options.ts";
+import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
+import type { Logger } from "../../../runtime/host/clock.ts";
 
 /** What `originOfRun` adds to a name. */
 const RUN_ID_LENGTH = 9;
 
 /** Options of `createGossip`. */
-export interface GossipOptions<Tenants extends readonly Tenant[] = readonly Tenant[]>
-  extends WireOptions, Pick<NodeOptions, "bind" | "advertise" | "logger" | "seedRetryMs"> {
+export interface GossipOptions<
+  Tenants extends readonly Tenant[] = readonly Tenant[],
+> extends WireOptions {
+  /**
+   * The `ip:port` on which the node listens for UDP and TCP. Port 0 selects a free port, and `[::]`
+   * listens on both IPv4 and IPv6.
+   * @default port 7946 on `0.0.0.0`, or on `[::]` if IPv6 is needed
+   */
+  readonly bind?: string;
+  /**
+   * The `ip:port` at which other nodes reach this node, if it differs from `bind`. Port 0 means
+   * the bound port.
+   * @default the bound address; for 0.0.0.0 or ::, the local address that the seeds list, or that
+   *   routes to them, or else the address of the default route
+   */
+  readonly advertise?: string;
+  /**
+   * Receives the node's log messages: a pino or winston logger, or any object whose methods take
+   * `(details, message)`.
+   * @default silent
+   */
+  readonly logger?: Logger;
+  /**
+   * Milliseconds between attempts to reach seeds that do not answer. The delay doubles after each
+   * attempt, up to 32 times this value.
+   * @default 1000
+   */
+  readonly seedRetryMs?: number;
   /**
    * The name of the node, which must be unique in the cluster and 1 to 119 bytes long.
    * @default the node's address
@@ -90,7 +116,7 @@ type FilledGossipOptions = FilledWireOptions &
   >;
 
 export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise"> &
-  Pick<CheckedNodeOptions, "bind" | "advertise" | "wire">;
+  Pick<CheckedNetworkOptions, "bind" | "advertise" | "wire">;
 
 /** The protocol's own table checks the contents. */
 function group(): OptionRow<undefined> {
@@ -108,8 +134,8 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
       (_, name) => checkNodeName(name, MAX_NAME_BYTES - RUN_ID_LENGTH),
       undefined,
     ),
-    bind: NODE_OPTIONS.rows.bind,
-    advertise: NODE_OPTIONS.rows.advertise,
+    bind: NETWORK_ROWS.bind,
+    advertise: NETWORK_ROWS.advertise,
     seeds: option.rule(
       "an array of host[:port], or a function that returns one",
       (value) => Array.isArray(value) || typeof value === "function",
@@ -122,11 +148,11 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
     rumor: group(),
     repair: group(),
     composition: group(),
-    tenants: NODE_OPTIONS.rows.tenants,
-    transport: NODE_OPTIONS.rows.transport,
-    logger: NODE_OPTIONS.rows.logger,
-    seedRetryMs: NODE_OPTIONS.rows.seedRetryMs,
-    closeTimeoutMs: NODE_OPTIONS.rows.closeTimeoutMs,
+    tenants: NETWORK_ROWS.tenants,
+    transport: NETWORK_ROWS.transport,
+    logger: NETWORK_ROWS.logger,
+    seedRetryMs: NETWORK_ROWS.seedRetryMs,
+    closeTimeoutMs: NETWORK_ROWS.closeTimeoutMs,
     ...WIRE_OPTIONS.rows,
   },
   { needsObject: true },

@@ -51,7 +51,7 @@ import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
 import { reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../node/methods/node-stats.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import { advertisedAddress } from "../../../node/options/resolve-options.ts";
+import { advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import { checkGossipOptions } from "./gossip-options.ts";

@@ -6,22 +6,22 @@ import { checkOptions } from "../../../core/kernel/index.ts";
 import type { Tenant } from "../../../core/kernel/index.ts";
 import { GossipNode } from "../api/gossip.ts";
 import type { GossipOptions } from "../api/gossip-options.ts";
-import type { SimulatedNodes } from "../../../node/simulated-nodes.ts";
 import { withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
-import { nodePorts } from "../../../runtime/platform/ports.ts";
+import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
+import type { SimulatedGossip } from "../api/simulated-gossip.ts";
 
 /** @internal */
 export function makeProcessGossip<Tenants extends readonly Tenant[]>(
   options: GossipOptions<Tenants>,
 ): GossipNode<Tenants> {
   checkOptions(options);
-  const simulated: SimulatedNodes | undefined = Reflect.get(
+  const simulated: SimulatedGossip | undefined = Reflect.get(
     globalThis,
     Symbol.for("hearsay.simulator"),
   );
   if (simulated !== undefined) return simulated.createGossip(options);
-  const gossip = new GossipNode(withNetworkDefaults(options), nodePorts());
+  const gossip = new GossipNode(withNetworkDefaults(options), socketPorts());
   warnOfWeakSecret(options);
   return gossip;
 }

@@ -11,7 +11,7 @@ import crypto from "node:crypto";
 import { dirname } from "node:path";
 import { HearsayError, parseIp } from "../../../core/kernel/index.ts";
 import type { Discovery } from "../../../core/kernel/index.ts";
-import { DEFAULT_PORT } from "../../options/node-options.ts";
+import { DEFAULT_PORT } from "../../../runtime/options/network-options.ts";
 import { MAKE_SECRET, secretsIn } from "../../../runtime/options/secret.ts";
 import { providerOf } from "../../../runtime/options/discovery-options.ts";
 import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";

@@ -4,7 +4,7 @@ import os from "node:os";
 import { afterEach, expect, test, vi } from "vitest";
 import { parseAddress } from "../../../core/kernel/index.ts";
 import { advertisableAddress } from "../../../runtime/platform/advertised-address.ts";
-import { nodePorts } from "../../../runtime/platform/ports.ts";
+import { nodePorts } from "../node-ports.ts";
 import { choose } from "./choose.ts";
 import { withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
 import { platformOf } from "./platforms.ts";
