@@ -38,9 +38,9 @@ export type {
   FindingCode,
   NodeReport,
   Observations,
-  Capacity,
   ReportedHalt,
 } from "../cluster/diagnosis/api/index.ts";
+export type { Capacity } from "../runtime/subsystem/capacity.ts";
 export { HearsayError } from "../core/kernel/index.ts";
 export type { AbortOptions, AbortSignalLike, Address, ErrorCode } from "../core/kernel/index.ts";
 export type { Arbiter, ArbiterRecord, Discovery, DiscoveryQuery } from "../core/kernel/index.ts";

@@ -4,6 +4,7 @@
  */
 
 /** @tier stable */
+import "../cluster/requests/api/protocol-table.ts";
 export type { RequestsConfig } from "../cluster/requests/protocol/index.ts";
 
 /** @tier building-block */

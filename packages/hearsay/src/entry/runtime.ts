@@ -4,6 +4,8 @@
  */
 
 /** @tier stable */
+import "../cluster/requests/api/protocol-table.ts";
+import "../gossip/node/api/protocol-table.ts";
 export { Aggregate } from "../gossip/aggregation/api/aggregate.ts";
 /** @tier stable */
 export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";

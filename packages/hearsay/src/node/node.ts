@@ -436,14 +436,14 @@ export class HearsayNode<Metadata = unknown> {
    */
   seenBy(name: string, options: AbortOptions = {}): Promise<string[]> {
     return this.#life.calls.abortable(async () => {
-      const { membership, driver } = this.#life.need();
+      const { membership, memberLists } = this.#life.need();
       const member = membership.member(name);
       if (member === undefined) {
         throw new HearsayError("ERR_UNKNOWN_MEMBER", `no member is named ${JSON.stringify(name)}`);
       }
       if (name !== membership.local.name) {
         return this.#life.calls.detached(() =>
-          driver.memberLists.read(member, resolveMembershipConfig(this.#options.membership)),
+          memberLists.read(member, resolveMembershipConfig(this.#options.membership)),
         );
       }
       return membership.aliveNames();

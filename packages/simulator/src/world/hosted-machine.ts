@@ -15,7 +15,7 @@ import type {
   PeerTable,
   StreamInput,
 } from "../../../hearsay/src/core/composition/index.ts";
-import { RecentTroubles } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import { RecentTroubles } from "../../../hearsay/src/runtime/driver/recent-troubles.ts";
 import { DecodeError, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,

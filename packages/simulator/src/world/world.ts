@@ -25,7 +25,7 @@ import {
 } from "../../../hearsay/src/core/codec/index.ts";
 import { PeerTable } from "../../../hearsay/src/core/composition/index.ts";
 import type { NodeMachine, NodeStats } from "../../../hearsay/src/core/composition/index.ts";
-import type { RecentTroubles } from "../../../hearsay/src/cluster/diagnosis/api/index.ts";
+import type { RecentTroubles } from "../../../hearsay/src/runtime/driver/recent-troubles.ts";
 import { later, NEVER, optionError, parseAddress } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Address,

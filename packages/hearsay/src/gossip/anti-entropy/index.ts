@@ -37,7 +37,6 @@ export {
   ANTI_ENTROPY_MESSAGES,
   MAX_IN_FLIGHT_BYTES,
   MAX_STORE_NAME,
-  isComparisonAt,
   ROW_RANGES,
 } from "./wire.ts";
 export type {

@@ -290,20 +290,6 @@ const TYPES = [
 /** The messages of anti-entropy. */
 export const ANTI_ENTROPY_MESSAGES: readonly MessageType<AntiEntropyMessage>[] = TYPES;
 
-const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set(
-  ["talk", "seek", "sought", "summary"].map(
-    (name) => 1 + TYPES.findIndex(({ type }) => type === name),
-  ),
-);
-
-/** Whether the message at this place of a packet searches or compares. @internal */
-export function isComparisonAt(packet: Uint8Array, at: number): boolean {
-  const { prefix } = TALK;
-  return (
-    packet[at + 1] === prefix[1] && packet[at] === prefix[0] && COMPARISON_KINDS.has(packet[at + 2])
-  );
-}
-
 export function sizeOfMessage(message: AntiEntropyMessage): number {
   return typeOf(message).sizeOf(message);
 }

@@ -9,7 +9,8 @@ import { Driver } from "../../runtime/driver/driver.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { checkNodeOptions } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import { logChosenAddress, reportConflict, reportRefusal } from "../../runtime/driver/reports.ts";
+import { logChosenAddress, reportRefusal } from "../../runtime/driver/reports.ts";
+import { reportConflict } from "./conflict-report.ts";
 import { compose } from "./running-node.ts";
 
 /** @internal */

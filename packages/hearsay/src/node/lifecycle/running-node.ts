@@ -51,6 +51,7 @@ import type { JoinResult, SeedSource } from "../../gossip/bootstrap/api/seeds.ts
 import { timedResolver } from "../../runtime/discovery/timed-resolver.ts";
 import { detached } from "../../runtime/host/clock.ts";
 import { asPromise } from "../../runtime/calls/listener.ts";
+import { MemberLists } from "./member-lists.ts";
 
 export interface RunningNode {
   /** Seconds since 1970 at boot. */
@@ -78,6 +79,10 @@ export interface RunningNode {
   readonly detection: HeartbeatDetection | undefined;
   readonly serf: SerfLayer | undefined;
   readonly seeds: SeedSource;
+  /** @internal */
+  readonly memberLists: MemberLists;
+  /** Removes a member from all rings. */
+  readonly dismiss: (name: string) => void;
   readonly exits: ExitWitnesses;
   /** Names of the application's own tenants. */
   readonly ownTenants: readonly string[];
@@ -175,6 +180,11 @@ export function compose(
     messaging,
     ...others,
     seeds,
+    memberLists: new MemberLists(driver),
+    dismiss: (name) => {
+      const command: AgreementCommand = { type: "dismiss", id: 0, name };
+      driver.command(made.agreement.name, command);
+    },
     exits,
   };
 }

@@ -9,7 +9,8 @@
  * @module
  */
 import { reportOf, SAFE_PACKET_BYTES } from "../../cluster/diagnosis/api/index.ts";
-import type { NodeReport, TriedPort } from "../../cluster/diagnosis/api/index.ts";
+import type { NodeReport } from "../../cluster/diagnosis/api/index.ts";
+import type { TriedPort } from "../../runtime/driver/driver.ts";
 import { HearsayError, NO_CHANNELS } from "../../core/kernel/index.ts";
 import {
   channelsIn,
@@ -165,7 +166,7 @@ async function examinePaths(examined: Examined): Promise<NodeReport> {
 async function isInOtherCluster({ node, options }: Examined, member: MemberView): Promise<boolean> {
   if (clusterIn(member.meta) === undefined) return false;
   const config = { ...resolveMembershipConfig(options), streamTimeoutMs: CONNECT_TIMEOUT_MS };
-  return node.driver.memberLists.read(member, config).then(
+  return node.memberLists.read(member, config).then(
     () => false,
     (error: Error) => namesTwoClusters(error.message),
   );

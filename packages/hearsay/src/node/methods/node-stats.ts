@@ -14,8 +14,9 @@ import type { ReplicaBehind } from "../../cluster/maps/api/map-health.ts";
 import type { SnapshotStats } from "../../cluster/maps/api/snapshots.ts";
 import type { RequestStats } from "../../cluster/requests/api/node-requests.ts";
 import type { JobStats } from "../../coordination/locks/api/singles.ts";
-import type { Capacity } from "../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../runtime/subsystem/capacity.ts";
 import { LISTED_NAMES } from "../subsystems/capacities.ts";
+import { NO_TRAFFIC } from "../../runtime/driver/no-traffic.ts";
 
 /** Counters of a node since its start. */
 export interface HearsayStats extends NodeStats, DriverStats {
@@ -63,25 +64,6 @@ export interface HearsayStats extends NodeStats, DriverStats {
   /** Whether statements for durable maps, for leases or for the database's clean-up have failed in the last 30 s. */
   readonly isDatabaseFailing?: boolean;
 }
-
-export const NO_TRAFFIC: NodeStats & DriverStats = {
-  packetsSent: 0,
-  packetsReceived: 0,
-  bytesSent: 0,
-  bytesReceived: 0,
-  streamBytesSent: 0,
-  streamBytesReceived: 0,
-  totalBytesSent: 0,
-  totalBytesReceived: 0,
-  messagesReceived: 0,
-  drops: {},
-  queues: {},
-  streams: 0,
-  links: 0,
-  envelopeDrops: {},
-  lateWakeUps: 0,
-  worstLatenessMs: 0,
-};
 
 export function statsOf(
   { running, subsystems, emitter }: Lifecycle,

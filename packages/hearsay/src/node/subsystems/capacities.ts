@@ -11,7 +11,8 @@ import {
 } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { describeCapacity, fullestFirst, isNearlyFull } from "../../cluster/diagnosis/api/index.ts";
-import type { Capacity, ReportedCapacity } from "../../cluster/diagnosis/api/index.ts";
+import type { ReportedCapacity } from "../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../runtime/subsystem/capacity.ts";
 import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
 import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";

@@ -6,7 +6,7 @@
  */
 import { MINUTE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
-import { RECENT_MS } from "../../cluster/diagnosis/api/index.ts";
+import { RECENT_MS } from "../../runtime/driver/recent-troubles.ts";
 import type { ReportedCondition } from "../../cluster/diagnosis/api/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";

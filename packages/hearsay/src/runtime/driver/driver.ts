@@ -14,8 +14,7 @@
 import { matchingStreams, PlainEnvelope } from "../../core/codec/index.ts";
 import type { Envelope, StreamEnvelope, WrappedStream } from "../../core/codec/index.ts";
 import type { NodeInput, NodeMachine } from "../../core/composition/index.ts";
-import { RecentTroubles } from "../../cluster/diagnosis/api/index.ts";
-import type { TriedPort } from "../../cluster/diagnosis/api/index.ts";
+import { RecentTroubles } from "./recent-troubles.ts";
 import {
   DecodeError,
   later,
@@ -37,7 +36,6 @@ import type {
 } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
 import { HostEffects } from "./host-effects.ts";
-import { MemberLists } from "../../node/methods/member-lists.ts";
 import { mayWait, Pacer } from "./pacer.ts";
 import type { CommandArgument, EventOf, NameArgument } from "./protocol-types.ts";
 import { StalledPaths } from "./stalled-paths.ts";
@@ -49,6 +47,7 @@ import type {
   TransportStream,
 } from "../host/transport.ts";
 import { detached } from "../host/clock.ts";
+import type { HostIo } from "./host-effects.ts";
 
 // Timers of Node and of browsers ring about 1 ms late anyway.
 /** Lateness of a wake-up, in ms, from which on waiting packets go first. */
@@ -138,8 +137,8 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   readonly #pacer: Pacer;
   /** Recent refusals, and recent pauses of the process. */
   readonly troubles: RecentTroubles = new RecentTroubles();
-  /** @internal */
-  readonly memberLists: MemberLists;
+  /** For connections that bypass the machine. They end in a callback of `onStop`. @internal */
+  readonly direct: { readonly io: HostIo; readonly pacer: Pacer };
   /** @internal */
   readonly paths: StalledPaths;
   readonly #envelopeDrops = new LazyMap<string, number>();
@@ -159,8 +158,8 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   #burst = 0;
   /** Calls that wait until all has been read that came while this process was paused; `undefined` if it was not. */
   #catchingUp: (() => void)[] | undefined;
-  /** Each ends the wait of a refused stream or of `knock`. */
-  readonly #timers = new LazySet<() => void>();
+  /** Called by `stop`. Each ends a wait, such as that of a refused stream or of `knock`. */
+  readonly #onStop = new LazySet<() => void>();
   /** Whether the events of a chunk are being emitted. */
   #isReading = false;
   /** Calls that wait until the available data of their stream is read. */
@@ -177,7 +176,7 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     this.#options = options;
     this.#envelope = envelope;
     this.#pacer = new Pacer(options.clock);
-    this.memberLists = new MemberLists(io, this.#pacer);
+    this.direct = { io, pacer: this.#pacer };
     this.paths = new StalledPaths(io, options.onTrouble);
     this.#effects = new HostEffects(io, (stream, to) => this.#listenerOf(stream, to));
     this.#effects.paths = this.paths;
@@ -230,12 +229,16 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
   async stop(): Promise<void> {
     this.#machine = undefined;
     this.#disarm?.();
-    for (const cancel of this.#timers) cancel();
-    this.#timers.clear();
-    this.memberLists.close();
+    for (const cancel of this.#onStop) cancel();
+    this.#onStop.clear();
     this.paths.close();
     this.#effects.abortAll();
     await this.#options.transport.close();
+  }
+
+  /** @internal */
+  onStop(callback: () => void): void {
+    this.#onStop.add(callback);
   }
 
   /** Ends the connections that were authenticated with a key that is gone. Their users dial again. @internal */
@@ -319,9 +322,9 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
           opened: () => resolve("open"),
           failed: (reason) => resolve(reason === "refused" ? reason : undefined),
         });
-        this.#timers.add(giveUp);
+        this.#onStop.add(giveUp);
         return () => {
-          this.#timers.delete(giveUp);
+          this.#onStop.delete(giveUp);
           stream.abort();
         };
       },
@@ -414,10 +417,10 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     transportStream.finish();
     const { clock } = this.#options;
     const cancel = clock.wake(later(clock.now(), RESPONSE_MS), () => {
-      this.#timers.delete(cancel);
+      this.#onStop.delete(cancel);
       transportStream.abort();
     });
-    this.#timers.add(cancel);
+    this.#onStop.add(cancel);
   }
 
   #allows(from: Address): boolean {
@@ -518,3 +521,6 @@ export class Driver<T extends Tenant = Tenant> implements TransportListener {
     );
   }
 }
+
+/** The result of opening a TCP connection without sending data. */
+export type TriedPort = "open" | "refused" | "silent";

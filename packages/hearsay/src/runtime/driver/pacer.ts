@@ -7,8 +7,7 @@
  * The list of a thousand members takes a tenth of a second to read. In virtual time, work takes no time, so nothing waits there.
  * @module
  */
-import { LazyMap } from "../../core/kernel/index.ts";
-import { ANTI_ENTROPY_CHANNEL, isComparisonAt } from "../../gossip/anti-entropy/index.ts";
+import { LazyMap, registeredChannel } from "../../core/kernel/index.ts";
 import { TYPE_BYTE } from "../../core/codec/index.ts";
 import { EXCHANGE_OPENER } from "../../core/composition/index.ts";
 import type { Clock } from "../host/clock.ts";
@@ -117,17 +116,23 @@ export class Pacer {
 
 // Only long work waits for the pacer, and none that a probe, a write or a request depends on. The first bytes identify it.
 
+const COMPARISON_CHANNEL = registeredChannel("antiEntropy").charCodeAt(0);
+/** The messages `talk`, `seek`, `sought` and `summary` of anti-entropy. */
+const COMPARISON_KINDS: ReadonlySet<number | undefined> = new Set([1, 9, 10, 11]);
+
 /** A state exchange is read in pieces, since each piece is work. A comparison is work when its message is whole. */
 export type Pacing = "pieces" | "chunks" | "none";
 
 /** By the first bytes from the dialer. */
 export function pacingOf([opener, channel]: Uint8Array): Pacing {
   if (opener === TYPE_BYTE.pushPull || opener === TYPE_BYTE.compress) return "pieces";
-  const isComparison = opener === EXCHANGE_OPENER && channel === ANTI_ENTROPY_CHANNEL.charCodeAt(0);
+  const isComparison = opener === EXCHANGE_OPENER && channel === COMPARISON_CHANNEL;
   return isComparison ? "chunks" : "none";
 }
 
 /** In a compound, the first message follows the count and the lengths. The others are news that fill the packet. */
 export function mayWait(packet: Uint8Array): boolean {
-  return isComparisonAt(packet, packet[0] === TYPE_BYTE.compound ? 2 + 2 * (packet[1] ?? 0) : 0);
+  const at = packet[0] === TYPE_BYTE.compound ? 2 + 2 * (packet[1] ?? 0) : 0;
+  const isOfChannel = packet[at + 1] === COMPARISON_CHANNEL && packet[at] === TYPE_BYTE.user;
+  return isOfChannel && COMPARISON_KINDS.has(packet[at + 2]);
 }

@@ -2,11 +2,10 @@
  * What a running node reports about its address and about strangers.
  * @module
  */
-import { describeRefusal } from "../../cluster/diagnosis/api/index.ts";
+import { describeRefusal } from "./refusal-reasons.ts";
 import type { OwnMessageDropped } from "../../core/composition/index.ts";
 import { HearsayError, splitHostPort } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import type { ConflictEvent } from "../../gossip/swim/index.ts";
 import type { Troubles } from "../events/troubles.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import type { CheckedNetworkOptions } from "../options/network-options.ts";
@@ -70,14 +69,4 @@ export function reportDropped(
   };
   troubles.reportThrottled(`dropped ${tenant}`, describe);
   troubles.warnIfUnheard(describe, `dropped ${tenant}`);
-}
-
-/** @internal */
-export function reportConflict(troubles: Troubles, { member, claimed }: ConflictEvent): void {
-  const { name, address } = member;
-  troubles.reportThrottled(`conflict ${name}`, () => {
-    const cure = "Restart one of them with a different name";
-    const message = `two nodes have the name ${name}: one at ${address}, one at ${claimed}. ${cure}`;
-    return new HearsayError("ERR_NAME_TAKEN", message, { received: name });
-  });
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import type { NodeEvent } from "../../core/kernel/index.ts";
-import type { Capacity } from "../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "./capacity.ts";
 
 export interface Subsystem {
   /** The node runs: from now on commands arrive. */

@@ -11,8 +11,10 @@ import {
   option,
   optionError,
   optionTable,
+  REPORT_INTERVAL_MS,
+  Throttle,
+  waitFor,
 } from "../../../core/kernel/index.ts";
-import { REPORT_INTERVAL_MS, Throttle, waitFor } from "../../../core/kernel/index.ts";
 import type { NodeEvent, OptionTable, Waiter } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
@@ -22,7 +24,7 @@ import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { ChannelListener } from "./listener-calls.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
-import type { Capacity } from "../../diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 export interface NodeChannelsPorts {
   readonly host: SubsystemHost;

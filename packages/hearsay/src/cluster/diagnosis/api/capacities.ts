@@ -4,17 +4,7 @@
  * @module
  */
 import type { Finding } from "./finding.ts";
-
-/** The usage of one limit of a node. docs/production.md#sizing lists the kinds. */
-export interface Capacity {
-  /** What is limited, such as `mapKeys`. Later versions may add kinds. */
-  readonly kind: string;
-  /** The map or ring. Absent if the limit applies to the whole node. */
-  readonly name?: string | undefined;
-  /** Can exceed `limit`, because a replica accepts writes that other nodes have acknowledged. */
-  readonly used: number;
-  readonly limit: number;
-}
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** A capacity that is at least 80% full. */
 export interface ReportedCapacity extends Capacity {

@@ -12,7 +12,8 @@ import { MINUTE_MS } from "../../../core/kernel/index.ts";
 import type { Finding } from "./finding.ts";
 import { groupBy, isLiving, traitOf } from "./groups.ts";
 import { isUnanswered } from "./paths.ts";
-import type { NodeReport, ReportedMember, TriedPort } from "./report.ts";
+import type { NodeReport, ReportedMember } from "./report.ts";
+import type { TriedPort } from "../../../runtime/driver/driver.ts";
 import { namesOf, shellWord, time } from "./format.ts";
 
 /**

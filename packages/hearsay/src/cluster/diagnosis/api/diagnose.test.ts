@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import type { Address } from "../../../core/kernel/index.ts";
 import { diagnose } from "./diagnose.ts";
 import { FINDING_CODES } from "./finding.ts";
-import { RECENT_MS } from "./refusal.ts";
+import { RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
 import type { NodeReport, ReportedHalt, TriedPath } from "./report.ts";
 
 const addressOf = (name: string): Address => `10.0.0.${name.charCodeAt(0) - 96}:7946` as Address;

@@ -19,8 +19,9 @@ import type { Finding, FindingCode } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
-import { MAX_PAUSES } from "./recent-troubles.ts";
-import { RECENT_MS, refusalFindings, describeRefusal } from "./refusal.ts";
+import { MAX_PAUSES, RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
+import { refusalFindings } from "./refusal.ts";
+import { describeRefusal } from "../../../runtime/driver/refusal-reasons.ts";
 import type { NodeReport, Observations, ReportedCondition, ReportedMember } from "./report.ts";
 import { namesOf, seconds, time } from "./format.ts";
 

@@ -3,15 +3,14 @@
  * @module
  */
 export { describeCapacity, fullestFirst, isNearlyFull } from "./capacities.ts";
-export type { Capacity, ReportedCapacity } from "./capacities.ts";
+export type { ReportedCapacity } from "./capacities.ts";
 export { diagnose } from "./diagnose.ts";
 export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";
 export type { Finding, FindingCode } from "./finding.ts";
 export { SAFE_PACKET_BYTES } from "./paths.ts";
-export { PAUSE_MS, RecentTroubles } from "./recent-troubles.ts";
-export { RECENT_MS, refusalSentence, describeRefusal } from "./refusal.ts";
-export type { RefusalDescription } from "./refusal.ts";
+export { PAUSE_MS, RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
+export { refusalSentence } from "./refusal.ts";
 export type * from "./report.ts";
 export { reportOf } from "./write-report.ts";
 export type { ReportedMembership, PathTrial } from "./write-report.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Address, Instant } from "../../../core/kernel/index.ts";
 import { diagnose } from "./diagnose.ts";
-import { RecentTroubles } from "./recent-troubles.ts";
+import { RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
 import { refusalSentence } from "./refusal.ts";
 import type { ReportedMember, TriedPath, TriedStream } from "./report.ts";
 

@@ -2,51 +2,16 @@
  * What it means if a node refuses packets of a sender.
  * @module
  */
-import { MINUTE_MS } from "../../../core/kernel/index.ts";
-import type { Finding, FindingCode } from "./finding.ts";
+import type { Finding } from "./finding.ts";
 import { groupBy, hostOf, isLiving } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
-import type { NodeReport, ReportedRefusal } from "./report.ts";
+import type { NodeReport } from "./report.ts";
+import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
 import { isMisread } from "./reports-0.2.ts";
 import { namesOf, time } from "./format.ts";
-
-/** Older observations do not count. Time for an operator to react to an alert. */
-export const RECENT_MS: number = 10 * MINUTE_MS;
-
-export interface RefusalDescription {
-  readonly code: Extract<FindingCode, "label-differs" | "key-differs">;
-  /** The second half of a sentence: `it has no label`. */
-  readonly why: string;
-  readonly cure: string;
-}
-
-const LABEL_CURE =
-  "If the two nodes belong to one cluster, give them the same label (`--label`). Otherwise, nothing is wrong.";
-const KEY_CURE =
-  'Compare `hearsay keys list` on both. With a secret, give both the same `HEARSAY_SECRET` ("new,old" while it changes) and restart. ' +
-  "With keys instead, install the missing key on every node (`hearsay keys install`); or turn encryption on where it is off.";
-
-const HANDSHAKE_CURE =
-  "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
-
-const DESCRIPTIONS: Readonly<Record<string, string>> = {
-  wrongLabel: "it has a different label",
-  missingLabel: "it has no label",
-  unexpectedLabel: "it has a label, but the receiver has none",
-  encrypted: "it is encrypted, but the receiver has no key",
-  notEncrypted: "it is not encrypted",
-  undecryptable: "none of the receiver's keys decrypts it",
-  noHandshake: "it has no handshake, but the receiver requires one",
-  badPadding: "none of the receiver's keys decrypts it",
-};
-
-/** `undefined` for damaged or invalid packets. */
-export function describeRefusal(reason: string): RefusalDescription | undefined {
-  const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
-  if (why === undefined) return undefined;
-  if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
-  return { code: "key-differs", why, cure: reason === "noHandshake" ? HANDSHAKE_CURE : KEY_CURE };
-}
+import type { RefusalDescription } from "../../../runtime/driver/refusal-reasons.ts";
+import { describeRefusal } from "../../../runtime/driver/refusal-reasons.ts";
+import { RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
 
 /** Recent refusals that keys or labels explain, the latest first. */
 function relevantRefusals(

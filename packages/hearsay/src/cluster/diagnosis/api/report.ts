@@ -5,6 +5,8 @@
  */
 import type { Address } from "../../../core/kernel/index.ts";
 import type { ReportedCapacity } from "./capacities.ts";
+import type { ReportedRefusal, ReportedPause } from "../../../runtime/driver/recent-troubles.ts";
+import type { TriedPort } from "../../../runtime/driver/driver.ts";
 
 /** The input of `diagnose`. */
 export interface Observations {
@@ -126,9 +128,6 @@ export interface ReportedMember {
   readonly isInOtherCluster?: boolean | undefined;
 }
 
-/** The result of opening a TCP connection without sending data. */
-export type TriedPort = "open" | "refused" | "silent";
-
 /** How many pings were sent and answered. No pings are sent if UDP is disabled. */
 export interface TriedPings {
   readonly sent: number;
@@ -174,22 +173,5 @@ export interface ReportedConflict {
   readonly address: Address;
   /** The address of the other node that claims the name. */
   readonly claimed: Address;
-  readonly agoMs: number;
-}
-
-export interface ReportedRefusal {
-  /** Why the traffic was refused, as in `stats().envelopeDrops`. */
-  readonly reason: string;
-  /** The sender's IP address. */
-  readonly from: string;
-  /** The most recent source ports of that host. */
-  readonly ports?: readonly number[] | undefined;
-  readonly count: number;
-  /** Time since the latest refusal. */
-  readonly agoMs: number;
-}
-
-export interface ReportedPause {
-  readonly ms: number;
   readonly agoMs: number;
 }

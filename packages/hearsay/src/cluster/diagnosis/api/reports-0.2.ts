@@ -2,7 +2,7 @@
  * Corrects the reports of agents of 0.1 and 0.2.
  * @module
  */
-import type { ReportedRefusal } from "./report.ts";
+import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
 
 /** These agents take one in 128 packets under another key for a plain one. */
 export function isMisread(

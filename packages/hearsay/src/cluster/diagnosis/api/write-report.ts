@@ -3,7 +3,7 @@
  * @module
  */
 import type { Address, Instant } from "../../../core/kernel/index.ts";
-import type { RecentTroubles } from "./recent-troubles.ts";
+import type { RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
 import type { NodeReport, ReportedMember, TriedPath, TriedPings, TriedStream } from "./report.ts";
 
 /** What a report needs of a node's membership, which has it all. */

@@ -6,7 +6,7 @@ import { SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { DurableProtocol } from "../../../coordination/database/protocol/index.ts";
 import type { MapsConfig } from "../../../gossip/maps/protocol/index.ts";
-import type { Capacity } from "../../diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapBackend } from "../../../gossip/maps/api/map-backend.ts";
 
 /** A map whose replica on this node may lack writes. */

@@ -66,7 +66,7 @@ import type { MapView, SharedPorts } from "../../../gossip/maps/api/shared-value
 import type { Snapshots } from "./snapshots.ts";
 import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
-import type { Capacity } from "../../diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 export interface MapsPorts
   extends ClosingPorts, Omit<DurablePorts, "host">, Pick<ReplicaChecksPorts, "separated"> {

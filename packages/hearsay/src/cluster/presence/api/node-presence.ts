@@ -18,7 +18,7 @@ import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts
 import { memoryOf, PresenceTable } from "./presence-table.ts";
 import type { PresenceEntry, PresenceChange } from "./presence-table.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
-import type { Capacity } from "../../diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** The present state of an entry of the sender. A number alone says that the entry is gone. */
 type Row = readonly [ref: number, room?: string, key?: string, meta?: unknown];

@@ -34,7 +34,7 @@ import {
 } from "../../../gossip/topic/api/topic-options.ts";
 import type { TopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
-import type { Capacity } from "../../diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /**
  * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other

@@ -5,8 +5,7 @@
  *
  * @module
  */
-import type { AgreementEvent, ClaimEnd, Halt } from "../protocol/index.ts";
-import type { RingCommand, RingState } from "../protocol/index.ts";
+import type { AgreementEvent, ClaimEnd, Halt, RingCommand, RingState } from "../protocol/index.ts";
 import {
   isPlaceholder,
   MAX_CLAIMS,
@@ -28,7 +27,7 @@ import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 export interface ClaimOptions {
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */

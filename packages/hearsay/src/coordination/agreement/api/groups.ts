@@ -21,7 +21,7 @@ import { Group } from "./group.ts";
 import { ObsoleteVotes } from "./obsolete-votes.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** Kept until the machine has left the ring. */
 interface Entry {

@@ -13,7 +13,7 @@ import { SingleJob } from "./single-job.ts";
 import type { JobView } from "./single-job.ts";
 import { SINGLE_OPTIONS } from "./single-options.ts";
 import type { SingleFunction, SingleOptions } from "./single-options.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** Counts of the jobs of a node. */
 export interface JobStats {

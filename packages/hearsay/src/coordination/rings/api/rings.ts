@@ -34,7 +34,7 @@ import type {
   RingPolicy,
 } from "../../agreement/api/ring-options.ts";
 import type { RingView } from "./ring-view.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 export interface RingsParts {
   readonly self: string;

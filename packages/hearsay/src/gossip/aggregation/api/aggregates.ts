@@ -23,7 +23,7 @@ import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import { asPromise } from "../../../runtime/calls/listener.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** Options of `node.aggregate`. */
 export interface AggregateOptions {

@@ -3,6 +3,7 @@
  * @see docs/gossip.md
  * @module
  */
+import "./protocol-table.ts";
 import type { NodeStats } from "../../../core/composition/index.ts";
 import {
   HearsayError,
@@ -49,7 +50,7 @@ import { makeDriver } from "../../../runtime/driver/make-driver.ts";
 import { composeWire } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
 import { reportStart } from "../../../runtime/driver/reports.ts";
-import { NO_TRAFFIC } from "../../../node/methods/node-stats.ts";
+import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import { advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";

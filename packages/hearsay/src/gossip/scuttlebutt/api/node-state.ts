@@ -34,7 +34,7 @@ import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { StateOptions } from "./state-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
-import type { Capacity } from "../../../cluster/diagnosis/api/index.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 
 /** A change of a member's state: a key was set or removed. */
 export type StateChange<T> =

@@ -4,10 +4,8 @@
  * Both lists have a limit.
  * @module
  */
-import { LazyMap, splitHostPort } from "../../../core/kernel/index.ts";
-import type { Address, Instant } from "../../../core/kernel/index.ts";
-import { RECENT_MS } from "./refusal.ts";
-import type { ReportedPause, ReportedRefusal } from "./report.ts";
+import { LazyMap, splitHostPort, MINUTE_MS } from "../../core/kernel/index.ts";
+import type { Address, Instant } from "../../core/kernel/index.ts";
 
 /**
  * Remembered refusals, by source and reason. Beyond the limit, the oldest refusal is removed. The
@@ -89,4 +87,24 @@ export class RecentTroubles {
   pauses(now: Instant): readonly ReportedPause[] {
     return this.#pauses.map(({ ms, at }) => ({ ms, agoMs: now - at }));
   }
+}
+
+/** Older observations do not count. Time for an operator to react to an alert. */
+export const RECENT_MS: number = 10 * MINUTE_MS;
+
+export interface ReportedRefusal {
+  /** Why the traffic was refused, as in `stats().envelopeDrops`. */
+  readonly reason: string;
+  /** The sender's IP address. */
+  readonly from: string;
+  /** The most recent source ports of that host. */
+  readonly ports?: readonly number[] | undefined;
+  readonly count: number;
+  /** Time since the latest refusal. */
+  readonly agoMs: number;
+}
+
+export interface ReportedPause {
+  readonly ms: number;
+  readonly agoMs: number;
 }

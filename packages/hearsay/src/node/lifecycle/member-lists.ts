@@ -32,6 +32,7 @@ import { noop } from "../../runtime/calls/noop.ts";
 import { DialedStream } from "../../runtime/driver/dialed-stream.ts";
 import type { HostIo } from "../../runtime/driver/host-effects.ts";
 import type { Pacer } from "../../runtime/driver/pacer.ts";
+import type { Driver } from "../../runtime/driver/driver.ts";
 
 // Each holds a whole list in memory.
 /** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
@@ -44,9 +45,10 @@ export class MemberLists {
   /** Each fails a request that is under way. */
   readonly #open = new LazySet<(reason: string) => void>();
 
-  constructor(io: HostIo, pacer: Pacer) {
-    this.#pacer = pacer;
-    this.#io = io;
+  constructor(driver: Driver) {
+    this.#pacer = driver.direct.pacer;
+    this.#io = driver.direct.io;
+    driver.onStop(() => this.#close());
   }
 
   /** The names that `member` has as alive, sorted. */
@@ -134,7 +136,7 @@ export class MemberLists {
     );
   }
 
-  close(): void {
+  #close(): void {
     for (const fail of this.#open) fail("this node has stopped");
   }
 }

@@ -1,8 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import type { Instant } from "../../../core/kernel/index.ts";
-import { MAX_PAUSES, RecentTroubles } from "./recent-troubles.ts";
-import { RECENT_MS } from "./refusal.ts";
+import type { Instant } from "../../core/kernel/index.ts";
+import { MAX_PAUSES, RecentTroubles, RECENT_MS } from "./recent-troubles.ts";
 
 function worstRecent(pauses: readonly { ms: number; agoMs: number }[]): number {
   return Math.max(...pauses.filter(({ agoMs }) => agoMs <= RECENT_MS).map(({ ms }) => ms));

@@ -1,0 +1,15 @@
+/**
+ * How much of a limit a feature uses.
+ * @module
+ */
+
+/** The usage of one limit of a node. docs/production.md#sizing lists the kinds. */
+export interface Capacity {
+  /** What is limited, such as `mapKeys`. Later versions may add kinds. */
+  readonly kind: string;
+  /** The map or ring. Absent if the limit applies to the whole node. */
+  readonly name?: string | undefined;
+  /** Can exceed `limit`, because a replica accepts writes that other nodes have acknowledged. */
+  readonly used: number;
+  readonly limit: number;
+}
