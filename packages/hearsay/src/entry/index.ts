@@ -79,7 +79,8 @@ export type {
 export type { MessageEvent } from "../gossip/messaging/index.ts";
 export type { Skipped } from "../gossip/ordering/index.ts";
 export type { NeighbourEvent } from "../gossip/overlay/index.ts";
-export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
+export type { KindLabel } from "../gossip/maps/protocol/index.ts";
+export type { SnapshotStore } from "../core/kernel/index.ts";
 export type { RequestsConfig } from "../cluster/requests/protocol/index.ts";
 export type {
   Coordinate,
@@ -108,13 +109,9 @@ export { Topic } from "../gossip/topic/api/topic.ts";
 export type { AggregateOptions, AggregateValue } from "../gossip/aggregation/api/aggregates.ts";
 export type { AggregatesOptions } from "../gossip/aggregation/api/aggregates-options.ts";
 export type { EventBuffer } from "../runtime/events/emitter.ts";
-export type {
-  HearsayEvent,
-  ReadyBy,
-  ReadyEvent,
-  TenantEvent,
-  TroubleEvent,
-} from "../node/events/node-events.ts";
+export type { HearsayEvent, TenantEvent } from "../node/events/node-events.ts";
+export type { TroubleEvent } from "../runtime/events/troubles.ts";
+export type { ReadyBy, ReadyEvent } from "../gossip/bootstrap/api/readiness.ts";
 export type { HearsayStats } from "../node/methods/node-stats.ts";
 export type { JoinResult } from "../gossip/bootstrap/api/seeds.ts";
 export type { KeyChanges, ClusterKeys } from "../gossip/serf/api/serf-keys.ts";
@@ -169,7 +166,8 @@ export type {
   SingleRun,
 } from "../coordination/locks/api/single-options.ts";
 export type { SetChange } from "../gossip/maps/api/set.ts";
-export type { Delivery, TopicsOptions } from "../cluster/topics/api/delivery-options.ts";
+export type { TopicsOptions } from "../cluster/topics/api/delivery-options.ts";
+export type { Delivery } from "../gossip/topic/api/topic-options.ts";
 export type { NeighbourView, OverlayView } from "../cluster/topics/api/broadcast-tenants.ts";
 export type { TenantContext } from "../runtime/options/tenant-context.ts";
 export type { TopicEncoding } from "../runtime/encoding/topic-encoding.ts";

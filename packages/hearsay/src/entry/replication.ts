@@ -4,7 +4,9 @@
  */
 
 /** @tier stable */
-export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
+export type { KindLabel } from "../gossip/maps/protocol/index.ts";
+/** @tier stable */
+export type { SnapshotStore } from "../core/kernel/index.ts";
 
 /** @tier internal */
 export {

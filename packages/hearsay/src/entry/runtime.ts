@@ -53,17 +53,14 @@ export type {
 } from "../gossip/maps/api/write-options.ts";
 export type { ClusterKeys, KeyChanges } from "../gossip/serf/api/serf-keys.ts";
 export type { CounterChange } from "../gossip/maps/api/counter.ts";
-export type { Delivery, TopicsOptions } from "../cluster/topics/api/delivery-options.ts";
+export type { TopicsOptions } from "../cluster/topics/api/delivery-options.ts";
+export type { Delivery } from "../gossip/topic/api/topic-options.ts";
 export type { DiscoveryOption } from "../runtime/options/discovery-options.ts";
 export type { EncryptionOptions } from "../runtime/options/encryption-options.ts";
 export type { EventBuffer } from "../runtime/events/emitter.ts";
-export type {
-  HearsayEvent,
-  ReadyBy,
-  ReadyEvent,
-  TenantEvent,
-  TroubleEvent,
-} from "../node/events/node-events.ts";
+export type { HearsayEvent, TenantEvent } from "../node/events/node-events.ts";
+export type { TroubleEvent } from "../runtime/events/troubles.ts";
+export type { ReadyBy, ReadyEvent } from "../gossip/bootstrap/api/readiness.ts";
 export type { HearsayStats } from "../node/methods/node-stats.ts";
 export type { JobView } from "../coordination/locks/api/single-job.ts";
 export type { JoinResult } from "../gossip/bootstrap/api/seeds.ts";
@@ -120,7 +117,8 @@ export type { TenantContext } from "../runtime/options/tenant-context.ts";
 export type { TopicEncoding } from "../runtime/encoding/topic-encoding.ts";
 export type { TopicOptions } from "../gossip/topic/api/topic-options.ts";
 export type { Tracing } from "../runtime/options/tracing.ts";
-export type { KindLabel, SnapshotStore } from "../gossip/maps/protocol/index.ts";
+export type { KindLabel } from "../gossip/maps/protocol/index.ts";
+export type { SnapshotStore } from "../core/kernel/index.ts";
 
 /** @tier building-block */
 export { DEFAULT_PORT } from "../runtime/options/network-options.ts";

@@ -12,8 +12,7 @@
  * appends to the snapshot of a large map leaves a random prefix of the new bytes.
  * @module
  */
-import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import type { SnapshotStore } from "../../../hearsay/src/gossip/maps/protocol/index.ts";
+import type { Rng, SnapshotStore } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Timeline } from "../time/timeline.ts";
 
 /** The process that reads and writes. */

@@ -48,3 +48,4 @@ export { cutText } from "./cut-text.ts";
 export { shortenedValue } from "./shortened.ts";
 export * from "./waiting.ts";
 export { callOptionTable, checkOptions } from "./call-options.ts";
+export type { SnapshotStore } from "./snapshot-store.ts";

@@ -4,7 +4,7 @@
  */
 import type { Skipped } from "../../gossip/ordering/index.ts";
 import type { DetectionEvent, JudgementEvent } from "../../gossip/detection/index.ts";
-import type { HearsayError, NodeEvent } from "../../core/kernel/index.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
 import type {
   MembershipEvent,
   ProbedEvent,
@@ -13,15 +13,8 @@ import type {
 } from "../../gossip/swim/index.ts";
 import type { MessageEvent } from "../../gossip/messaging/index.ts";
 import type { NeighbourEvent } from "../../gossip/overlay/index.ts";
-
-/**
- * A background error that does not belong to any call, such as a socket error or a seed that does
- * not answer.
- */
-export interface TroubleEvent {
-  readonly type: "trouble";
-  readonly error: HearsayError;
-}
+import type { ReadyEvent } from "../../gossip/bootstrap/api/readiness.ts";
+import type { TroubleEvent } from "../../runtime/events/troubles.ts";
 
 /** A replicated map, set or counter has finished its initial synchronization. */
 export interface MapReadyEvent {
@@ -32,21 +25,6 @@ export interface MapReadyEvent {
    * answered in time, so that the map has only this node's own data.
    */
   readonly from: string | undefined;
-}
-
-/**
- * How a node became ready: it has `joined` other members, it is the `first` node of its cluster, or
- * it is `alone` because no seed answered within `aloneAfterMs`.
- */
-export type ReadyBy = "joined" | "first" | "alone";
-
-/**
- * The node has found its cluster, so `ready()` resolves and rings assign owners. This event is
- * emitted once.
- */
-export interface ReadyEvent {
-  readonly type: "ready";
-  readonly by: ReadyBy;
 }
 
 /** An event from one of your own protocols. */

@@ -13,10 +13,10 @@ import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import { isLivingMember } from "../../cluster/ownership/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import { noop } from "../../runtime/calls/noop.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
+import type { NodeSubsystemHost } from "./running-node.ts";
 
-interface DrainingNode extends SubsystemHost {
+interface DrainingNode extends NodeSubsystemHost {
   readonly subsystems: Subsystems;
 }
 

@@ -40,7 +40,7 @@ import { BootstrapRunner } from "../../gossip/bootstrap/api/bootstrap-runner.ts"
 import { ExitWitnesses } from "../../gossip/exits/api/exit-witnesses.ts";
 import type { Troubles } from "../../runtime/events/troubles.ts";
 import { SeedPorts } from "./seed-ports.ts";
-import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import {
   knowsOthers,
   noSeedAnswered,
@@ -52,6 +52,10 @@ import { timedResolver } from "../../runtime/discovery/timed-resolver.ts";
 import { detached } from "../../runtime/host/clock.ts";
 import { asPromise } from "../../runtime/calls/listener.ts";
 import { MemberLists } from "./member-lists.ts";
+import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import type { HearsayEvent } from "../events/node-events.ts";
+
+export type NodeSubsystemHost = SubsystemHost<RunningNode, HearsayEvent>;
 
 export interface RunningNode {
   /** Seconds since 1970 at boot. */

@@ -7,14 +7,14 @@ import type { Work } from "../../runtime/calls/work.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { MapFlush } from "../../cluster/maps/api/maps.ts";
 import { noop } from "../../runtime/calls/noop.ts";
-import { FIRST_JOIN_MS } from "../../runtime/subsystem/readiness.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
+import { FIRST_JOIN_MS } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { ShutdownRun } from "./shutdown-run.ts";
+import type { NodeSubsystemHost } from "./running-node.ts";
 
 /** What a shutdown needs of its node. */
-export interface ShutdownNode extends SubsystemHost {
+export interface ShutdownNode extends NodeSubsystemHost {
   readonly subsystems: Subsystems;
   /** From now on it cannot start. */
   halt(): void;

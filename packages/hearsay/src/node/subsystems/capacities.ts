@@ -14,8 +14,8 @@ import { describeCapacity, fullestFirst, isNearlyFull } from "../../cluster/diag
 import type { ReportedCapacity } from "../../cluster/diagnosis/api/index.ts";
 import type { Capacity } from "../../runtime/subsystem/capacity.ts";
 import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 /** Each map or ring that `stats` lists becomes a time series, so their number is bounded. */
 export const LISTED_NAMES = 16;
@@ -26,13 +26,13 @@ const REPORTED_PER_MEMBER = 32;
 
 export class Capacities {
   readonly #subsystems: readonly Subsystem[];
-  readonly #host: SubsystemHost;
+  readonly #host: NodeSubsystemHost;
   readonly #requests: NodeRequests | undefined;
   readonly #reported = new Throttle(REPORT_INTERVAL_MS, REPORTED_LIMITS);
 
   constructor(
     subsystems: readonly Subsystem[],
-    host: SubsystemHost,
+    host: NodeSubsystemHost,
     requests: NodeRequests | undefined,
   ) {
     this.#subsystems = subsystems;

@@ -9,9 +9,9 @@ import type { Instant } from "../../core/kernel/index.ts";
 import { RECENT_MS } from "../../runtime/driver/recent-troubles.ts";
 import type { ReportedCondition } from "../../cluster/diagnosis/api/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import { LISTED_NAMES } from "./capacities.ts";
 import type { MadeSubsystems } from "./make-subsystems.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 type Condition = Omit<ReportedCondition, "member">;
 
@@ -24,7 +24,7 @@ const LASTING_MS = MINUTE_MS;
 
 export class Conditions {
   readonly #made: MadeSubsystems;
-  readonly #host: SubsystemHost;
+  readonly #host: NodeSubsystemHost;
   readonly #clock: Clock;
   #sampledAt: Instant;
   /** Since when every sample has seen each condition that can be brief. */
@@ -32,7 +32,7 @@ export class Conditions {
   /** The number of dropped messages, and the two samples between which it has last grown. */
   #drops = { count: 0, after: -Infinity, before: -Infinity };
 
-  constructor(made: MadeSubsystems, host: SubsystemHost, clock: Clock) {
+  constructor(made: MadeSubsystems, host: NodeSubsystemHost, clock: Clock) {
     this.#made = made;
     this.#host = host;
     this.#clock = clock;

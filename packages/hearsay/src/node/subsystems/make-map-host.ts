@@ -8,13 +8,13 @@ import { NodeMapHost } from "../../gossip/maps/protocol/index.ts";
 import type { MapNode } from "../../gossip/maps/protocol/index.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { Snapshots } from "../../cluster/maps/api/snapshots.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 const TENANT = "antiEntropy";
 
 export function makeMapHost(
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   { clock, crc32 }: Ports,
   hasSeeds: boolean,
   storage: ReplicaStorage | undefined,

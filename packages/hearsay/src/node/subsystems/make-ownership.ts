@@ -9,14 +9,14 @@ import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
 import { Groups } from "../../coordination/agreement/api/groups.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { Halts } from "../../coordination/rings/api/halts.ts";
-import { Readiness } from "../../runtime/subsystem/readiness.ts";
+import { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import { Rings } from "../../coordination/rings/api/rings.ts";
 import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
 import { Locks } from "../../coordination/locks/api/locks.ts";
 import { Singles } from "../../coordination/locks/api/singles.ts";
 import { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 type Options = Pick<
   CheckedNodeOptions,
@@ -36,7 +36,7 @@ export interface Ownership {
 export function makeOwnership(
   { name, seeds, discovery, database, aloneAfterMs, eventBuffer, membership: asked }: Options,
   { clock, rng }: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   storage: ReplicaStorage | undefined,
   requests: () => NodeRequests | undefined,
 ): Ownership {

@@ -10,14 +10,13 @@ import type { Groups } from "../../coordination/agreement/api/groups.ts";
 import { Aggregates } from "../../gossip/aggregation/api/aggregates.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { NodeChannels } from "../../cluster/channels/api/node-channels.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import { Maps } from "../../cluster/maps/api/maps.ts";
 import { RowCalls } from "../../coordination/database/api/row-calls.ts";
 import { separatedReplicas } from "../../cluster/maps/api/replica-checks.ts";
 import { StrandedCalls } from "../../coordination/updates/api/stranded-calls.ts";
 import { withinHeap } from "../../cluster/maps/api/map-options.ts";
 import type { ResolvedMaps } from "../../cluster/maps/api/map-options.ts";
-import { UPDATE_REQUESTS } from "../../coordination/updates/protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../cluster/requests/protocol/index.ts";
 import { makeMapHost } from "./make-map-host.ts";
 import { NodeState } from "../../gossip/scuttlebutt/api/node-state.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";
@@ -30,11 +29,12 @@ import type { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
 import { NodeSerf } from "../../gossip/serf/api/node-serf.ts";
 import { isLargeCluster } from "../../runtime/calls/pacing.ts";
 import type { Halts } from "../../coordination/rings/api/halts.ts";
-import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Rings } from "../../coordination/rings/api/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../../cluster/topics/api/topics.ts";
 import { detachedStore } from "../../gossip/maps/api/detached-store.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
@@ -64,7 +64,7 @@ type Undecodable = (what: Readonly<Record<string, unknown>>, message: string) =>
 export function makeSubsystems(
   options: SubsystemOptions,
   ports: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   undecodable: Undecodable,
 ): MadeSubsystems {
   const { topics, aggregates, state, maps, requests } = options;
@@ -98,7 +98,7 @@ export function makeSubsystems(
 function makeAggregates(
   { eventBuffer }: SubsystemOptions,
   { clock }: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
 ): Aggregates {
   return new Aggregates({
     calls: host.calls,
@@ -114,7 +114,7 @@ function makeAggregates(
 function makeRequests(
   { name: self, tracing }: SubsystemOptions,
   { clock }: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   rings: Rings,
 ): NodeRequests {
   const machine = (): Requests => host.need().requests as Requests;
@@ -139,7 +139,7 @@ function makeState(
   { logger, eventBuffer }: SubsystemOptions,
   options: StateOptions,
   { clock }: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   undecodable: Undecodable,
 ): NodeState {
   return new NodeState(options, {
@@ -164,7 +164,7 @@ function makeMaps(
   options: ResolvedMaps,
   storage: ReplicaStorage | undefined,
   ports: Ports,
-  host: SubsystemHost,
+  host: NodeSubsystemHost,
   undecodable: Undecodable,
   readiness: Readiness,
 ): Maps {

@@ -18,14 +18,14 @@ import type { NodeEvent } from "../../core/kernel/index.ts";
 import type { Aggregates } from "../../gossip/aggregation/api/aggregates.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
-import type { SubsystemHost } from "../../runtime/subsystem/subsystem-host.ts";
 import { makeSubsystems } from "./make-subsystems.ts";
 import type { SubsystemOptions, MadeSubsystems } from "./make-subsystems.ts";
 import type { Maps } from "../../cluster/maps/api/maps.ts";
-import type { Readiness } from "../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Topics } from "../../cluster/topics/api/topics.ts";
 import { Capacities } from "./capacities.ts";
 import { Conditions } from "./conditions.ts";
+import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
 
 /**
  * A value that breaks a schema in the same way is reported once in this time. Often enough to be
@@ -47,7 +47,7 @@ export class Subsystems {
   readonly #owners = new LazyMap<string, Subsystem>();
   #undecodable = 0;
 
-  constructor(options: SubsystemOptions, ports: Ports, host: SubsystemHost) {
+  constructor(options: SubsystemOptions, ports: Ports, host: NodeSubsystemHost) {
     const invalid = new Throttle(REPEAT_MS, MAX_KINDS);
     this.#made = makeSubsystems(options, ports, host, (what, message) => {
       const { err } = what;

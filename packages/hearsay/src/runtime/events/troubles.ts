@@ -14,31 +14,29 @@ import {
   REPORT_INTERVAL_MS,
   Throttle,
 } from "../../core/kernel/index.ts";
-import type { Emitter } from "./emitter.ts";
 import { SILENT } from "../host/clock.ts";
 import type { Logger, Ports } from "../host/clock.ts";
 import { GuardedLogger } from "../host/logger.ts";
-import type { HearsayEvent } from "../../node/events/node-events.ts";
 
 /** Kinds of `trouble` events that a node reports in one minute. Further kinds are not reported. */
 const MAX_KINDS = 64;
 
+interface TroubleEmitter {
+  emit(event: TroubleEvent): void;
+  hears(type: "trouble"): boolean;
+}
+
 type TroublePorts = Pick<Ports, "clock" | "unheard" | "warn">;
 
 export class Troubles {
-  readonly #emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">;
+  readonly #emitter: TroubleEmitter;
   readonly #logger: Logger;
   readonly #ports: TroublePorts;
   readonly #warnsOfAll: boolean;
   readonly #throttle = new Throttle(REPORT_INTERVAL_MS, MAX_KINDS);
 
   /** `warnsOfAll`: the host gets every trouble that has no listener and no logger. */
-  constructor(
-    emitter: Pick<Emitter<HearsayEvent>, "emit" | "hears">,
-    logger: Logger,
-    ports: TroublePorts,
-    warnsOfAll = false,
-  ) {
+  constructor(emitter: TroubleEmitter, logger: Logger, ports: TroublePorts, warnsOfAll = false) {
     this.#warnsOfAll = warnsOfAll;
     this.#emitter = emitter;
     this.#logger = logger;
@@ -108,4 +106,13 @@ export class Troubles {
   #giveToHost(error: HearsayError): void {
     if (this.#throttle.passes(error.message, this.#ports.clock.now())) this.#ports.unheard?.(error);
   }
+}
+
+/**
+ * A background error that does not belong to any call, such as a socket error or a seed that does
+ * not answer.
+ */
+export interface TroubleEvent {
+  readonly type: "trouble";
+  readonly error: HearsayError;
 }

@@ -9,8 +9,8 @@ import type {
   HearsayError,
   Instant,
   Rng,
+  SnapshotStore,
 } from "../../core/kernel/index.ts";
-import type { SnapshotStore } from "../../gossip/maps/protocol/index.ts";
 import { noop } from "../calls/noop.ts";
 import type { ManagedNode, UnreferencedHandles } from "./managed-node.ts";
 import type { HostNetworks } from "./networks.ts";

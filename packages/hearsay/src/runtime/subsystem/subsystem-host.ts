@@ -3,19 +3,25 @@
  * @module
  */
 import type { Command, HearsayError } from "../../core/kernel/index.ts";
-import type { HearsayEvent } from "../../node/events/node-events.ts";
 import type { NodeWire } from "../driver/node-wire.ts";
-import type { RunningNode } from "../../node/lifecycle/running-node.ts";
 import type { Calls } from "../calls/calls.ts";
+import type { Driver } from "../driver/driver.ts";
+import type { NodeMachine } from "../../core/composition/index.ts";
 
-export interface SubsystemHost {
+/** What every node has while it runs. Each feature adds the protocols that it uses. */
+export interface RunningMachine {
+  readonly driver: Driver;
+  readonly machine: NodeMachine;
+}
+
+export interface SubsystemHost<Running extends RunningMachine = RunningMachine, Event = never> {
   /** @internal */
   readonly calls: Calls;
   readonly wire: NodeWire;
   /** While it runs. */
-  readonly running: RunningNode | undefined;
+  readonly running: Running | undefined;
   /** @throws HearsayError `ERR_STATE` while it does not run */
-  need(): RunningNode;
+  need(): Running;
   /** Settles with the outcome of the command; rejects with `ERR_STATE` while the node does not run. */
   request(
     tenant: string,
@@ -35,5 +41,5 @@ export interface SubsystemHost {
   /** A function of the application's has thrown; `what` names it. */
   threw(what: string, error: unknown): void;
   /** Hands an event to the application. */
-  emit(event: HearsayEvent): void;
+  emit(event: Event): void;
 }

@@ -1,6 +1,6 @@
 /** What a node says after a restart is new to all, whatever its clock shows. */
 import { expect, test } from "vitest";
-import type { Delivery } from "../../../../hearsay/src/cluster/topics/api/delivery-options.ts";
+import type { Delivery } from "../../../../hearsay/src/gossip/topic/api/topic-options.ts";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
-import type { SnapshotStore } from "../../../../hearsay/src/gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster } from "../index.ts";
 
 const FILE = "data/m";

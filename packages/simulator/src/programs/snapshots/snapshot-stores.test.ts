@@ -1,8 +1,7 @@
 /** What a node may conclude from its snapshot store, and from the stores of the other nodes. */
 import { describe, expect, test } from "vitest";
-import type { HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { HearsayError, SnapshotStore } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import type { SnapshotStore } from "../../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { VirtualCluster } from "../index.ts";
 
 const MAJORITY = { policy: "majority" } as const;

@@ -1,9 +1,11 @@
 /** Where the messages of a topic go, what they cost, and what a subscriber learns of those that it misses. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";
-import type { Delivery } from "../../../../hearsay/src/cluster/topics/api/delivery-options.ts";
+import type {
+  Delivery,
+  TopicOptions,
+} from "../../../../hearsay/src/gossip/topic/api/topic-options.ts";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import type { TopicOptions } from "../../../../hearsay/src/gossip/topic/api/topic-options.ts";
 import { watchTraffic } from "../../test/watch-traffic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -1,7 +1,7 @@
 /** Topics as programs use them, in virtual time. */
 import { describe, expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import type { Delivery } from "../../../../hearsay/src/cluster/topics/api/delivery-options.ts";
+import type { Delivery } from "../../../../hearsay/src/gossip/topic/api/topic-options.ts";
 import type { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { MAX_CHANNEL_NAME_BYTES } from "../protocol/index.ts";
-import type { ChannelsCommand, ChannelsEvent } from "../protocol/index.ts";
+import type { ChannelsCommand, ChannelsEvent, Channels } from "../protocol/index.ts";
 import type { LinkBrokenEvent } from "../../../core/composition/index.ts";
 import {
   HearsayError,
@@ -18,16 +18,21 @@ import {
 import type { NodeEvent, OptionTable, Waiter } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { ChannelListener } from "./listener-calls.ts";
 import { ReliableChannel } from "./reliable-channel.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { Membership } from "../../../gossip/swim/index.ts";
+import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+
+type ChannelsHost = SubsystemHost<
+  RunningMachine & { readonly channels: Channels; readonly membership: Membership }
+>;
 
 export interface NodeChannelsPorts {
-  readonly host: SubsystemHost;
+  readonly host: ChannelsHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
 }

@@ -1,7 +1,7 @@
 /** What closing a map does with its contents and its snapshot, on whole nodes. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 
 /** Two nodes. Only `a` has a disk, and a saved map. */
 async function savedMap(isExclusive = true) {

@@ -21,8 +21,8 @@ import type {
   ReplicaDrain,
   ReplicaReference,
 } from "../../../gossip/maps/protocol/index.ts";
-import { FIRST_JOIN_MS } from "../../../runtime/subsystem/readiness.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import { FIRST_JOIN_MS } from "../../../gossip/bootstrap/api/readiness.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import {
   noSuccessorError,
   unclaimedVotesError,

@@ -15,8 +15,8 @@ import {
   optionTable,
   SECOND_MS,
 } from "../../../core/kernel/index.ts";
-import type { OptionRow, OptionTable } from "../../../core/kernel/index.ts";
-import type { MapsConfig, SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { OptionRow, OptionTable, SnapshotStore } from "../../../core/kernel/index.ts";
+import type { MapsConfig } from "../../../gossip/maps/protocol/index.ts";
 import type { Resolved } from "../../../coordination/agreement/api/ring-options.ts";
 
 /** Options that apply to all maps, sets and counters of a node. */

@@ -29,7 +29,7 @@ import type { MapEvent, KindNames, ReplicaEvent } from "../../../gossip/maps/pro
 import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { ReplicatedCounter } from "../../../gossip/maps/api/counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { later } from "../../../core/kernel/index.ts";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 

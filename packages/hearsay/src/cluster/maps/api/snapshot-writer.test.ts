@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import { Scene } from "../../../gossip/maps/protocol/test/scene.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 

@@ -8,7 +8,8 @@
  */
 import type { Crc32 } from "../../../core/codec/index.ts";
 import { writeMapSegment, writeMapSnapshot } from "../../../gossip/maps/protocol/index.ts";
-import type { MapStore, SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 
 /** A map that takes less memory has no log: rewriting it costs little more than the `fsync`. */
 const LOG_FROM_BYTES = 1 << 19;

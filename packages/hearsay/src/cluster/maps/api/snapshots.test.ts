@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
-import type { Instant } from "../../../core/kernel/index.ts";
+import type { SnapshotStore, Instant } from "../../../core/kernel/index.ts";
 import { ReplicaStorage } from "./replica-storage.ts";
 import { Snapshots } from "./snapshots.ts";
 

@@ -12,7 +12,7 @@ import { HearsayError, LazyMap, LazySet, Waiters } from "../../../core/kernel/in
 import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { ReliableChannel } from "../../channels/api/reliable-channel.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import { memoryOf, PresenceTable } from "./presence-table.ts";

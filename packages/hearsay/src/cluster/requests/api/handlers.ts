@@ -17,9 +17,8 @@ import {
   optionError,
 } from "../../../core/kernel/index.ts";
 import type { ErrorCode, Thrown } from "../../../core/kernel/index.ts";
-import { MAX_HANDLER_BYTES } from "../protocol/index.ts";
+import { MAX_HANDLER_BYTES, UPDATE_REQUESTS } from "../protocol/index.ts";
 import type { RequestReceived, RequestsCommand } from "../protocol/index.ts";
-import { UPDATE_REQUESTS } from "../../../coordination/updates/protocol/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
 import { noop } from "../../../runtime/calls/noop.ts";

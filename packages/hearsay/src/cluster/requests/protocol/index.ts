@@ -35,3 +35,4 @@ export type {
   RequestMessage,
   RequestsMessage,
 } from "./wire.ts";
+export { UPDATE_REQUESTS } from "./reserved-names.ts";

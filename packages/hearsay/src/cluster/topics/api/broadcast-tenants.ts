@@ -30,7 +30,8 @@ import { entryOf, OnDemandOverlay, Speakers } from "../../../gossip/overlay/inde
 import { HYPARVIEW, HyParView } from "../../../gossip/hyparview/index.ts";
 import { RandomLinks } from "../../../gossip/random-links/index.ts";
 import type { TenantContext } from "../../../runtime/options/tenant-context.ts";
-import type { Delivery, DeliveryConfigs } from "./delivery-options.ts";
+import type { DeliveryConfigs } from "./delivery-options.ts";
+import type { Delivery } from "../../../gossip/topic/api/topic-options.ts";
 
 /** A link to a neighbour in the overlay network. */
 export interface NeighbourView {

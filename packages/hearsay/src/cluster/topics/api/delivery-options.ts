@@ -26,12 +26,6 @@ import type { HyParViewConfig } from "../../../gossip/hyparview/index.ts";
 import type { RandomLinksConfig } from "../../../gossip/random-links/index.ts";
 import type { PubSubConfig } from "../protocol/index.ts";
 
-/**
- * The protocol that delivers a topic's messages, which determines the guarantees; see
- * docs/messaging.md#topics.
- */
-export type Delivery = "tree" | "flood" | "rumor" | "mail";
-
 /** Options that apply to all topics of a node. */
 export interface TopicsOptions {
   /**

@@ -20,20 +20,35 @@ import {
   LazySet,
   RESPONSE_MS,
   Slab,
+  Waiters,
+  waitFor,
 } from "../../../core/kernel/index.ts";
-import { Waiters, waitFor } from "../../../core/kernel/index.ts";
 import type { Waiter } from "../../../core/kernel/index.ts";
-import { MAX_RUN_MESSAGES, packedSize, packPayload } from "../protocol/index.ts";
+import {
+  MAX_RUN_MESSAGES,
+  packedSize,
+  packPayload,
+} from "../../../gossip/broadcast/packed-payloads.ts";
 import type { PubSub, PubSubCommand } from "../protocol/index.ts";
 import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
-import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
 import { checkPayload } from "../../../runtime/encoding/payload.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { BroadcastTenants } from "./broadcast-tenants.ts";
-import type { Delivery } from "./delivery-options.ts";
+import type { Delivery, ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import { publicationOverflow } from "../../../gossip/topic/api/topic-limits.ts";
-import type { ResolvedTopicOptions } from "../../../gossip/topic/api/topic-options.ts";
+import type { Directory } from "../../directory/index.ts";
+import type { Skipped } from "../../../gossip/ordering/index.ts";
+import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+
+interface RunningTopics extends RunningMachine {
+  readonly epoch: number;
+  readonly directory: Directory;
+  /** `undefined` if the node has no topics. */
+  readonly broadcast: BroadcastTenants | undefined;
+  readonly pubSub: PubSub | undefined;
+}
+
+export type TopicsHost = SubsystemHost<RunningTopics, Skipped>;
 
 /** How long floods wait for the overlay. After that, they go to the neighbours that there are. */
 const LINK_WAIT_MS = 2 * RESPONSE_MS;
@@ -49,7 +64,7 @@ const PAYLOADS = /* @__PURE__ */ new Slab();
 const RUNS = /* @__PURE__ */ new Slab(BURST_SLAB_BYTES);
 
 /** A running node that has topics. */
-export interface TopicNode extends RunningNode {
+export interface TopicNode extends RunningTopics {
   readonly broadcast: BroadcastTenants;
   readonly pubSub: PubSub;
 }
@@ -74,7 +89,7 @@ interface OpenRun {
 export class Publications {
   readonly #self: string;
   readonly #ports: Ports;
-  readonly #host: SubsystemHost;
+  readonly #host: TopicsHost;
   readonly #channels: NodeChannels;
   readonly #deliver: (message: Delivered) => void;
   #hasPublished = false;
@@ -111,7 +126,7 @@ export class Publications {
   constructor(
     self: string,
     ports: Ports,
-    host: SubsystemHost,
+    host: TopicsHost,
     channels: NodeChannels,
     deliver: (message: Delivered) => void,
   ) {

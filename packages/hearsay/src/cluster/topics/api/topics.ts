@@ -18,12 +18,10 @@ import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type { CheckedNodeOptions } from "../../../node/options/resolve-options.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { Publications, soon } from "./publications.ts";
-import type { TopicNode } from "./publications.ts";
+import type { TopicNode, TopicsHost } from "./publications.ts";
 import { Topic } from "../../../gossip/topic/api/topic.ts";
 import type { TopicOwner, TopicView } from "../../../gossip/topic/api/topic.ts";
 import { checkTopicCount, MAX_TOPICS } from "../../../gossip/topic/api/topic-limits.ts";
@@ -35,6 +33,9 @@ import {
 import type { TopicOptions } from "../../../gossip/topic/api/topic-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
+import type { TopicsOptions } from "./delivery-options.ts";
+import type { Tracing } from "../../../runtime/options/tracing.ts";
 
 /**
  * Topics of other nodes that `node.topics()` lists. Further topics are left out, so that other
@@ -48,17 +49,18 @@ const LONE_WARNING_MS = 10_000;
 /** A topic, whatever its type. */
 type OpenTopic = Omit<Topic, "publish" | "subscribe" | "messages" | typeof Symbol.asyncIterator>;
 
-type Options = Pick<
-  CheckedNodeOptions,
-  "name" | "eventBuffer" | "topics" | "discovery" | "tracing"
->;
+interface Options extends Pick<CheckedNetworkOptions, "name" | "discovery"> {
+  readonly eventBuffer: EventBuffer;
+  readonly topics: TopicsOptions | undefined;
+  readonly tracing: Tracing | undefined;
+}
 
 export class Topics implements Subsystem, TopicOwner {
   readonly publications: Publications;
   readonly calls: Calls;
   readonly clock: Clock;
   readonly after: After = (ms, callback) => this.clock.wake(later(this.clock.now(), ms), callback);
-  readonly host: SubsystemHost;
+  readonly host: TopicsHost;
   readonly buffer: EventBuffer;
   readonly tracing: Options["tracing"];
   readonly undecodable: TopicOwner["undecodable"];
@@ -81,7 +83,7 @@ export class Topics implements Subsystem, TopicOwner {
   constructor(
     { name, eventBuffer, topics, discovery, tracing }: Options,
     ports: Ports,
-    host: SubsystemHost,
+    host: TopicsHost,
     undecodable: TopicOwner["undecodable"],
     channels: NodeChannels,
     readiness: Readiness,

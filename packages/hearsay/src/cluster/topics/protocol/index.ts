@@ -5,4 +5,9 @@
 export type * from "./events.ts";
 export { PubSub } from "./pub-sub.ts";
 export type { PubSubConfig } from "./pub-sub.ts";
-export { MAX_RUN_MESSAGES, packedSize, packPayload, unpackPayloads } from "./payloads.ts";
+export {
+  MAX_RUN_MESSAGES,
+  packedSize,
+  packPayload,
+  unpackPayloads,
+} from "../../../gossip/broadcast/packed-payloads.ts";

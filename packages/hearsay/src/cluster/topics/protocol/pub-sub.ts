@@ -52,7 +52,7 @@ import { Grafts } from "./grafts.ts";
 import { StreamHandOvers } from "./hand-overs.ts";
 import { LazyPush } from "./lazy-push.ts";
 import type { LazyPushConfig } from "./lazy-push.ts";
-import { unpackPayloads } from "./payloads.ts";
+import { unpackPayloads } from "../../../gossip/broadcast/packed-payloads.ts";
 import { StreamPublishers } from "./publishers.ts";
 import { StreamRetention } from "./retention.ts";
 import { SEND_QUEUE_BYTES, TopicSendQueues } from "./send-queues.ts";

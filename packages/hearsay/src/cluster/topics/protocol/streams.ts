@@ -7,7 +7,7 @@
 import { Fifo, LazyMap, NEVER } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Instant, PeerId } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT, MulticastTree } from "../../../core/multicast/index.ts";
-import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
+import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "../../../gossip/broadcast/packed-payloads.ts";
 import { RunPool } from "./run-pool.ts";
 import { newStream } from "./stream.ts";
 import type { KeptRun, Run, TopicStream } from "./stream.ts";

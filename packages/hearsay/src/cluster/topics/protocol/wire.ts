@@ -38,7 +38,7 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type { TopicOrigin } from "./events.ts";
-import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "./payloads.ts";
+import { LONGEST_RUN_BYTES, MAX_RUN_MESSAGES } from "../../../gossip/broadcast/packed-payloads.ts";
 
 /** What one process publishes on one topic. Positions count its messages from 1. */
 export interface StreamName extends TopicOrigin {

@@ -22,12 +22,12 @@ import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { DrainingMembers } from "./draining-members.ts";
 import { SkippedTicks } from "./skipped-ticks.ts";
 import type { VoterFile } from "./voter-file.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { CoordinationHost } from "./coordination-host.ts";
 
 export interface ClaimOptions {
   /** Begins with its kind: `job:`, `lock:` or `tick:`. */
@@ -457,7 +457,7 @@ export class Group {
 
 /** What all groups of a node share. `Groups` implements it. */
 export interface GroupContext {
-  readonly host: SubsystemHost;
+  readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly readiness: Readiness;
   readonly isLeaving: boolean;

@@ -9,9 +9,8 @@ import type { Instant, NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../../gossip/swim/index.ts";
 import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import type { Readiness } from "../../../runtime/subsystem/readiness.ts";
+import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { arbiterOf, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
@@ -22,6 +21,7 @@ import { ObsoleteVotes } from "./obsolete-votes.ts";
 import { VoterFiles } from "./voter-file.ts";
 import type { VoterFile } from "./voter-file.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { CoordinationHost } from "./coordination-host.ts";
 
 /** Kept until the machine has left the ring. */
 interface Entry {
@@ -51,7 +51,7 @@ const EVENTS: ReadonlySet<string> = new Set<AgreementEvent["type"]>([
 ]);
 
 export class Groups implements Subsystem {
-  readonly host: SubsystemHost;
+  readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly readiness: Readiness;
   /** Whether the node has given up its keys. Its handlers may still run, so others do not get the keys yet. */
@@ -77,7 +77,7 @@ export class Groups implements Subsystem {
   #isOver = false;
 
   constructor(
-    host: SubsystemHost,
+    host: CoordinationHost,
     clock: Clock,
     readiness: Readiness,
     storage: ReplicaStorage | undefined,

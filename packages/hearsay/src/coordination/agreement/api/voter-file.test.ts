@@ -1,7 +1,6 @@
 import { setImmediate as nextIteration } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
-import type { Instant } from "../../../core/kernel/index.ts";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { Instant, SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { VoterFile, VoterFiles } from "./voter-file.ts";

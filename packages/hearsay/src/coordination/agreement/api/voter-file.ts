@@ -8,7 +8,7 @@
  */
 import { crc32, encodeUtf8 } from "../../../core/codec/index.ts";
 import { describeThrown, HearsayError } from "../../../core/kernel/index.ts";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { storedRingName } from "../protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";

@@ -14,10 +14,10 @@ import type {
 } from "../protocol/index.ts";
 import type { MapsConfig, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import { DurableLimits } from "./durable-limits.ts";
+import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 
-type DurableNode = Pick<SubsystemHost, "running" | "need">;
+type DurableNode = Pick<CoordinationHost, "running" | "need">;
 
 export interface DurablePorts {
   /** The node, if it has a database. */

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { seeds } from "../../../../../../scripts/gate.mjs";
 import { HearsayError } from "../../../core/kernel/index.ts";
-import type { SnapshotStore } from "../../../gossip/maps/protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { ReplicatedMap } from "../../../gossip/maps/api/map.ts";
 import { contentsOf, failureOf, simulate } from "../../../cluster/maps/api/test/durable-cluster.ts";
 import type { DurableCluster } from "../../../cluster/maps/api/test/durable-cluster.ts";

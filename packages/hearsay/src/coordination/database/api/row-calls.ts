@@ -2,8 +2,14 @@
  * Performs the calls that the machine of durable maps asks of the database, and reports its failures.
  * @module
  */
-import { assertNever, describeThrown, HearsayError } from "../../../core/kernel/index.ts";
-import { REPORT_INTERVAL_MS, Throttle, TransientMap } from "../../../core/kernel/index.ts";
+import {
+  assertNever,
+  describeThrown,
+  HearsayError,
+  REPORT_INTERVAL_MS,
+  Throttle,
+  TransientMap,
+} from "../../../core/kernel/index.ts";
 import type {
   AbortOptions,
   AbortSignalLike,
@@ -12,24 +18,23 @@ import type {
   NodeEvent,
 } from "../../../core/kernel/index.ts";
 import { DURABLE } from "../protocol/index.ts";
-import type { RowStoreCall, DurableCommand } from "../protocol/index.ts";
-import type { DurableEvent } from "../protocol/index.ts";
+import type { RowStoreCall, DurableCommand, DurableEvent } from "../protocol/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { detached } from "../../../runtime/host/clock.ts";
+import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 
 export class RowCalls implements Subsystem {
   /** The latest failure that the machine has reported. */
   failure: { readonly at: Instant; readonly message: string } | undefined;
   readonly #database: DatabaseServices;
-  readonly #node: SubsystemHost;
+  readonly #node: CoordinationHost;
   readonly #clock: Clock;
   readonly #open = new TransientMap<number, CallSignal>();
   readonly #reports = new Throttle(REPORT_INTERVAL_MS, 2);
 
-  constructor(database: DatabaseServices, node: SubsystemHost, clock: Clock) {
+  constructor(database: DatabaseServices, node: CoordinationHost, clock: Clock) {
     this.#database = database;
     this.#node = node;
     this.#clock = clock;

@@ -8,12 +8,12 @@ import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { RowTicks } from "../../agreement/api/row-ticks.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { ReportedHalt } from "../../../cluster/diagnosis/api/index.ts";
+import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 
 export interface RingContext {
   readonly self: string;
-  readonly host: SubsystemHost;
+  readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly groups: Groups;
   readonly rowTicks: RowTicks | undefined;

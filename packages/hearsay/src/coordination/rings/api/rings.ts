@@ -7,7 +7,7 @@
  * @module
  */
 import { timingOf } from "../../agreement/protocol/index.ts";
-import { UPDATE_REQUESTS } from "../../updates/protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
 import { HearsayError, LazyMap, LazySet } from "../../../core/kernel/index.ts";
 import type { DatabaseServices, NodeEvent, Rng } from "../../../core/kernel/index.ts";
 import type { MemberEvent, MemberView, MembershipConfig } from "../../../gossip/swim/index.ts";
@@ -17,7 +17,6 @@ import type { Clock } from "../../../runtime/host/clock.ts";
 import { RowTicks } from "../../agreement/api/row-ticks.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import type { OwnHalt } from "./ring-context.ts";
 import { JoinExchanges } from "./join-exchanges.ts";
 import { JoinTime } from "./join-time.ts";
@@ -35,6 +34,7 @@ import type {
 } from "../../agreement/api/ring-options.ts";
 import type { RingView } from "./ring-view.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";
 
 export interface RingsParts {
   readonly self: string;
@@ -75,7 +75,7 @@ export class Rings implements Subsystem {
   /** Groups that are listed with the rings: those of maps. */
   readonly others: Set<{ readonly view: RingView | undefined }> = new LazySet();
   readonly self: string;
-  readonly host: SubsystemHost;
+  readonly host: CoordinationHost;
   readonly clock: Clock;
   readonly groups: Groups;
   readonly rowTicks: RowTicks | undefined;

@@ -8,7 +8,8 @@
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
 import type { NoOwnerReason, Refused } from "../../../cluster/ownership/index.ts";
-import { GROUP_PREFIX, UPDATE_REQUESTS } from "../protocol/index.ts";
+import { GROUP_PREFIX } from "../protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
 import type { Group } from "../../agreement/api/group.ts";
 import { HaltWatch } from "../../rings/api/halt-watch.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";

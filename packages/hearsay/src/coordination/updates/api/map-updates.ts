@@ -10,9 +10,9 @@ import { HearsayError, LazyMap, optionError } from "../../../core/kernel/index.t
 import type { NodeEvent } from "../../../core/kernel/index.ts";
 import { listed } from "../../agreement/protocol/index.ts";
 import type { HostedMaps, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import { GROUP_PREFIX, UPDATE_REQUESTS, UPDATES } from "../protocol/index.ts";
-import type { AskedUpdate, HostTime } from "../protocol/index.ts";
-import type { UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
+import { GROUP_PREFIX, UPDATES } from "../protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
+import type { AskedUpdate, HostTime, UpdatesCommand, UpdatesEvent } from "../protocol/index.ts";
 import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";

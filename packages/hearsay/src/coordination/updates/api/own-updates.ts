@@ -16,7 +16,8 @@ import {
   Slab,
   within,
 } from "../../../core/kernel/index.ts";
-import { UPDATE_REQUESTS, updatedBytes } from "../protocol/index.ts";
+import { updatedBytes } from "../protocol/index.ts";
+import { UPDATE_REQUESTS } from "../../../cluster/requests/protocol/index.ts";
 import type { AskedUpdate, CompareAndSwap, SwapResult } from "../protocol/index.ts";
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { Rings } from "../../rings/api/rings.ts";

@@ -9,8 +9,6 @@ import type { UpdateCall } from "./update-turns.ts";
 
 /** The name of the tenant. */
 export const UPDATES = "hearsay.updates";
-/** The name of the requests that carry calls, and of the ring that has the policy and tags of all maps. */
-export const UPDATE_REQUESTS = "hearsay.maps";
 /** The ring of a map has this prefix before the name of its store. */
 export const GROUP_PREFIX: string = MAP_RING_PREFIX;
 

@@ -18,7 +18,7 @@ import type {
   HearsayError,
   InstanceListing,
 } from "../../../core/kernel/index.ts";
-import type { ReadyBy } from "../../../node/events/node-events.ts";
+import type { ReadyBy } from "./readiness.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";

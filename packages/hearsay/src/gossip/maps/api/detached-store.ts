@@ -3,7 +3,7 @@
  * must not join the transaction of the request that happens to do so.
  * @module
  */
-import type { SnapshotStore } from "../protocol/index.ts";
+import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
 export function detachedStore(store: SnapshotStore, calls: Calls): SnapshotStore {

@@ -36,7 +36,7 @@ import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
 import { Emitter, EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
-import type { TroubleEvent } from "../../../node/events/node-events.ts";
+import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";

@@ -6,7 +6,6 @@
  * @see docs/serf.md
  * @module
  */
-import type { AgreementCommand } from "../../../coordination/agreement/protocol/index.ts";
 import { encodeUtf8 } from "../../../core/codec/index.ts";
 import {
   checkOptions,
@@ -32,11 +31,11 @@ import type {
   SerfCommand,
   SerfLayerEvent,
   SerfQueryEvent,
+  SerfLayer,
 } from "../protocol/index.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import {
   checkFilter,
@@ -49,6 +48,11 @@ import type { SerfQueryOptions } from "./call-options.ts";
 import { SerfKeys } from "./serf-keys.ts";
 import type { KeyRules } from "./serf-keys.ts";
 import { SerfAnswer, SerfQuery } from "./serf-query.ts";
+import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+
+type SerfHost = SubsystemHost<
+  RunningMachine & { readonly serf: SerfLayer | undefined; dismiss(name: string): void }
+>;
 
 /** A user event, from any member. */
 export interface SerfUserEvent {
@@ -101,13 +105,13 @@ export class NodeSerf implements Subsystem {
    * node.
    */
   readonly keys: SerfKeys;
-  readonly #host: SubsystemHost;
+  readonly #host: SerfHost;
   readonly #matchPattern: PatternMatcher | undefined;
   readonly #emitter: Emitter<SerfNotice>;
   readonly #queries = new LazyMap<number, SerfQuery>();
 
   constructor(
-    host: SubsystemHost,
+    host: SerfHost,
     encryption: KeyRules | undefined,
     matchPattern: PatternMatcher | undefined,
   ) {
@@ -238,9 +242,7 @@ export class NodeSerf implements Subsystem {
       checkSerfName(name);
       const { prune } = SERF_FORCE_LEAVE_OPTIONS.resolve(options);
       await this.#request((id) => ({ type: "announceGone", id, name, prune }));
-      const { driver, agreement } = this.#host.running ?? {};
-      const dismissal: AgreementCommand = { type: "dismiss", id: 0, name };
-      if (agreement !== undefined) driver?.command(agreement.name, dismissal);
+      this.#host.running?.dismiss(name);
     });
   }
 

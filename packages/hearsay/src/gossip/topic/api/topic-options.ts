@@ -14,7 +14,6 @@ import {
 } from "../../../core/kernel/index.ts";
 import { isSameEncoding } from "../../../runtime/schemas/schema-encoding.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
-import type { Delivery } from "../../../cluster/topics/api/delivery-options.ts";
 import { jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 
@@ -119,3 +118,9 @@ export function checkTopicName(name: unknown): void {
   if (typeof name !== "string" || name === "") throw optionError("topic", expected, name);
   if (utf8Size(name) > MAX_TOPIC_BYTES) throw optionError("topic", expected, name);
 }
+
+/**
+ * The protocol that delivers a topic's messages, which determines the guarantees; see
+ * docs/messaging.md#topics.
+ */
+export type Delivery = "tree" | "flood" | "rumor" | "mail";

@@ -15,8 +15,7 @@ import {
   optionTable,
 } from "../../../core/kernel/index.ts";
 import type { AbortOptions, Instant, OptionTable } from "../../../core/kernel/index.ts";
-import { unpackPayloads } from "../../../cluster/topics/protocol/index.ts";
-import type { RunReceived } from "../../../cluster/topics/protocol/index.ts";
+import { unpackPayloads } from "../../broadcast/packed-payloads.ts";
 import { schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
 import type { SchemaEncoding } from "../../../runtime/schemas/schema-encoding.ts";
 import type { Written } from "../../../runtime/schemas/schema.ts";
@@ -31,6 +30,17 @@ import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { activeTrace, withinTrace } from "../../../runtime/options/tracing.ts";
 import type { Tracing } from "../../../runtime/options/tracing.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
+import type { Traced } from "../../../core/codec/index.ts";
+
+/** Consecutive messages of one publisher. The first has `number`. */
+interface ReceivedBatch extends Traced {
+  readonly origin: string;
+  readonly number: number;
+  /** For `unpackPayloads`. */
+  readonly payloads: Uint8Array;
+  readonly hops: number;
+  readonly ageMs: number;
+}
 
 /** A message that was published on a topic by any node, including this node. */
 export interface TopicMessage<T> {
@@ -294,7 +304,7 @@ export class Topic<T = unknown, Input = any> {
   }
 
   /** @internal @deprecated Internal. */
-  deliverRun({ origin, number, hops, payloads, ageMs, trace }: RunReceived): void {
+  deliverRun({ origin, number, hops, payloads, ageMs, trace }: ReceivedBatch): void {
     if (this.#isBefore(this.#since, ageMs)) return;
     const { buffer, byteOffset } = payloads;
     unpackPayloads(payloads, (start, end, index) => {

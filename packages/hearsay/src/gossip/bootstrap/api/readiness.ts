@@ -7,13 +7,12 @@
  *
  * @module
  */
-import { Latch, later, OUTAGE_MS, RESPONSE_MS } from "../../core/kernel/index.ts";
-import type { AbortOptions, NodeEvent } from "../../core/kernel/index.ts";
-import type { MemberEvent } from "../../gossip/swim/index.ts";
-import type { Subsystem } from "./subsystem.ts";
-import type { Clock } from "../host/clock.ts";
-import type { ReadyBy, ReadyEvent } from "../../node/events/node-events.ts";
-import { noop } from "../calls/noop.ts";
+import { Latch, later, OUTAGE_MS, RESPONSE_MS } from "../../../core/kernel/index.ts";
+import type { AbortOptions, NodeEvent } from "../../../core/kernel/index.ts";
+import type { MemberEvent } from "../../swim/index.ts";
+import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
+import type { Clock } from "../../../runtime/host/clock.ts";
+import { noop } from "../../../runtime/calls/noop.ts";
 
 export interface ReadinessPorts {
   readonly clock: Clock;
@@ -146,4 +145,19 @@ export class Readiness implements Subsystem {
 /** Whether this member came with a whole list of members, in a state exchange. Gossip names only single members. */
 function isFromState({ reason, isSelf }: MemberEvent): boolean {
   return isSelf !== true && reason.type === "heardAlive" && reason.from.via === "pushPull";
+}
+
+/**
+ * How a node became ready: it has `joined` other members, it is the `first` node of its cluster, or
+ * it is `alone` because no seed answered within `aloneAfterMs`.
+ */
+export type ReadyBy = "joined" | "first" | "alone";
+
+/**
+ * The node has found its cluster, so `ready()` resolves and rings assign owners. This event is
+ * emitted once.
+ */
+export interface ReadyEvent {
+  readonly type: "ready";
+  readonly by: ReadyBy;
 }

@@ -1,0 +1,18 @@
+/**
+ * What rings, locks, updates and durable maps need of their node.
+ * @module
+ */
+import type { Membership } from "../../../gossip/swim/index.ts";
+import type { AgreementProtocol } from "../protocol/index.ts";
+import type { SeedSource } from "../../../gossip/bootstrap/api/seeds.ts";
+import type { DurableProtocol } from "../../database/protocol/index.ts";
+import type { RunningMachine, SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
+
+export type CoordinationHost = SubsystemHost<
+  RunningMachine & {
+    readonly membership: Membership;
+    readonly seeds: SeedSource;
+    readonly agreement: AgreementProtocol;
+    readonly durable: DurableProtocol | undefined;
+  }
+>;
