@@ -78,3 +78,15 @@ test.each([
   expect(output[0].imports).toEqual([]);
   expect(output[0].code.length).toBeLessThan(50_000);
 });
+
+test("hearsay/gossip loads only gossip/ and the parts below it", () => {
+  const files = new Set([join(root, "packages/hearsay/dist/gossip.js")]);
+  const parts = new Set<string>();
+  for (const file of files) {
+    for (const [, path] of readFileSync(file, "utf8").matchAll(/^import .*"(\.[^"]+)";$/gmu))
+      files.add(join(dirname(file), path!));
+    const { sources } = JSON.parse(readFileSync(`${file}.map`, "utf8")) as { sources: string[] };
+    for (const source of sources) parts.add(/hearsay\/src\/(\w+)\//u.exec(source)?.[1] ?? source);
+  }
+  expect([...parts].toSorted()).toEqual(["core", "entry", "gossip", "runtime"]);
+});

@@ -19,16 +19,22 @@ const LIBRARIES = '/// <reference lib="es2020" />\n/// <reference lib="esnext.di
 
 /**
  * The library's shared files. Each also takes what its modules import, unless an earlier one has it. Every further file slows the
- * start of a node; the first three let a bundler drop the rest from a small program (checks/build.slow.test.ts).
+ * start of a node; the first three let a bundler drop the rest from a small program, and the next two are all that
+ * `hearsay/gossip` adds to them (checks/build.slow.test.ts).
  */
 const groups = [
   {
     name: "base",
-    test: /core.(?:kernel.(?:durations|options|saved|time)|codec.(?:message|struct|reader|writer))\.ts$/u,
+    test: /core.(?:kernel.(?:durations|options|saved|time)|codec.(?:crc32|message|struct|reader|writer))\.ts$/u,
   },
   { name: "rumors", test: /gossip.rumor-mongering/u },
   { name: "crdt", test: /gossip.crdt/u },
-  { name: "protocols", test: /packages.hearsay.src.(?!entry|.*platform)/u },
+  { name: "gossip", test: /gossip.node.api.gossip\.ts$|runtime.schemas.definitions\.ts$/u },
+  { name: "sockets", test: /gossip.node.platform.process-gossip\.ts$/u },
+  {
+    name: "protocols",
+    test: /hearsay.src.(?:core|runtime|gossip|cluster|coordination|node).(?!(?:.*[\/])?platform[\/])/u,
+  },
   { name: "platform", test: /platform.process-nodes\.ts$/u },
 ];
 
