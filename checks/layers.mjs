@@ -5,7 +5,7 @@
  * Every file is reachable from an entry. Run it: `node checks/layers.mjs`.
  *
  * oxlint refuses circles, and imports of packages, test support and the simulator (.oxlintrc.json). It cannot judge layers,
- * because it matches the text of an import: `../requests/` is a protocol in one place, and a part of `api/` in another.
+ * because it matches the text of an import: `../requests/` is a protocol in one place, and an API in another.
  * @module
  */
 import { join, posix } from "node:path";
@@ -21,70 +21,80 @@ import { importsOf, isTest, readTree, root } from "./sources.mjs";
  * @property {string} sources
  * @property {readonly (readonly string[])[]} layers Folders, from the bottom up. A file beside the folders is its own.
  * @property {RegExp} entries Files that are loaded from outside of the package, or by other folders.
+ * @property {RegExp} [impure] Files that may use clocks, promises or I/O. All other files are pure, and must not import them.
  * @property {{ folder: string, imports: RegExp }} [light] A folder whose files load nothing but these files and packages; all
  *   else they import as types, or by `import()` when they need it.
  */
 
-/** @type {(group: string, ...names: string[]) => string[]} */
-const protocols = (group, ...names) => names.map((name) => `protocols/${group}/${name}`);
-
-/** The layers within the library's `api/`, from the bottom up. */
-const API_LAYERS = [
-  // What all features share.
-  ["noop.ts", "inspection.ts"],
-  ["host", "encoding"],
-  ["calls"],
-  ["events"],
-  ["options"],
-  ["machine", "discovery", "definitions"],
-  ["runtime", "storage"],
-  // The features.
-  ["requests", "channels", "aggregates", "state", "serf", "coordination/agreement"],
-  ["topics", "presence", "coordination/rings"],
-  ["maps", "coordination/locks"],
-  // The nodes.
-  ["subsystems"],
-  ["lifecycle"],
-  ["methods"],
-  ["node.ts", "gossip"],
-  ["simulated-nodes.ts"],
-  ["index.ts"],
-];
-
 /**
- *     entry                                  one file for each subpath that a program may import
- *     platform                               sockets, files and services of Node
- *     api                                    what programs call
- *     core/recording  updates  durable
- *     core/composition  replication  agreement
- *     the other protocols, cluster/directory    siblings meet only through contracts in the kernel
- *     core/codec  core/multicast
- *     core/kernel
- * @type {Plan}
+ * The parts of the library, and the layers within each part, from the bottom up.
+ * @see ARCHITECTURE.md#parts-of-the-library
+ * @type {Record<string, string[][]>}
  */
+const PARTS = {
+  core: [["kernel"], ["codec", "multicast"], ["composition"], ["recording"]],
+  runtime: [
+    ["noop.ts"],
+    ["host", "encoding"],
+    ["calls", "schemas", "options"],
+    ["events"],
+    ["discovery"],
+    ["driver", "platform"],
+    ["subsystem"],
+  ],
+  gossip: [
+    [
+      ...["swim", "detection", "exits/protocol", "bootstrap/protocol", "serf/protocol"],
+      ...["overlay", "broadcast", "messaging"],
+      ...["anti-entropy", "crdt", "scuttlebutt/protocol", "aggregation/protocol"],
+    ],
+    ["random-links", "peer-sampling", "ordering", "repair", "maps/protocol"],
+    ["hyparview", "plumtree", "rumor-mongering", "flood", "direct-mail", "reliable-broadcast"],
+    ["bootstrap/api", "exits/api", "serf/api", "topic/api", "scuttlebutt/api", "aggregation/api"],
+    ["maps/api"],
+    ["node/api"],
+    ["node/platform"],
+  ],
+  cluster: [
+    ["directory", "ownership", "topics/protocol", "requests/protocol", "channels/protocol"],
+    ["diagnosis/api", "requests/api", "maps/platform"],
+    ["channels/api", "maps/api"],
+    ["topics/api", "presence/api"],
+  ],
+  coordination: [
+    ["agreement/protocol"],
+    ["updates/protocol", "database/protocol"],
+    ["agreement/api"],
+    ["rings/api"],
+    ["locks/api", "updates/api"],
+    ["database/api", "arbiters/platform"],
+    ["database/platform"],
+  ],
+  node: [
+    ["events", "options"],
+    ["machine"],
+    ["running"],
+    ["subsystems"],
+    ["lifecycle"],
+    ["methods"],
+    ["node.ts"],
+    ["simulated-nodes.ts"],
+    ["platform"],
+  ],
+};
+
+/** @type {Plan} */
 export const library = {
   sources: "packages/hearsay/src",
   layers: [
-    ["core/kernel"],
-    ["core/codec", "core/multicast"],
-    [
-      "cluster/directory",
-      ...protocols("membership", "swim", "exits", "detection", "discovery", "diagnosis"),
-      ...protocols("topics", "pubsub", "broadcast", "overlay"),
-      ...protocols("maps", "crdt", "anti-entropy"),
-      ...protocols("locks", "ownership"),
-      ...protocols("messages", "requests", "channels", "messaging"),
-      ...protocols("state", "scuttlebutt", "aggregation"),
-      "gossip/serf/protocol",
-    ],
-    ["core/composition", "gossip/maps/protocol", "coordination/agreement/protocol"],
-    ["core/recording", "coordination/updates/protocol", "coordination/database/protocol"],
-    ...API_LAYERS.map((layer) => layer.map((name) => `api/${name}`)),
-    ["platform"],
+    ...Object.entries(PARTS).flatMap(([part, layers]) =>
+      layers.map((layer) => layer.map((name) => `${part}/${name}`)),
+    ),
     ["entry"],
   ],
   entries:
-    /^(?:entry\/[^/]+|(?:api|platform|core\/[^/]+|protocols\/(?:serf|[^/]+\/[^/]+))\/index)\.ts$/u,
+    /^(?:entry\/[^/]+|(?:core|gossip|cluster|coordination)\/[^/]+(?:\/protocol)?\/index)\.ts$/u,
+  impure: /^(?:runtime|node|entry)\/|\/(?:api|platform)\//u,
 };
 
 /**
@@ -176,7 +186,7 @@ const lab = {
  *     agent  client  decode                  the running agent; its HTTP API from outside; packets in hex
  *     output                                 members, events and results as text
  *     page                                   the dashboard's files, served beside the API
- *     http                                   the HTTP API: routes, server
+ *     http                                   the HTTP API: server, routes, dashboard, and api.ts, which joins them
  *     answers                                the schemas of its answers, which routes and clients share
  *     configuration                          options, where they come from, what they may be
  *     secrets                                keys and tokens, and the files that hold them
@@ -191,7 +201,11 @@ export const agent = {
     ["secrets"],
     ["configuration"],
     ["answers"],
-    ["http", "serf"],
+    ["http/server", "serf"],
+    ["http/routes"],
+    ["http/dashboard"],
+    ["http/openapi.ts"],
+    ["http/api.ts"],
     ["page"],
     ["output"],
     ["agent", "client", "decode", "handler"],
@@ -247,7 +261,7 @@ const plans = [library, simulator, terminal, lab, agent, adapters];
  * @param {Plan} plan
  * @returns {Finding[]}
  */
-export function checkLayers(tree, { layers, entries, light }) {
+export function checkLayers(tree, { layers, entries, impure, light }) {
   const heights = new Map(layers.flatMap((names, height) => names.map((name) => [name, height])));
   /** @type {(path: string) => string} */
   const folderOf = (path) =>
@@ -290,6 +304,9 @@ export function checkLayers(tree, { layers, entries, light }) {
     if (isCall && reachable(edges, [to]).has(file)) {
       found("cycle", `imports ${to}, which leads back; move what both need into a file of its own`);
     }
+    if (impure?.test(to) && !impure.test(file)) {
+      found("purity", `imports ${to}; a protocol takes time and randomness as arguments`);
+    }
     if (folderOf(to) === folderOf(file)) continue;
     const rise =
       (heights.get(folderOf(to)) ?? -Infinity) - (heights.get(folderOf(file)) ?? Infinity);
@@ -310,6 +327,16 @@ function reachable(edges, files) {
   return found;
 }
 
+/** @param {Tree} tree */
+function partSizes(tree) {
+  const sources = [...tree].filter(([file]) => !isTest(file));
+  const sizes = [...Object.keys(PARTS), "entry"].map((part) => {
+    const own = sources.filter(([file]) => file.startsWith(`${part}/`));
+    return `${part} ${own.reduce((sum, [, text]) => sum + text.split("\n").length - 1, 0)}`;
+  });
+  return sizes.join(", ");
+}
+
 if (runsAs(import.meta.url)) {
   let files = 0;
   /** @type {Finding[]} */
@@ -321,5 +348,8 @@ if (runsAs(import.meta.url)) {
       findings.push({ ...finding, file: `${plan.sources}/${finding.file}` });
     }
   }
+  process.stdout.write(
+    `lines of the library: ${partSizes(readTree(join(root, library.sources)))}\n`,
+  );
   reportFindings("layers", files, findings);
 }

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { expect, test } from "vitest";
 import { agent, checkLayers, library, simulator } from "./layers.mjs";
 
@@ -13,6 +14,7 @@ const plan = {
     ["sim", "platform"],
     ["entry"],
   ],
+  impure: /^$/u,
   entries: /^[^/]+\/index\.ts$/u,
 };
 
@@ -26,7 +28,7 @@ const sound = {
   "composition/index.ts": `export * from "../membership/index.ts";`,
   "runtime/index.ts": `export * from "../composition/index.ts";`,
   "sim/index.ts": `export * from "../runtime/index.ts";`,
-  "node/platform/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
+  "platform/index.ts": `import "node:path"; export * from "../runtime/index.ts";`,
   "entry/index.ts": `export * from "../platform/index.ts"; export * from "../sim/index.ts";`,
 };
 
@@ -52,16 +54,20 @@ test("a folder does not import from above", () => {
 });
 
 test.each([
-  ["options/a.ts", "../maps/b.ts", "maps/b.ts"],
-  ["maps/a.ts", "../lifecycle/b.ts", "lifecycle/b.ts"],
-  ["coordination/rings/a.ts", "../locks/b.ts", "coordination/locks/b.ts"],
-])("within api/, %s does not import %s", (from, specifier, to) => {
+  ["runtime/driver/a.ts", "gossip/swim/b.ts", "layer"],
+  ["gossip/node/api/a.ts", "cluster/directory/b.ts", "layer"],
+  ["cluster/maps/api/a.ts", "coordination/database/api/b.ts", "layer"],
+  ["coordination/rings/api/a.ts", "coordination/locks/api/b.ts", "layer"],
+  ["gossip/plumtree/a.ts", "gossip/hyparview/b.ts", "sibling"],
+  ["gossip/swim/a.ts", "runtime/host/b.ts", "purity"],
+  ["cluster/topics/protocol/a.ts", "gossip/topic/api/b.ts", "purity"],
+])("in the library, %s does not import %s", (file, to, rule) => {
   const tree = new Map([
-    ["node/index.ts", `import "./${from}";`],
-    [`api/${from}`, `import "${specifier}";`],
-    [`api/${to}`, ""],
+    ["entry/index.ts", `import "../${file}";`],
+    [file, `import "${posix.relative(posix.dirname(file), to)}";`],
+    [to, ""],
   ]);
-  expect(checkLayers(tree, library)).toMatchObject([{ file: `api/${from}`, rule: "layer" }]);
+  expect(checkLayers(tree, library)).toMatchObject([{ file, rule }]);
 });
 
 test("types, re-exports and import() count as well", () => {
