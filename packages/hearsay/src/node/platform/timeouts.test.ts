@@ -9,7 +9,7 @@ import { dnsDiscovery } from "../../runtime/platform/discovery/dns.ts";
 import { fileDiscovery } from "../../runtime/platform/discovery/file.ts";
 import { DnsResolver } from "../../runtime/platform/resolver.ts";
 import type { Callback } from "../../coordination/database/platform/pg-call.ts";
-import { queryOf } from "./test/discovery-query.ts";
+import { queryOf } from "../../runtime/platform/test/discovery-query.ts";
 import { followFakeTime } from "./test/fake-time.ts";
 
 beforeEach(() => {

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { expect, test } from "vitest";
-import { apiServer } from "../../../node/platform/test/api-server.ts";
+import { apiServer } from "../../../runtime/platform/test/api-server.ts";
 import { kubernetesArbiter } from "./kubernetes.ts";
 import { leaseName } from "./lease-name.ts";
 

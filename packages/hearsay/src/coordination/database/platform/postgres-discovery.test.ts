@@ -1,6 +1,6 @@
 /** What needs no database. The tests in `interop/` run the statements. */
 import { expect, test } from "vitest";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../../../runtime/platform/test/discovery-query.ts";
 import { postgresDiscovery } from "./postgres-discovery.ts";
 
 function poolWith(rows: readonly object[]) {

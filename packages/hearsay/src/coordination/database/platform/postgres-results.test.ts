@@ -1,6 +1,6 @@
 /** What `postgres(pool)` sends, and how it decodes results. `interop/` runs the SQL itself. */
 import { expect, test } from "vitest";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../../../runtime/platform/test/discovery-query.ts";
 import { postgresSchema } from "./postgres-schema.ts";
 import { postgres } from "./postgres.ts";
 

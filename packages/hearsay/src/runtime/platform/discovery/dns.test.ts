@@ -4,7 +4,7 @@ import { once } from "node:events";
 import fs from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseIp } from "../../../core/kernel/index.ts";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../test/discovery-query.ts";
 import { dnsDiscovery } from "./dns.ts";
 import { searchedNames } from "./search-domains.ts";
 

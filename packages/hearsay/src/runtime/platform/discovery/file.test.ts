@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../test/discovery-query.ts";
 import { fileDiscovery } from "./file.ts";
 
 test.each([

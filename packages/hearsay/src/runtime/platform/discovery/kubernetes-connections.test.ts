@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../test/discovery-query.ts";
 import { formatPodProcess } from "./kubernetes-exits.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
 import { realTime } from "../real-time.ts";

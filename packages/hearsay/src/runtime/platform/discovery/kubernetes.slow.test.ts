@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { apiServer } from "../../../node/platform/test/api-server.ts";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { apiServer } from "../test/api-server.ts";
+import { queryOf } from "../test/discovery-query.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
 
 afterEach(() => void vi.unstubAllEnvs());

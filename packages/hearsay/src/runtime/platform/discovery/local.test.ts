@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { queryOf } from "../../../node/platform/test/discovery-query.ts";
+import { queryOf } from "../test/discovery-query.ts";
 import { localDiscovery } from "./local.ts";
 
 let top: string;
