@@ -33,7 +33,7 @@ const groups = [
   { name: "sockets", test: /gossip.node.platform.process-gossip\.ts$/u },
   {
     name: "protocols",
-    test: /hearsay.src.(?:core|runtime|gossip|cluster|coordination|node).(?!(?:.*[\/])?platform[\/])/u,
+    test: /hearsay.src.(?:core|runtime|gossip|cluster|coordination|node).(?!.*\bplatform\b[^-.])/u,
   },
   { name: "platform", test: /platform.process-nodes\.ts$/u },
 ];

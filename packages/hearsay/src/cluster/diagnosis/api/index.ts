@@ -9,8 +9,6 @@ export type { DiagnoseOptions } from "./diagnose.ts";
 export { FINDING_CODES } from "./finding.ts";
 export type { Finding, FindingCode } from "./finding.ts";
 export { SAFE_PACKET_BYTES } from "./paths.ts";
-export { PAUSE_MS, RecentTroubles } from "../../../runtime/driver/recent-troubles.ts";
 export { refusalSentence } from "./refusal.ts";
 export type * from "./report.ts";
 export { reportOf } from "./write-report.ts";
-export type { ReportedMembership, PathTrial } from "./write-report.ts";
