@@ -1,18 +1,18 @@
 /**
- * As many rows for each key as were written without knowing of each other: what observed-remove
- * sets and multi-value registers are made of.
+ * The store behind observed-remove sets and multi-value registers. Each key has one row for each
+ * concurrent write.
  *
  *     mine  {a1, a2, b1}  seen a1-2 b1       theirs  {a1, b2}  seen a1-2 b1-2
  *     joined  a1  in both                    a2, b1  seen by them, and gone: removed
  *             b2  not seen by me: added
  *
- * A removal leaves nothing behind: a dot that was seen and has no row is gone. So there are no
- * tombstones, and nothing that was removed comes back.
+ * A removal leaves no tombstone: a dot that has been seen and has no row counts as removed, so
+ * removed rows never reappear.
  *
- * A context that reports a dot also reports every dot that it removed; otherwise two replicas could
- * have seen the same and differ without noticing. So a delta that replaces a row which had itself
- * replaced others reports all removed dots, because none of the replicas remembers which they were.
- * Removed dots are adjacent, so they are few ranges.
+ * A context that contains a dot must also contain every dot that this write removed. Otherwise two
+ * replicas could have equal contexts and different values. No replica remembers which dots a row
+ * replaced, so a delta that replaces such a row reports all removed dots. Removed dots are
+ * adjacent, so they need few ranges.
  * @see docs/protocols/crdts.md
  * @module
  */

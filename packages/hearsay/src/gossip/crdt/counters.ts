@@ -1,11 +1,12 @@
 /**
- * Counters: each replica adds to a sum of its own, the value is the sum of the sums.
+ * Counters. Each replica adds to its own sum, and the counter's value is the total of all sums.
  *
  *     ann 3   bob 5   cee 1     = 9
  *
- * A sum is a row under its replica's name, and the greater number is the newer sum. As only the replica itself writes it,
- * sums may fall as well as rise: where Shapiro, Preguiça, Baquero and Zawirski (2011) need two grow-only
- * counters for a PN-counter, a numbered sum does.
+ * Each sum is a row keyed by its replica's name, and the row with the higher sequence number wins.
+ * Only that replica writes the row, so a sum can decrease as well as increase. One versioned sum
+ * thus replaces the two grow-only counters of the PN-counter by Shapiro, Preguiça, Baquero and
+ * Zawirski (2011).
  * @module
  */
 import { checkInteger, HearsayError } from "../../core/kernel/index.ts";
@@ -81,7 +82,8 @@ export class GCounter extends Counter {
  * A counter that goes up and down, for example of open sessions. It may fall below zero when
  * replicas decrement it concurrently.
  *
- * A sum that has become part of another row is emptied. That is a deletion, and is forgotten like one.
+ * A sum that another row has absorbed is emptied. The emptied row is a tombstone, and is
+ * garbage-collected like any other.
  */
 export class PNCounter extends Counter {
   /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` */
@@ -97,15 +99,18 @@ export class PNCounter extends Counter {
   }
 
   /**
-   * These rows, and the emptied sums that they contain. Builds before 0.2 added the sum of a leaving node to their own, and snapshots can still hold such rows. A
-   * replica that has missed that would otherwise count it twice.
+   * Returns these rows, plus the tombstones of the sums that they have absorbed. Versions before
+   * 0.2 added the sum of a leaving node to their own, and snapshots can still hold such rows. A
+   * replica that missed the transfer would otherwise count the sum twice.
    */
   withImplied(rows: readonly Row<number>[]): readonly Row<number>[] {
     const emptied = rows.flatMap(({ absorbed = [] }) => absorbed).map(emptiedRow);
     return [...rows, ...emptied.filter((row) => !this.covers(row))];
   }
 
-  /** Forgets sums that were emptied before this time; returns how many. */
+  /**
+   * Removes the tombstones of sums that were emptied before this time, and returns their number.
+   */
   forget(beforeMs: number): number {
     const keys = Array.from(this.rows(), ({ key }) => key);
     return this.forgetWhere(keys, (row) => this.isForgotten(row, beforeMs));
@@ -116,12 +121,12 @@ export class PNCounter extends Counter {
     return value === 0 && arrived !== undefined && arrived < beforeMs;
   }
 
-  /** Whether a sum was emptied, and that is forgotten. */
+  /** Whether a sum was emptied and its tombstone has been garbage-collected. */
   wasDeleted({ key, replica, number }: Row<number>): boolean {
     return !this.holds(key) && this.seen.has(replica, number);
   }
 
-  /** Empties such a sum, at replicas that still have it. */
+  /** Creates a new tombstone for such a sum, for replicas that still have the sum. */
   deleteAgain({ replica }: Row<number>, nowMs: number): void {
     this.put(emptiedRow({ replica, number: this.seen.highest(replica) + 1, arrived: nowMs }));
   }
@@ -132,7 +137,7 @@ export class PNCounter extends Counter {
   }
 }
 
-/** The row of a sum after so many additions. */
+/** The row of a sum after the given number of additions. */
 export function sumRow(name: string, number: number, value: number): Row<number> {
   return { key: name, replica: name, number, order: number, value };
 }

@@ -1,13 +1,15 @@
 /**
- * The contract of all replicated types here: a state that only grows, sent in pieces.
+ * The interface of all CRDTs in this folder: a monotonically growing state that is replicated as
+ * deltas.
  *
  *     ann.add("x") ──▶ delta ──┬──▶ bob.merge(delta)          at once, by any route, any number of times
  *                              └──▶ lost
  *     bob.context() ──────────────▶ ann.delta(context) ──▶ bob.merge(…)     what is missing, later
  *
- * The laws, which `latticeConformance` tries on any type: merging is commutative, associative and
- * idempotent; a delta merged is the mutation merged; deltas in any order, several times, come to
- * the same as whole states. Two replicas that have seen the same dots have the same value.
+ * `latticeConformance` tests these laws on any type. Merging is commutative, associative and
+ * idempotent. Merging a delta has the same effect as its mutation. Merging deltas in any order,
+ * with duplicates, gives the same result as merging whole states. Two replicas that have seen the
+ * same dots have the same value.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -42,8 +44,8 @@ export interface Row<V> extends Dot {
 }
 
 /**
- * Of two copies of one row: whether only the first has its expiry time. A snapshot can hold a copy
- * without it, because 0.1 stripped the times from the rows that it relayed.
+ * Compares two copies of one row, and returns whether only the first has an expiry time. A snapshot
+ * can hold a copy without it, because 0.1 stripped the times from the rows that it relayed.
  */
 export function addsExpiry(row: Row<unknown>, known: Row<unknown>): boolean {
   return row.expires !== undefined && known.expires === undefined;
@@ -51,7 +53,7 @@ export function addsExpiry(row: Row<unknown>, known: Row<unknown>): boolean {
 
 /** A sum that another replica has taken over. The dot is that of the row that empties it. */
 export interface AbsorbedSum extends Dot {
-  /** When it was taken over, in ms since 1970. */
+  /** When the sum was absorbed, in ms since 1970. */
   readonly arrived: number;
 }
 
@@ -70,12 +72,14 @@ export interface RowObserver {
   replaced?(old: Row<unknown>, row: Row<unknown>): void;
 }
 
-/** A part of a state, or a whole one. */
+/** A partial or complete state. */
 export interface Delta<V> {
-  /** The dots that it reports; those without a row were replaced. */
+  /** The dots that the delta covers. A dot without a row was replaced. */
   readonly context: DotRuns;
   readonly rows: readonly Row<V>[];
-  /** The greatest `order` that its sender has ever forgotten; new rows are to be greater. */
+  /**
+   * The highest `order` that the sender has garbage-collected. New rows must have a higher order.
+   */
   readonly floor: number;
 }
 
@@ -87,9 +91,12 @@ export type RefusalReason =
   | "tooManyReplicas"
   /** The set of seen writes has more gaps than the limit allows. */
   | "tooManyRuns"
-  /** A stamp further ahead of the local clock than clocks may differ. Rows that are merged one by one are not refused for it. */
+  /**
+   * The timestamp is further ahead of the local clock than the allowed clock skew. This check does
+   * not apply to rows that are merged individually.
+   */
   | "clockAhead"
-  /** A number so far beyond the known ones that no replica can have counted to it. */
+  /** The sequence number is implausibly far ahead of the known numbers. */
   | "leap"
   /** A row that is invalid for this type. */
   | "illFormed";

@@ -1,10 +1,11 @@
 /**
- * What all types share: the dots seen, the limits, deltas made and merged, saving.
+ * The base class of all CRDTs. It tracks the seen dots, enforces limits, creates and merges deltas,
+ * and saves the state.
  *
  *     mutation ──▶ delta ─┐
- *     network  ──▶ delta ─┴─▶ refuse what must not be ──▶ join (the type's own) ──▶ seen ∪= context
+ *     network  ──▶ delta ─┴─▶ validate, check limits ──▶ join (the type's own) ──▶ seen ∪= context
  *
- * A mutation is a delta that is merged locally first: there is one way into the state.
+ * A mutation creates a delta and merges it locally, so all changes take the same code path.
  * @module
  */
 import { utf8Size } from "../../core/codec/index.ts";
@@ -51,9 +52,9 @@ export interface RowsOutcome<V> {
 export type RowRest = Pick<Row<unknown>, "arrived" | "expires">;
 
 /**
- * What others have acknowledged is taken in beyond `maxEntries`, up to so many times as much: the
- * limit refuses what a replica writes itself, and two that reach it at the same time still come to
- * the same.
+ * Writes that other replicas have acknowledged are merged up to this multiple of `maxEntries`.
+ * `maxEntries` itself limits only local writes, so two replicas that reach it concurrently still
+ * converge.
  */
 export const MERGE_ROOM = 2;
 
@@ -102,7 +103,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     return this.#refusals;
   }
 
-  /** @internal The greatest `order` that was forgotten. */
+  /** @internal The highest `order` that was garbage-collected. */
   get forgottenOrder(): number {
     return this.floor;
   }
@@ -165,7 +166,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     return { context: this.seen.toRuns(), rows: [...this.rows()], floor: this.floor };
   }
 
-  /** It checks no row: the state comes from `save`. */
+  /** Does not validate the rows, because the state comes from `save`. */
   restore(saved: Delta<V>): void {
     if (this.seen.replicas > 0) {
       throw new HearsayError("ERR_STATE", "restore: expected a value that was not changed yet");
@@ -177,8 +178,8 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   /**
-   * Another replica has seen these writes, and all of its rows among them are here: what has no row is deleted. Of the replicas
-   * that wrote last, so many are remembered as the limit allows.
+   * Merges the context of another replica, whose rows for these writes must already be here: a
+   * write without a row counts as deleted. The most recent writers are remembered, up to the limit.
    */
   noteSeen(context: DotRuns): void {
     this.seen.addAll(DotSet.from(context));
@@ -191,8 +192,8 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
   }
 
   /**
-   * Keeps the memory of seen writes within its limits. It forgets some, and never closes a gap: a write in it
-   * may still come, and would count as deleted.
+   * Keeps the set of seen writes within its limits by dropping entries. It never closes a gap,
+   * because a write in the gap may still arrive, and would then count as deleted.
    */
   tidySeen(): void {
     const { seen, limits } = this;
@@ -201,7 +202,7 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     seen.addDots([...this.rows()].filter(({ replica }) => seen.highest(replica) > 0));
   }
 
-  /** The seen writes, in at most so many bytes: those of the latest writers. */
+  /** The seen writes of the most recent writers, up to the given encoded size in bytes. */
   seenWithin(maxBytes: number): DotRuns {
     const kept: (readonly [string, readonly number[]])[] = [];
     let left = maxBytes;
@@ -267,10 +268,10 @@ export abstract class DeltaStore<V> implements DeltaCrdt<V> {
     }
   }
 
-  /** All rows of a key: of deleted ones that are remembered, too. */
+  /** All rows of a key, including tombstones. */
   abstract rowsAt(key: string): readonly Row<V>[];
 
-  /** Whether it has twice as many keys as it may have, and takes no further ones of others. */
+  /** Whether the store has twice its limit of keys, and refuses new keys from other replicas. */
   get isFull(): boolean {
     return this.valueCount >= MERGE_ROOM * this.limits.maxEntries;
   }

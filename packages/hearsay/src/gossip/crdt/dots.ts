@@ -1,14 +1,14 @@
 /**
- * Dots, and sets of them: what a replica has seen, in a few numbers.
+ * Dots and dot sets: a compact record of the writes that a replica has seen.
  *
  *     replica  ann                 bob
  *     numbers  1 2 3 4 · · 7 8     1 2 3
  *     runs     [1, 4, 7, 8]        [1, 3]
  *
- * Each mutation of a replica has the next number; replica and number are its dot. What one has seen of another is
- * nearly always everything up to some number, so a set of dots is kept as runs: first, last, first, last …,
- * ascending, with gaps between them. This is the causal context of Almeida, Shoker and Baquero (2018), with its
- * version vector and its cloud of dots in one form.
+ * A dot is a replica's name and the sequence number of one of its mutations. A replica has usually
+ * seen all writes of another replica up to some number, so a dot set is stored as ascending,
+ * disjoint ranges ("runs"): first, last, first, last … This is the causal context of Almeida,
+ * Shoker and Baquero (2018), with the version vector and the dot cloud in one structure.
  * @module
  */
 import { RunList, subtractRuns } from "./run-list.ts";
@@ -20,10 +20,10 @@ export interface Dot {
   readonly number: number;
 }
 
-/** A set of dots as plain data, replicas in the order of their code units. */
+/** A dot set as plain data, with replicas sorted by UTF-16 code units. */
 export type DotRuns = readonly (readonly [replica: string, runs: readonly number[]])[];
 
-/** One or two dots as plain data: what a write of one key reports. */
+/** The context of a write to one key, as plain data. It has one or two dots. */
 export function runsOf(dot: Dot, other?: Dot): DotRuns {
   const runs = [dot.replica, [dot.number, dot.number]] as const;
   if (other === undefined) return [runs];
@@ -152,7 +152,9 @@ export class DotSet {
     return this.inOrder().toSorted(([a], [b]) => (a < b ? -1 : 1));
   }
 
-  /** As plain data, replicas in the order of `renew`: the one that wrote last is the last. */
+  /**
+   * The set as plain data, with replicas in the order of `renew`: the most recent writer is last.
+   */
   inOrder(): DotRuns {
     return [...this.#lists].map(([replica, { runs }]) => [replica, [...runs]] as const);
   }
@@ -172,7 +174,7 @@ export class DotSet {
     this.#lists.delete(replica);
   }
 
-  /** Drops the replicas that were renewed longest ago, down to `most`; never `kept`. */
+  /** Drops the least recently renewed replicas, except `kept`, until at most `most` remain. */
   dropOldest(most: number, kept: string): void {
     if (this.#lists.size <= most) return;
     for (const replica of this.#lists.keys()) {
@@ -181,7 +183,10 @@ export class DotSet {
     }
   }
 
-  /** Keeps only the first and the last run of the replicas renewed longest ago, until there are no more runs than `most`. */
+  /**
+   * Reduces the least recently renewed replicas to their first and last range, until at most `most`
+   * ranges remain.
+   */
   dropRuns(most: number): void {
     for (const [replica, { runs }] of this.#lists) {
       if (this.#runCount <= most) return;

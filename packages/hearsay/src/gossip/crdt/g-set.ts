@@ -1,5 +1,5 @@
 /**
- * A set that only grows: what has been seen, done, agreed.
+ * A grow-only set: elements can be added, but never removed.
  * @module
  */
 import { NO_DELTA } from "./delta-crdt.ts";

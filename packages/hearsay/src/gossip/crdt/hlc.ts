@@ -1,15 +1,16 @@
 /**
- * The hybrid logical clock of Kulkarni, Demirbas, Madappa, Avva and Leone (2014): stamps that agree with causality, and stay
- * close to the wall clock.
+ * The hybrid logical clock of Kulkarni, Demirbas, Madappa, Avva and Leone (2014): timestamps
+ * ("stamps") that respect causality and stay close to the wall clock.
  *
  *     stamp    ┌────────── ms since 1970: 42 bits ──────────┬─ count: 11 bits ─┐      one safe integer
  *
  *     tick     max(last + 1, wall)                     own: greater than all that were seen
  *     observe  last = max(last, theirs)                received: unless it is too far ahead of the wall clock
  *
- * The count overflows into the next millisecond after 2,048 stamps. A wall clock that goes back makes no stamp
- * smaller: the clock counts on until the wall has come up. A stamp more than `maxDriftMs` ahead of the wall, and of all that
- * was seen, is refused, and does not draw the clock: one replica with a clock of next year must not take the others there.
+ * The count overflows into the next millisecond after 2,048 stamps. If the wall clock goes back,
+ * stamps keep increasing by their count until it has caught up. A stamp that is more than
+ * `maxDriftMs` ahead of both the wall clock and all seen stamps is refused and does not advance the
+ * clock, so one replica with a wrong clock cannot move the clocks of the others.
  * @module
  */
 import { checkInteger, MINUTE_MS, option, optionTable } from "../../core/kernel/index.ts";
@@ -21,14 +22,16 @@ const STAMPS_PER_MS = 2048;
 /** The year 2109, where the bits end. */
 const LAST_MS = 4_398_046_511_103;
 
-/** Clocks show less than that, until the year 2100. Beyond it, there would soon be no greater stamp. */
+/**
+ * The upper bound of stamps, in the year 2100. Beyond it, the clock would soon run out of stamps.
+ */
 export const LAST_STAMP: number = stampOf(4_102_444_800_000);
 
 /** Times of a row besides its stamp, in ms since 1970. */
 export interface RowTimes {
-  /** When it came to this replica, where the stamp does not say when it was written. */
+  /** When the row arrived at this replica, if its stamp does not show when it was written. */
   readonly arrived?: number | undefined;
-  /** From when on its value is gone. */
+  /** When the row's value expires. */
   readonly expires?: number | undefined;
 }
 
@@ -66,7 +69,10 @@ export function stampMs(stamp: number): number {
   return Math.floor(stamp / STAMPS_PER_MS);
 }
 
-/** The greatest stamp of some rows, those from the future left out: they do not draw the clock. */
+/**
+ * The highest stamp of these rows. Stamps in the future are ignored, so that they do not advance
+ * the clock.
+ */
 export function latestStamp(rows: readonly AgedRow[]): number {
   return rows.reduce((last, { order, arrived }) => {
     return arrived === undefined ? Math.max(last, order) : last;
@@ -82,7 +88,7 @@ export function timesOf(arrived?: number, expires?: number): RowTimes | undefine
 /** Keys that are looked at to find a middle age. The median is then right within a few percent. */
 const SAMPLES = 1000;
 
-/** The age that half of some keys exceed, from a sample of them; 0 if there are none. */
+/** The median age of these keys, estimated from a sample; 0 if there are no keys. */
 export function middleAge(keys: DeletedKeys, ageOf: (key: string) => number | undefined): number {
   const ages: number[] = [];
   const step = Math.max(1, Math.floor(keys.size / SAMPLES));
@@ -129,7 +135,7 @@ export class HybridClock {
 
   /**
    * A new stamp, greater than any before.
-   * @throws HearsayError `ERR_OPTION` `wallMs` is no time in this century.
+   * @throws HearsayError `ERR_OPTION` `wallMs` is not a time in this century.
    */
   tick(wallMs: number): number {
     const ms = Math.floor(wallMs);
@@ -139,8 +145,8 @@ export class HybridClock {
   }
 
   /**
-   * A new stamp for a write that replaces another one, greater than that one's. If it then lies in
-   * the future, `arrived` is the present time.
+   * Returns a stamp that is greater than the stamp of the replaced write. If the new stamp is in
+   * the future, `arrived` is the current time.
    */
   tickAfter(replaced: number, wallMs: number): Pick<AgedRow, "order" | "arrived"> {
     return this.#after(this.tick(wallMs), replaced, wallMs);
@@ -157,7 +163,7 @@ export class HybridClock {
     return isAhead ? { order, arrived: Math.floor(wallMs) } : { order };
   }
 
-  /** Takes a received stamp into account; false if it is too far ahead. */
+  /** Advances the clock to a received stamp. Returns false if the stamp is too far ahead. */
   observe(stamp: number, wallMs: number): boolean {
     if (stampMs(stamp) > Math.max(wallMs, stampMs(this.#last)) + this.maxDriftMs) {
       this.#refused++;
@@ -179,7 +185,10 @@ export class HybridClock {
     return Math.max(isAhead ? arrived : Math.max(written, arrived), expires);
   }
 
-  /** Whether a stamp was made since `sinceMs`. One that is too far ahead of the wall clock can be of any age. */
+  /**
+   * Whether a stamp was made since `sinceMs`. A stamp that is too far ahead of the wall clock can
+   * be of any age.
+   */
   isRecent(stamp: number, sinceMs: number, wallMs: number): boolean {
     const written = stampMs(stamp);
     return written >= sinceMs && written <= wallMs + this.maxDriftMs;

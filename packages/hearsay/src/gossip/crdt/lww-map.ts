@@ -1,10 +1,9 @@
 /**
- * Keys with last-writer-wins, by a hybrid logical clock: a map, and a register, which is a map of
+ * A last-writer-wins map, ordered by a hybrid logical clock, and a register, which is a map with
  * one key.
  *
- * Of two writes the one with the greater stamp stays, of equal stamps the one of the greater
- * replica name. A write that has seen another always has the greater stamp, whatever the wall
- * clocks say.
+ * The write with the greater stamp wins, and the greater replica name breaks ties. A write always
+ * has a greater stamp than the writes that its replica has seen, regardless of the wall clocks.
  * @module
  */
 import type { Delta, MergeOutcome, RefusalReason, Row } from "./delta-crdt.ts";

@@ -1,6 +1,6 @@
 /**
- * A register that loses nothing: concurrent values all stay, until a replica that has seen them
- * sets the next. The application decides, not a clock.
+ * A multi-value register. It keeps all concurrent values until a replica that has seen them writes
+ * a new value, so the application resolves conflicts.
  * @module
  */
 import { CausalStore } from "./causal-store.ts";

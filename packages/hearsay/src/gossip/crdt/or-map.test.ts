@@ -1,4 +1,7 @@
-/** An observed-remove map beside a list of all writes, each with what its writer had seen. */
+/**
+ * Compares an observed-remove map with a model: a list of all writes, each with the writes that its
+ * writer had seen.
+ */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";

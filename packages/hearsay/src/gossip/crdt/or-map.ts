@@ -5,16 +5,17 @@
  *     ann  sets x = 1                     a1        after ―
  *     bob  has seen it, deletes x         b1  gone  after a1            takes away a1
  *     cee  has seen a1, sets x = 2        c1        after a1            takes away a1, knows nothing of b1: stays
- *     dot  has seen both, sets x = 3      d1        after a1 b1 c1      takes away both
+ *     dan  has seen both, sets x = 3      d1        after a1 b1 c1      takes away both
  *
  * Each write lists what its writer had seen of that key, as the greatest number of each replica: a
- * dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). It replaces exactly
- * that. So a delta needs no information about other keys, is as large as its rows, and may come in
- * any order. A deletion is a row without a value, until all replicas have seen it.
+ * dotted version vector (Preguiça, Baquero, Almeida, Fonte and Gonçalves 2012). The write replaces
+ * exactly those writes. A delta therefore needs no information about other keys, is only as large
+ * as its rows, and can arrive in any order. A deletion is a row without a value, until all replicas
+ * have seen it.
  *
- * Here the clock only orders several values of a key. It also protects against liars: a writer that
- * had seen a write has a later stamp, so a row never replaces rows with later stamps, whatever it
- * claims to have seen.
+ * The clock only orders the concurrent values of a key, and guards against false claims: a writer
+ * that has seen a write has a later stamp, so a row never replaces rows with later stamps, whatever
+ * it claims to have seen.
  * @see docs/protocols/crdts.md
  * @module
  */
@@ -64,7 +65,7 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return this.#table.rows.size - this.#table.deleted;
   }
 
-  /** Deleted keys that are still remembered. */
+  /** The number of tombstones. */
   get tombstones(): number {
     return this.#table.deleted;
   }
@@ -116,8 +117,9 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Replaces all values of the key that this replica has seen. Give `forgottenMs` only if you check
-   * rows with `wasDeleted`: writes from before that time are then not all named.
+   * Replaces all values of the key that this replica has seen. Pass `forgottenMs` only if you check
+   * rows with `wasDeleted`, because the new row may then omit replaced writes from before that
+   * time.
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`
    */
   set(
@@ -142,8 +144,8 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * The row that a write would make; without a value, a deletion. Nothing changes. Give it a replica and a number of your own,
-   * and merge it.
+   * Returns the row that a write would create, without changing the map. Without a value, the row
+   * is a tombstone. Assign your own replica and sequence number before you merge it.
    * @throws HearsayError as `set` does
    */
   draft(
@@ -204,8 +206,8 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
   }
 
   /**
-   * Forgets deletions, and what writers had seen, from before this time. It examines `keys`, or all
-   * keys, and returns the number of forgotten deletions.
+   * Garbage-collects tombstones and causal metadata from before this time. It examines `keys`, or
+   * all keys, and returns the number of removed tombstones.
    */
   forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number {
     if (this.#table.prunable.size === 0 || beforeMs <= this.#table.oldestMs) return 0;
@@ -241,7 +243,10 @@ export class ORMap<V> extends DeltaStore<Sibling<V>> {
     return { ...row, value: { after: row.value?.after ?? [], value: undefined } };
   }
 
-  /** Whether a row was deleted here, and the deletion is forgotten: it was seen, is gone, and is too old to be named by a later write. */
+  /**
+   * Whether a row was deleted here and its tombstone was garbage-collected: the row was seen, is no
+   * longer stored, and is too old to be listed by a later write.
+   */
   wasDeleted(row: SiblingRow<V>, beforeMs: number, nowMs: number): boolean {
     const isRecent = this.clock.isRecent(row.order, beforeMs, nowMs);
     if (isRecent && !this.siblings(row.key).some((other) => mayLeaveOut(other, row))) return false;

@@ -1,14 +1,14 @@
 /**
- * One row for each key, the greatest: what counters, grow-only sets and last-writer-wins types are
- * made of.
+ * The store behind counters, grow-only sets and last-writer-wins types. Each key keeps only its
+ * greatest row.
  *
  *     order, then replica, then number       a total order, the same everywhere; the order of a
  *                                            last-writer-wins row is its time (`hlc.ts`)
  *
- * A row replaces smaller ones, whatever their writers had seen; so a delta only needs the dots that
- * the other replica lacks. A deleted key stays as a row without a value until all replicas have
- * seen it: then no replica can write a smaller row, and it is forgotten. `floor` gives later
- * joiners the greatest order that was forgotten.
+ * A row replaces all smaller rows, regardless of causality, so a delta needs only the dots that the
+ * other replica lacks. A deleted key stays as a tombstone until all replicas have seen it. No
+ * replica can then write a smaller row, and the tombstone is removed. `floor` tells replicas that
+ * join later the highest order that was removed.
  * @module
  */
 import { addsExpiry } from "./delta-crdt.ts";
@@ -40,7 +40,7 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return new Map<string, Row<V>>();
   }
 
-  /** Deleted keys that are still remembered. */
+  /** The number of tombstones. */
   get tombstones(): number {
     return this.#deleted.size;
   }
@@ -55,8 +55,8 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
   }
 
   /**
-   * Merges single rows: of two rows of one key, the greater one stays. `context` has the writes
-   * that the sender has seen, if it sends them.
+   * Merges individual rows; for each key, the greater row wins. `context` has the writes that the
+   * sender has seen, if it sends them.
    */
   mergeRows(rows: readonly Row<V>[], wallMs: number, context: DotRuns = []): RowsOutcome<V> {
     return this.takeRows(rows, wallMs, context);
@@ -73,12 +73,12 @@ export abstract class OrderedStore<V> extends DeltaStore<V> {
     return known !== undefined && !isGreater(row, known);
   }
 
-  /** Whether a row would take the place of a value that is here. */
+  /** Whether a row would replace a local value. */
   replaces(row: Row<V>): boolean {
     return this.hasValue(row.key) && !this.covers(row);
   }
 
-  /** The rows that a row would take the place of. */
+  /** The rows that a row would replace. */
   replacedBy(row: Row<V>): readonly Row<V>[] {
     return this.covers(row) ? [] : this.rowsAt(row.key);
   }

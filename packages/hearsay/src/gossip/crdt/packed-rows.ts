@@ -34,7 +34,7 @@ export class PackedRows implements RowTable<Uint8Array> {
   #lastSlot = 0;
   #lastRow: Row<Uint8Array> | undefined;
 
-  /** The name of the local replica is random, and so it seeds the hash. */
+  /** The name of the local replica seeds the hash function, because the name is random. */
   constructor(replica: string) {
     this.table = new KeyTable(seededHash(replica));
     this.deleted = new SlotQueue(this.table);

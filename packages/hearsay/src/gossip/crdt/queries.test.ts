@@ -1,4 +1,4 @@
-/** What the types say about their contents. */
+/** The read methods of the CRDTs. */
 import { expect, test } from "vitest";
 import { bool, int, omittable, optional, struct, text } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";

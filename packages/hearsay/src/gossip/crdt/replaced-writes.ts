@@ -1,8 +1,9 @@
 /**
- * The earlier writes that a write of an `ORMap` names, and so replaces: the last one of each replica.
+ * The causal history of an `ORMap` write: for each replica, the latest write that it replaces.
  *
- * A key that many short-lived processes write would name them all. So a node leaves out the writes that it would recognise as
- * deleted without that: it has seen them, and no longer has them.
+ * If many short-lived processes write one key, the list would name them all. A node therefore omits
+ * the writes that it can recognise as deleted anyway, because it has seen them and no longer stores
+ * them.
  * @see docs/protocols/maps.md#deletions
  * @module
  */
@@ -12,13 +13,15 @@ import { stampMs } from "./hlc.ts";
 
 /** A write that another one replaces. */
 export interface ReplacedWrite extends Dot {
-  /** Seconds since 1970 at which it was made, or later. Only long lists have it. */
+  /** An upper bound of the write's time, in seconds since 1970. Only long lists have it. */
   readonly at?: number | undefined;
 }
 
 type ListingRow = Row<{ readonly after: readonly ReplacedWrite[] }>;
 
-/** So many writes are named however old they are. Up to here, a list needs no times. */
+/**
+ * This many writes are listed regardless of their age, so lists up to this length need no times.
+ */
 export const KEPT_AFTER = 16;
 /**
  * Earlier writes that one write names in a set or an observed-remove map. Beyond the limit, the
@@ -26,12 +29,12 @@ export const KEPT_AFTER = 16;
  */
 export const MAX_RECENT_AFTER = 1024;
 
-/** All writes of a key, as far as its rows list them; ascending by replica. */
+/** All writes of a key that its rows list, sorted by replica. */
 export function allReplaced(siblings: readonly ListingRow[]): Dot[] {
   return withoutTimes(latestOfEach(siblings));
 }
 
-/** The same, without those that are not recent. The rows themselves are always named. */
+/** Like `allReplaced`, but omits old writes. The rows themselves are always listed. */
 export function recentlyReplaced(
   siblings: readonly ListingRow[],
   isRecent: (ms: number) => boolean,
@@ -47,7 +50,7 @@ export function recentlyReplaced(
   return byReplica([...kept, ...all.filter(({ replica }) => writers.has(replica))]);
 }
 
-/** The number of a replica in a list that ascends, or 0. */
+/** The sequence number of a replica in a sorted list, or 0. */
 export function numberOf(after: readonly Dot[], replica: string): number {
   let low = 0;
   let high = after.length;

@@ -1,18 +1,19 @@
 /**
- * A row on the wire, read and written by hand.
+ * The wire encoding of a row, with a hand-written encoder and decoder.
  *
  *     [key, writer, number, order, value or nil, arrived or nil, expires or nil, absorbed]
  *
  * The last three are left out where they are empty.
  *
- * The bytes are those of a `record` with these fields. Nodes spend most of their time with maps on rows, and this takes half as long.
+ * The bytes equal those of a `record` with these fields. Encoding rows dominates the CPU time of
+ * maps, and this code is twice as fast.
  * @module
  */
 import { int, list, optional, readInt, readKey, record, text } from "../../core/codec/index.ts";
 import type { Field, Reader, Writer } from "../../core/codec/index.ts";
 import type { AbsorbedSum } from "./delta-crdt.ts";
 
-/** A row with its writer: a replica's name, or its place in a context. */
+/** A row with its writer, given as a replica's name or as an index into a context. */
 export interface WireRow<V, W> {
   readonly key: string;
   readonly writer: W;

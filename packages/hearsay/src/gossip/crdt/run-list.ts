@@ -1,5 +1,6 @@
 /**
- * A set of integers as runs: first, last, first, last …, ascending, with gaps between them.
+ * A set of integers as ranges ("runs"): first, last, first, last …, ascending, with gaps between
+ * them.
  *
  * A long list is divided into blocks, so that no insertion moves more than one block. The first copy of a large map needs that,
  * because it adds the numbers of its rows in random order.

@@ -1,5 +1,6 @@
 /**
- * The rows of an `ORMap` by key, and which keys are deleted, in conflict, or have something to forget.
+ * The rows of an `ORMap` by key, with indexes of the keys that are deleted, in conflict, or have
+ * metadata to garbage-collect.
  * @module
  */
 import type { RowObserver } from "./delta-crdt.ts";
@@ -11,13 +12,13 @@ import { isGone } from "./siblings.ts";
 import type { Sibling, SiblingRow } from "./siblings.ts";
 
 export class SiblingTable<V> {
-  /** Of each key, the latest first. */
+  /** The rows of each key, latest first. */
   readonly rows: Map<string, readonly SiblingRow<V>[]> = new Map();
   /** Keys without a value. */
   deleted = 0;
   /** Keys with more than one value. */
   readonly contested: Set<string> = new Set();
-  /** Keys at which something can be forgotten some day, and a time before which none is due. */
+  /** Keys with metadata to garbage-collect, and the earliest time at which any can be due. */
   readonly prunable: Set<string> = new Set();
   oldestMs: number = Infinity;
   readonly #observer: RowObserver | undefined;
@@ -42,7 +43,10 @@ export class SiblingTable<V> {
     return this.rows.get(key) ?? [];
   }
 
-  /** Forgets the deletions that are due, and long lists of replaced writes. Returns how many deletions. */
+  /**
+   * Removes due tombstones and long lists of replaced writes. Returns the number of removed
+   * tombstones.
+   */
   forgetWhere(isDue: (row: SiblingRow<V>) => boolean, keys?: Iterable<string>): number {
     let pruned = 0;
     if (keys === undefined) this.oldestMs = Infinity;

@@ -41,7 +41,9 @@ export const MAX_AFTER = 4096;
  */
 const MAX_REPLICA_BYTES = 65_535;
 
-/** The field that siblings with such values travel in: `[[[replica, number, at], …], value or nil]`. */
+/**
+ * The wire encoding of siblings with this value type: `[[[replica, number, at], …], value or nil]`.
+ */
 export function siblingField<V>(value: ValueField<V>): ValueField<Sibling<V>> {
   const dot = record<ReplacedWrite>(
     {
@@ -61,13 +63,13 @@ export function isGone<V>(siblings: readonly SiblingRow<V>[]): boolean {
   return siblings.every(({ value }) => value?.value === undefined);
 }
 
-/** Whether the writer of one row had seen another of its key. */
+/** Whether one row replaces another row of its key, because its writer had seen that row. */
 export function takesAway(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
   if (row.order <= other.order) return false;
   return numberOf(row.value?.after ?? [], other.replica) >= other.number;
 }
 
-/** Whether a row names so many writes that there was perhaps no room for an earlier one. */
+/** Whether a row lists so many replaced writes that it may have omitted an earlier write. */
 export function mayLeaveOut(row: SiblingRow<unknown>, other: SiblingRow<unknown>): boolean {
   return row.order > other.order && row.value?.after.length === MAX_RECENT_AFTER;
 }
@@ -81,7 +83,7 @@ export function isSameDot(a: Dot, b: Dot): boolean {
   return a.number === b.number && a.replica === b.replica;
 }
 
-/** The same order at every replica. */
+/** Sorts siblings in the same order on every replica. */
 export function latestFirst(a: SiblingRow<unknown>, b: SiblingRow<unknown>): number {
   if (a.order !== b.order) return b.order - a.order;
   if (a.replica !== b.replica) return a.replica < b.replica ? -1 : 1;

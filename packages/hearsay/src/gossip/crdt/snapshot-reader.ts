@@ -24,7 +24,7 @@ import { deltaField } from "./wire.ts";
 /** An encoded delta that is known to be valid. */
 export interface SnapshotPage {
   readonly bytes: Uint8Array;
-  /** The positions of the rows that do not count. */
+  /** The indexes of the rows to ignore. */
   readonly skipped: readonly number[];
 }
 
@@ -33,7 +33,7 @@ export interface SnapshotIndex {
   readonly format: number;
   readonly head: SnapshotHead | undefined;
   readonly pages: readonly SnapshotPage[];
-  /** Rows of the pages that count. */
+  /** The number of rows in the pages, excluding skipped rows. */
   readonly rowCount: number;
   /** Empty for a damaged snapshot. */
   readonly context: DotRuns;
@@ -59,7 +59,7 @@ const OFFSET_WORK = 16;
 const COLD_ROWS = 8192;
 
 /**
- * Yields after each step. Bytes that are no snapshot count as damage.
+ * Yields after each step. Bytes that are not a snapshot are reported as damage.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function* indexSnapshot<V>(
@@ -79,7 +79,7 @@ export function* indexSnapshot<V>(
   return yield* new Indexer(bytes, form).run(format);
 }
 
-/** The rows of a page that count. */
+/** The rows of a page, excluding skipped rows. */
 export function rowsOfPage<V>(
   { bytes, skipped }: SnapshotPage,
   delta: Field<Delta<V>>,

@@ -29,7 +29,7 @@ export const LOG_FORMAT = 3;
 
 /** Data about the whole snapshot. */
 export interface SnapshotHead {
-  /** What it is a snapshot of, so that a file under another name is detected. */
+  /** The name of the saved value, so that a renamed file is detected. */
   readonly of: string;
   /** Ms since 1970, by the clock of its writer. */
   readonly writtenAtMs: number;
@@ -41,7 +41,7 @@ export interface SnapshotForm<V> {
   readonly limits: CrdtLimits;
   /** @default a table in JavaScript */
   readonly crc32?: Crc32 | undefined;
-  /** Sees each row that is read, and decides whether it stays in memory. @default all do */
+  /** Decides for each row that is read whether to keep it in memory. @default all do */
   readonly keeps?: ((row: Row<V>) => boolean) | undefined;
 }
 

@@ -16,11 +16,11 @@ export type { SnapshotForm, SnapshotHead } from "./snapshot-records.ts";
 /** What was read from the bytes of a snapshot. */
 export interface Snapshot<V> {
   readonly format: number;
-  /** Nothing in format 1. */
+  /** Absent in format 1. */
   readonly head: SnapshotHead | undefined;
   /** What could be read. */
   readonly saved: Delta<V>;
-  /** The damage in words; nothing for an intact snapshot. */
+  /** A description of the damage; absent for an intact snapshot. */
   readonly damage: string | undefined;
 }
 
@@ -34,7 +34,7 @@ export function snapshotPieces<V>(
 }
 
 /**
- * Reads the intact part of a snapshot. Bytes that are no snapshot count as damage.
+ * Reads the intact part of a snapshot. Bytes that are not a snapshot are reported as damage.
  * @throws DecodeError `unsupported` for a format that is newer than this program
  */
 export function readSnapshot<V>(bytes: Uint8Array, form: SnapshotForm<V>): Snapshot<V> {
@@ -49,7 +49,7 @@ export function readSnapshot<V>(bytes: Uint8Array, form: SnapshotForm<V>): Snaps
   return { format, head, saved: { context: seen.toRuns(), rows, floor }, damage };
 }
 
-/** What two snapshots of one value have together. */
+/** Merges two snapshots of the same value. */
 export function joinSaved<V>(older: Delta<V>, newer: Delta<V>): Delta<V> {
   const context = DotSet.from(older.context);
   context.addAll(DotSet.from(newer.context));

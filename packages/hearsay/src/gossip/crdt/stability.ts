@@ -1,12 +1,13 @@
 /**
- * Causal stability (Baquero, Almeida, Shoker 2014): which mutations all replicas have seen, so that
- * no concurrent ones can come any more.
+ * Causal stability (Baquero, Almeida, Shoker 2014). A mutation is stable when all replicas have
+ * seen it, so that no concurrent mutation can still arrive.
  *
  *     ann has seen   ann 1-7   bob 1-4
  *     bob has seen   ann 1-5   bob 1-6        stable, once this one has seen ann 1-7 and bob 1-6:   ann 1-5   bob 1-4
  *
- * A report counts when this replica has seen all that it has: what its replica wrote before it saw the
- * stable mutations is then here, and what it writes later comes after them.
+ * A report takes effect only when this replica has seen every write in it. All writes that the
+ * reporter made before it saw the stable mutations have then arrived, and its later writes are
+ * causally after them.
  * @module
  */
 import { restoreState, saveState } from "../../core/kernel/index.ts";
@@ -25,8 +26,8 @@ export class CausalStability {
   private readonly waiting = new Map<string, DotRuns>();
 
   /**
-   * The replicas that must have seen a stable mutation: all that may write, without this one. New
-   * ones count from now on.
+   * Sets the replicas that must have seen a mutation before it is stable: all possible writers
+   * except this replica. New replicas count from now on.
    */
   setReplicas(replicas: Iterable<string>): void {
     const all = new Set(replicas);
@@ -46,8 +47,8 @@ export class CausalStability {
   }
 
   /**
-   * The mutations that all replicas have seen, given what this one has seen; nothing before each of
-   * them has reported.
+   * The mutations that all replicas have seen, given this replica's context. It is empty until
+   * every replica has reported.
    */
   stable(own: DotRuns): DotRuns {
     const seen = DotSet.from(own);

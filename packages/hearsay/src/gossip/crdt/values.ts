@@ -1,5 +1,5 @@
 /**
- * The caller's values, whose size is that of their encoding.
+ * Encodes and validates the caller's values. The size of a value is the size of its encoding.
  * @module
  */
 import type { Field } from "../../core/codec/index.ts";
@@ -17,7 +17,7 @@ export interface ValueOptions<V> extends CrdtOptions {
   readonly value: ValueField<V>;
 }
 
-/** Refuses what others could not read. */
+/** Rejects values that other replicas could not decode. */
 export class ValueGuard<V> {
   readonly #field: Field<V>;
   readonly #maxBytes: number;

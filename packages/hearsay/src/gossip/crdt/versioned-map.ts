@@ -1,11 +1,10 @@
 /**
- * Keys with versions: no clock, and writes that can fail if another replica was faster.
+ * A map with a version for each key. It needs no clock, and supports conditional writes.
  *
  *     get("a") ──▶ { value, version: 4, by: "ann" }        set("a", value, 4) ──▶ version 5, or `ERR_STATE`
  *
- * The greater version wins, of equal versions the one of the greater replica name. The check is
- * made here, by what this replica knows: of two that pass it at once, at different replicas, one
- * loses when they meet.
+ * The greater version wins, and the greater replica name breaks ties. The version check is local:
+ * if two replicas pass it concurrently, one write is lost when they merge.
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";

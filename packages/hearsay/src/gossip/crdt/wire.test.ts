@@ -1,4 +1,4 @@
-/** Deltas are coded by hand, with the bytes and the tolerance of records. */
+/** The hand-written codec of deltas produces and accepts the same bytes as `record`. */
 import { expect, test } from "vitest";
 import { bool, Reader, Writer } from "../../core/codec/index.ts";
 import { resolveCrdtLimits } from "./limits.ts";

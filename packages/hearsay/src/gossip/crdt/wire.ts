@@ -1,16 +1,16 @@
 /**
- * Deltas and contexts on the wire, as fields that a message of any protocol may have.
+ * The wire encodings of deltas and contexts, as fields for the messages of any protocol.
  *
  *     context   [[replica, [gap, length − 1, gap, length − 1, …]], …]        runs, each from the end of the one before
  *     delta     [context, floor, [[key, index of replica, number, order, value or nil, …], …]]        see `RowField`
  *     rows      [[key, replica, number, order, value or nil, …], …]                                   without a context
  *
- * A row names its replica by its place in the context, where it must be. Runs in the wrong order cannot be
- * written down; numbers that run over, rows outside the context and more of anything than the limits allow
- * are malformed.
+ * A row refers to its replica by an index into the context. The encoding cannot express unsorted
+ * ranges. Numbers that overflow, rows outside the context, and lists that exceed the limits are
+ * malformed.
  *
- * Each write to a map passes here at each replica, so contexts and deltas are read and written by hand, with the bytes and the
- * tolerance of a `record`.
+ * Every replica encodes or decodes every write to a map, so this code is hand-written. It produces
+ * and accepts the same bytes as a `record`.
  * @module
  */
 import {
@@ -74,7 +74,7 @@ export function contextField(limits: CrdtLimits): Field<DotRuns> {
   return list(ofReplica, maxReplicas);
 }
 
-/** A delta of a type with such values: `bool` for sets, `() => int()` for counters. */
+/** The encoding of a delta with this value type: `bool` for sets, `() => int()` for counters. */
 export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<Delta<V>> {
   const contexts = contextField(limits);
   const row = rowField(value, limits, int(0, limits.maxReplicas - 1));
@@ -113,7 +113,7 @@ export function deltaField<V>(value: ValueField<V>, limits: CrdtLimits): Field<D
   };
 }
 
-/** Rows that stand for themselves, each with the name of its replica. */
+/** The encoding of rows without a context. Each row has the name of its replica. */
 export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<readonly Row<V>[]> {
   const row = rowField(value, limits, text(limits.maxKeyBytes));
   const named: Field<Row<V>> = {
@@ -132,7 +132,10 @@ export function rowsField<V>(value: ValueField<V>, limits: CrdtLimits): Field<re
 /** The greatest integer that msgpack encodes in one byte. */
 const LAST_FIXINT = 0x7f;
 
-/** Like `rowsField`, but a replica that was already named is given by its place among the names. @internal */
+/**
+ * Like `rowsField`, but a replica that was already named is given by its index among the names.
+ * @internal
+ */
 export function compactRowsField<V>(
   value: ValueField<V>,
   limits: CrdtLimits,

@@ -1,5 +1,5 @@
 /**
- * Every type as the laws see it: made, mutated by a number, shown, written.
+ * Adapters that let the law tests create, mutate, inspect and encode every CRDT.
  * @module
  */
 import { bool, int, text } from "../../../core/codec/index.ts";
@@ -178,7 +178,7 @@ export const subjects: readonly Subject[] = [
   },
 ];
 
-/** A whole state, the same for the same state. */
+/** A canonical form of the whole state, for comparisons. */
 export function stateOf({ crdt, value }: Player): unknown {
   const { context, rows } = crdt.save();
   const byDot = rows.toSorted((a, b) => {
