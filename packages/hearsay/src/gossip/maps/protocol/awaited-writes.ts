@@ -1,9 +1,10 @@
 /**
- * Writes of this node that wait for copies: which other nodes have confirmed each of them.
+ * Local writes that wait for replication, and the nodes that have acknowledged each write.
  *
  *     ticket 7   2 copies   confirmed by bob     by bob and cee: done
  *
- * Writes that are sent together are confirmed together, under a number of their own.
+ * Writes that are sent together form a group, which has its own number and is acknowledged as a
+ * whole.
  * @module
  */
 import { HearsayError, LazyMap } from "../../../core/kernel/index.ts";
@@ -49,7 +50,7 @@ export class AwaitedWrites {
     this.waiting.set(ticket, { ticket, copies, isForAll, key, confirmers: [] });
   }
 
-  /** Whether this write waits, or one of this group. */
+  /** Whether this write, or any write of this group, is waiting. */
   has(number: number): boolean {
     const group = this.groups.get(number);
     return group?.some((ticket) => this.waiting.has(ticket)) ?? this.waiting.has(number);
@@ -69,7 +70,10 @@ export class AwaitedWrites {
     if (this.waiting.size === 0 && this.groups.size > 0) this.groups.clear();
   }
 
-  /** These writes are sent together. Returns what their receivers must do; `undefined` if none waits any more. */
+  /**
+   * Groups writes that are sent together. Returns what their receivers must do, or `undefined` if
+   * none of the writes is still waiting.
+   */
   group(tickets: readonly number[]): Awaited | undefined {
     const waiting = [...new Set(tickets)].flatMap((ticket) => this.waiting.get(ticket) ?? []);
     const [first] = waiting;
@@ -98,7 +102,10 @@ export class AwaitedWrites {
     return done;
   }
 
-  /** So many further replicas have a write, or a group. Returns the tickets that have enough copies with them. */
+  /**
+   * Records that more replicas have a write or a group. Returns the tickets that now have enough
+   * copies.
+   */
   settle(number: number, further: number): number[] {
     const done = this.ticketsOf(number).filter((ticket) => {
       const waiting = this.waiting.get(ticket);

@@ -1,4 +1,4 @@
-/** One key that process after process writes, without a pause. */
+/** One key that a long succession of processes writes continuously. */
 import { describe, expect, test } from "vitest";
 import type { Sibling } from "../../crdt/index.ts";
 import { KEPT_AFTER, MAX_RECENT_AFTER } from "../../crdt/replaced-writes.ts";

@@ -1,5 +1,6 @@
 /**
- * Tracks whether this node may have the only copy of some rows of a map, so that its hand-over knows when to repeat and what to report.
+ * Tracks whether this node may have unreplicated writes in a map, so that its hand-over knows when
+ * to repeat and what to report.
  *
  * A node becomes responsible for rows when it writes them, confirms a copy, loads a snapshot, or succeeds a closing replica.
  * @see gossip/anti-entropy/hand-overs.ts

@@ -1,8 +1,9 @@
 /**
  * The values of a map that have a time to live, ordered by their expiry.
  *
- * At that time, each node turns the row into a deletion by itself. Nothing is sent: the row keeps its number, and so it is
- * the same on all nodes before and after. Many values expire in steps, so that they do not block the event loop.
+ * At the expiry time, each node independently turns the row into a tombstone. No message is needed:
+ * the row keeps its sequence number, so it is identical on all nodes before and after. Large
+ * numbers of values expire in steps, so that they do not block the event loop.
  * @module
  */
 import { SlotDeadlines } from "../../crdt/index.ts";
@@ -20,10 +21,10 @@ export abstract class Expiries {
   /** The earliest result of `dueAt`. */
   abstract get next(): number;
 
-  /** A row has come into the map. */
+  /** Called when a row is added to the map. */
   abstract added(row: Row<unknown>): void;
 
-  /** A deletion is forgotten. */
+  /** Called when a tombstone is garbage-collected. */
   forgot(_row: Row<unknown>, _map: SharedCrdt): void {}
 
   /** Deletes the next values that have expired. The returned keys do not depend on the order of the writes, which a restored map has lost. */
@@ -76,7 +77,7 @@ export class KeyExpiries extends Expiries {
     if (at !== undefined && at < this.#due.get(row.key)) this.#due.set(row.key, at as Instant);
   }
 
-  /** The key must not stay here until a value that is long gone would have expired. */
+  /** Removes the key now, instead of at the expiry time of a value that no longer exists. */
   override forgot(row: Row<unknown>, map: SharedCrdt): void {
     const isAwaited = (other: Row<unknown>): boolean =>
       other !== row && other.expires !== undefined;

@@ -6,9 +6,11 @@
  *       a row that was seen, │
  *       and is gone: deleted └ the same moment on all nodes
  *
- * A deletion that is forgotten leaves one trace: this node has seen the row, and no longer has it. So each node also learns what
- * the others have seen: from the first one that it is compared with, later once in each step, and sooner if it has missed rows.
- * Such a report counts only when this node has all rows that its sender had.
+ * After a tombstone is removed, the only evidence of the deletion is that this node has seen the
+ * row and no longer stores it. Each node therefore also fetches the set of writes that its peers
+ * have seen (their context): in its first comparison, then once in each step of the horizon, and
+ * sooner if it has missed rows. A context takes effect only when this node has all rows that its
+ * sender had.
  * @see docs/protocols/maps.md#deletions
  * @module
  */
@@ -55,7 +57,9 @@ export class Forgetting {
   private learntTick = -1;
   private hasMissed = false;
   private peerContext: PeerContext | undefined;
-  /** @internal What the loaded snapshot has seen, if it lacks deletions. Only a cache needs it, and says so after loading. */
+  /**
+   * @internal The loaded snapshot's context, if it lacks tombstones. Only a cache needs it, and says so after loading.
+   */
   snapshot: { readonly context: DotRuns; readonly forgottenMs: number } | undefined;
 
   constructor(forgetAfterMs: number) {
@@ -93,22 +97,28 @@ export class Forgetting {
     this.forgottenMs = Math.max(this.forgottenMs, Math.min(earlyMs, this.earlyMs));
   }
 
-  /** Whether this node wants to learn what others have seen. */
+  /** Whether this node should request a peer's context. */
   get wantsContext(): boolean {
     return this.learntAt !== this.step || (this.hasMissed && this.learntTick !== this.tick);
   }
 
-  /** The next comparison asks what the other node has seen. */
+  /** Makes the next comparison request the peer's context. */
   askAgain(): void {
     this.learntAt = -1;
   }
 
-  /** A comparison has brought rows. This node has not seen those that they replaced, and the nodes that have may end soon. */
+  /**
+   * Called when a comparison has fetched rows. This node has not seen the rows that they replaced,
+   * and the nodes that have seen them may exit soon.
+   */
   missed(): void {
     this.hasMissed = true;
   }
 
-  /** The cluster's time goes on, or back if it was wrong. Returns whether there is more to forget. */
+  /**
+   * Updates the cluster time, which can go back if it was wrong. Returns whether more tombstones
+   * are due.
+   */
   advance(clusterMs: number): boolean {
     this.step = Math.max(0, Math.floor((clusterMs - this.#afterMs) / this.#stepMs));
     this.tick = Math.floor((clusterMs * TICKS) / this.#stepMs);
@@ -118,27 +128,36 @@ export class Forgetting {
     return isLater;
   }
 
-  /** There are too many deletions, here or at another node: all nodes forget those from before this time. */
+  /**
+   * Called when this node or a peer has too many tombstones. All nodes then remove those from
+   * before this time.
+   */
   forgetEarly(beforeMs: number, clusterMs: number): void {
     this.earlyMs = Math.max(this.earlyMs, Math.min(beforeMs, clusterMs - MIN_REMEMBERED_MS));
   }
 
-  /** Another node reports what it has seen. */
+  /** Records a peer's context. */
   peerHasSeen(comparisonId: number, context: DotRuns): void {
     this.peerContext = { comparisonId, context };
   }
 
-  /** Not all rows of others find room here: what they have seen does not count. */
+  /**
+   * Called when rows of peers were refused for lack of room. Their contexts must then not take
+   * effect.
+   */
   refused(): void {
     this.peerContext = undefined;
   }
 
-  /** Whether this comparison has brought what the other node has seen. */
+  /** Whether this comparison has delivered the peer's context. */
   hasContextOf(comparisonId: number): boolean {
     return this.peerContext?.comparisonId === comparisonId;
   }
 
-  /** A comparison is over, and all rows of the other node are here: what it had seen before counts from now on. */
+  /**
+   * Called when a comparison has ended and all of the peer's rows are here. The context that the
+   * peer sent earlier now takes effect.
+   */
   seenBefore(comparisonId: number): DotRuns {
     const peerHasSeen = this.peerContext;
     if (peerHasSeen?.comparisonId !== comparisonId) return [];

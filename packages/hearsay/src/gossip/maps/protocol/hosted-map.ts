@@ -16,7 +16,8 @@ import type { ReplicaAction, ReplicaFacts, ReplicaInput } from "./replica.ts";
 import type { ReplicaReference, ReplicaState } from "./replica.ts";
 
 /**
- * Time until the first check whether a map is ready. Events of the machine cause earlier checks.
+ * The delay before the first check whether a map is ready. Events of the machine cause earlier
+ * checks.
  */
 export const ASK_MS = 200;
 /** The pause between checks grows to one round. Events end it sooner. */
@@ -26,13 +27,14 @@ const LONGEST_PAUSE_MS = 1000;
 export interface HostedMapOptions {
   readonly config: MapStoreConfig;
   /**
-   * A name for the writes of one run of this node: short, because messages repeat it, and never used again. No write
-   * then has the number of another, whatever a snapshot has lost.
+   * The replica id of this process. It is short because messages repeat it. It is never reused, so
+   * dots stay unique even if a snapshot has lost writes.
    */
   readonly replica: () => string;
   /**
-   * Whether the node looks for another replica at once. Otherwise the map is ready at once, and its snapshot waits for the
-   * comparisons of every interval. @default true
+   * Whether the node immediately looks for another replica. Otherwise the map is ready immediately,
+   * and its snapshot waits for the periodic comparisons.
+   * @default true
    */
   readonly searches?: boolean;
   /** Whether there may be instances that the node has not reached. @default there are none */
@@ -99,12 +101,12 @@ export class HostedMap {
     return this.#state.phase === "ready";
   }
 
-  /** Changes of the store that its snapshot has. */
+  /** The number of the store's changes that are in its snapshot. */
   get savedChanges(): number {
     return this.#state.savedChanges;
   }
 
-  /** The next snapshot does not wait for the interval. */
+  /** Writes the next snapshot without waiting for the interval. */
   saveSoon(): void {
     if (this.#state.savedAt !== undefined) this.#send({ type: "saveSoon" });
   }

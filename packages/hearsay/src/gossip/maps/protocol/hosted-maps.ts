@@ -1,11 +1,10 @@
 /**
- * The maps of a node while it runs, on sockets and in the simulator.
+ * Manages the maps of a running node, both on real sockets and in the simulator.
  *
  *     start ───▶ every map is opened             see HostedMap
- *        └─────▶ every some seconds              the machine gets the time
+ *        └─────▶ every few seconds               the machine gets the time
  *     changed ─▶ a snapshot                      soon after the first change, then at most once in an interval
  *     end ─────▶ the last snapshots
- *
  * @module
  */
 import { later, LazyMap, LazySet, NEVER } from "../../../core/kernel/index.ts";
@@ -25,7 +24,11 @@ export interface HostedMapsOptions extends HostedMapOptions {
   readonly everyMs: number;
   /** Whether the node knows its cluster. Call `joined` when that changes. @default it does */
   readonly isNodeReady?: () => boolean;
-  /** Ms from the start after which maps no longer wait for that, unless the node is overloaded. @default no limit */
+  /**
+   * Milliseconds after the start at which maps stop waiting for the node to be ready, unless the
+   * node is overloaded.
+   * @default no limit
+   */
   readonly maxJoinMs?: number;
   /** Whether the node has stopped waiting for its cluster. An overloaded node may just not have read the answer yet. @default false */
   readonly hasNodeGivenUp?: () => boolean;
@@ -105,7 +108,7 @@ export class HostedMaps {
     return map;
   }
 
-  /** The node runs. */
+  /** Called when the node has started. */
   start(): void {
     this.#isRunning = true;
     this.#tick();
@@ -126,7 +129,10 @@ export class HostedMaps {
     for (const map of this.all) map.hurry();
   }
 
-  /** This node no longer holds a map. Calls back when its last snapshot is written, or deleted if `isKept` is false. */
+  /**
+   * Closes this node's replica of a map. Calls back when its last snapshot is written, or deleted
+   * if `isKept` is false.
+   */
   close(store: string, isKept: boolean, done: () => void): void {
     this.#close(store, (map) => map.close(isKept, () => {}), done);
   }
@@ -162,12 +168,12 @@ export class HostedMaps {
     return this.get(store)?.isReady === true;
   }
 
-  /** A store has everything that another node has: perhaps its map need not wait any longer. */
+  /** Called when a store has caught up with a peer, which may make its map ready. */
   inStep(store: string): void {
     this.get(store)?.hurry();
   }
 
-  /** The changes of a store that its snapshot has. */
+  /** The number of a store's changes that are in its snapshot. */
   savedChanges(store: string): number {
     return this.get(store)?.savedChanges ?? 0;
   }

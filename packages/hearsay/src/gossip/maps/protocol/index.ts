@@ -1,10 +1,9 @@
 /**
- * Maps, sets and counters that a cluster shares: what one node holds of them, and how two nodes compare.
+ * Replicated maps, sets and counters: each node's replica, and the comparison of two replicas.
  *
  *     application ── mutation ──▶ MapStore ──▶ its kind ──▶ replicated type (gossip/crdt/)
  *                                    ▲
  *     other nodes ── anti-entropy ───┴─ RowComparison
- *
  * @see docs/maps.md
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Whether a node is overloaded: how long after its time a timer runs, together with the input that has waited meanwhile.
+ * Detects an overloaded node by its event-loop lag: the delay of a timer, plus the time to process
+ * the input that arrived meanwhile.
  * @module
  */
 import { later, NEVER } from "../../../core/kernel/index.ts";

@@ -15,7 +15,7 @@ export type MapWrite = (
       readonly type: "set";
       readonly key: string;
       readonly value: Uint8Array;
-      /** Ms after which the value is gone. @default it stays */
+      /** Milliseconds after which the value expires. @default no expiry */
       readonly ttlMs?: number | undefined;
       readonly awaited: AwaitedCopies | undefined;
     }
@@ -23,8 +23,10 @@ export type MapWrite = (
   | { readonly type: "add"; readonly amount: number; readonly awaited: AwaitedCopies | undefined }
 ) & {
   /**
-   * How it goes to other nodes. `gathered`: with the next `spread`. `frequent`: at once, and receivers pass it on only where the
-   * network is larger than what this node reaches itself. @default at once, and receivers pass it on
+   * How the write is sent to other nodes. `gathered`: batched until the next `spread`. `frequent`:
+   * immediately, and receivers forward it only if this node does not reach the whole network
+   * itself.
+   * @default immediately, and receivers forward it
    */
   readonly pace?: "frequent" | "gathered" | undefined;
 };
@@ -32,7 +34,7 @@ export type MapWrite = (
 /** In a counter, this key stands for the latest sums of this node, whose names change. */
 export const OWN_SUMS = "";
 
-/** What the members of a map have agreed on: see `MapStore`. */
+/** Mutations that the replicas of a map have committed by consensus: see `MapStore`. */
 export type AgreedMutation =
   /** Committed rows. */
   | { readonly type: "agreed"; readonly records: readonly Uint8Array[] }
@@ -63,15 +65,15 @@ export interface SavedContents extends Delta<unknown> {
   };
 }
 
-/** What a store can be asked to do. */
+/** The mutations that a store accepts. */
 export type MapMutation =
   | MapWrite
   | AgreedMutation
   /** Writes rows that the database has committed, and sends them. */
   | { readonly type: "committed"; readonly rows: readonly CommittedRow[] }
   /**
-   * The rows of a snapshot. The store takes them up after a comparison with another node, so that it knows which of them
-   * were deleted meanwhile; or after `patienceMs` without a comparison.
+   * The rows of a snapshot. The store merges them after a comparison with another node, so that it
+   * knows which rows were deleted meanwhile, or after `patienceMs` without a comparison.
    */
   | { readonly type: "load"; readonly saved: SavedContents; readonly patienceMs: number }
   /** The map is a cache of this size: it forgets tombstones early, and drops the values that they might have deleted. */
@@ -79,11 +81,11 @@ export type MapMutation =
   /** There is no snapshot, or it cannot be read. */
   | { readonly type: "noSnapshot" }
   /**
-   * Takes up the loaded snapshot now, without waiting for a comparison. It ends the search, unless `keepsSearching` is set. With
-   * `isNextStep`, it only answers `mapLoading`.
+   * Merges the loaded snapshot now, without waiting for a comparison. It ends the search, unless
+   * `keepsSearching` is set. With `isNextStep`, it only answers `mapLoading`.
    */
   | { readonly type: "takeUp"; readonly keepsSearching?: boolean; readonly isNextStep?: boolean }
-  /** Sends the writes that were gathered. `isMany` if there are many, perhaps in several maps. */
+  /** Sends the batched writes. `isMany` is set if there are many, possibly in several maps. */
   | { readonly type: "spread"; readonly isMany?: boolean }
   /**
    * Marks the store as ending, and starts its hand-over. `mapHandedOn` follows. The fields are not read.
@@ -96,7 +98,7 @@ export type MapMutation =
   | { readonly type: "offer"; readonly tickets: readonly number[]; readonly peers?: number }
   /** The application no longer waits for `mapHandedOn`. @deprecated The command `handOver` has a time limit. */
   | { readonly type: "giveUp" }
-  /** Whether the store is about to end. */
+  /** Whether the store is about to close. */
   | { readonly type: "ending"; readonly isEnding: boolean }
   /** The application no longer waits for the copies of this write. */
   | { readonly type: "unawait"; readonly ticket: number };
@@ -111,7 +113,7 @@ export interface AwaitedCopies {
 
 /** The outcome of the mutation `handOn`. */
 export interface HandedOn {
-  /** Whether a replica that stays has confirmed that it has everything. */
+  /** Whether a replica that is not closing has confirmed that it has all rows. */
   readonly isComplete: boolean;
   /** 1 if this node has made writes that no other node is known to have, otherwise 0. */
   readonly unconfirmed: number;
@@ -144,13 +146,15 @@ export type MapEvent =
     }
   /** The hand-over that the mutation `handOn` started has ended. */
   | ({ readonly type: "mapHandedOn"; readonly map: string } & HandedOn)
-  /** The store has taken up a part of its snapshot, and waits for the host to ask for the next step. */
+  /**
+   * The store has merged a part of its snapshot, and waits for the host to ask for the next step.
+   */
   | { readonly type: "mapLoading"; readonly map: string }
-  /** The store has taken up its snapshot. */
+  /** The store has merged its snapshot. */
   | { readonly type: "mapLoaded"; readonly map: string }
-  /** For the first time, this node lacks nothing that another replica has. */
+  /** For the first time, this node has caught up with another replica. */
   | { readonly type: "mapInStep"; readonly map: string; readonly holder: string }
-  /** Another node has nothing more than this one, but searches for the map, too. */
+  /** A peer has no rows that this node lacks, but is also still in its initial sync. */
   | { readonly type: "mapSearched"; readonly map: string; readonly holder: string }
   /** No other node has more of the map, or there is no room for it. */
   | { readonly type: "mapSearchEnded"; readonly map: string }
@@ -165,15 +169,15 @@ export type MapEvent =
   | { readonly type: "mapWaits"; readonly map: string; readonly members: readonly string[] }
   /** The node knows the stores of all members that answer. */
   | { readonly type: "storesListed" }
-  /** This node's clock differs from the others by more than clocks may, or no longer does. */
+  /** This node's clock skew has exceeded the limit, or has returned within it. */
   | { readonly type: "mapClockOff"; readonly map: string; readonly offMs: number }
   /** Another node has opened, or sent a message about, a store that is not open here. */
   | { readonly type: "storeUnknown"; readonly store: string }
   /** Another node searches for a store of which this node has only a snapshot. */
   | { readonly type: "storeSought"; readonly store: string }
   /**
-   * The map has twice as many keys as it may have, or twice the bytes of `shortage`, and refuses further rows of other nodes; or no
-   * longer does.
+   * The map has started or stopped refusing rows from other nodes, because it has twice its limit
+   * of keys, or twice the bytes of `shortage`.
    */
   | {
       readonly type: "mapFull";
@@ -188,11 +192,11 @@ export type MapEvent =
   | { readonly type: "mapSeparated"; readonly map: string; readonly addedAgain: number }
   /** Another node has sent a key or a value that exceeds this node's limits. `detail` has the size and the limit. */
   | { readonly type: "mapTooLarge"; readonly map: string; readonly detail: string }
-  /** The store has taken rows that are further in the future than clocks may differ. */
+  /** The store has merged rows whose stamps are further ahead than the allowed clock skew. */
   | { readonly type: "mapFromFuture"; readonly map: string; readonly rows: number };
 
 /**
- * So many writes at once go out in sessions: a burst of datagrams would overflow the buffer of the
- * receiver.
+ * A batch of this many writes is sent over sessions, because a burst of datagrams would overflow
+ * the receiver's buffer.
  */
 export const MANY_WRITES = 16;

@@ -1,11 +1,11 @@
 /**
- * What maps need of the node that hosts them. `NodeMapHost` provides it.
+ * The interface that maps require of their node. `NodeMapHost` implements it.
  *
  *     HostedMaps ── command ──▶ AntiEntropy ──▶ MapStore
  *         │  └───── after, wallMs ──▶ clocks
  *         └──────── read, write ────▶ snapshots
  *
- * It calls back instead of returning promises: a scenario runs synchronously.
+ * It uses callbacks instead of promises, because scenarios run synchronously.
  * @module
  */
 import type { AntiEntropyCommand } from "../../anti-entropy/index.ts";
@@ -21,7 +21,10 @@ export interface MapHost {
   wallMs(): number;
   /** Calls back once, after `ms`; the returned function cancels that. */
   after(ms: number, callback: () => void): () => void;
-  /** Calls back when the waiting input was read. @default the node never counts as overloaded */
+  /**
+   * Calls back after pending I/O has been processed.
+   * @default the node never counts as overloaded
+   */
   nextTurn?(callback: () => void): void;
   /** Hands a command to the node's anti-entropy. `done` gets the error of a command that is refused. */
   command(command: MapCommand, done?: (error?: Error) => void): void;
@@ -31,7 +34,7 @@ export interface MapHost {
   readonly isAlone: boolean;
   /** How many other members have maps. @default unknown */
   readonly others?: number | undefined;
-  /** Whether the first attempt to join is under way. @default false */
+  /** Whether the first attempt to join is in progress. @default false */
   readonly isJoining?: boolean;
   /** @default maps do not outlive the process */
   readonly snapshots?: MapSnapshots | undefined;
@@ -56,7 +59,7 @@ type Unnumbered<C> = C extends { readonly id: number } ? Omit<C, "id"> : C;
 
 export type NumberedCommand = Extract<AntiEntropyCommand, { readonly id: number }>;
 
-/** A command that has an outcome, under the number by which its host knows the outcome. */
+/** Adds the id by which the host matches a command to its outcome. */
 export function numbered(command: Unnumbered<NumberedCommand>, id: number): NumberedCommand {
   if (command.type === "mutate") {
     const { type, store, mutation, wallMs } = command;
@@ -73,7 +76,7 @@ export type SnapshotRead = SavedContents | "none" | "unreadable";
 export interface MapSnapshots {
   /** Whether no other node uses these snapshots, so that this node offers them to the others. @default false */
   readonly isExclusive?: boolean;
-  /** Calls back with what the snapshot of the map has. */
+  /** Calls back with the contents of the map's snapshot. */
   read(store: MapStore, done: (read: SnapshotRead) => void): void;
   /** Calls back with whether the snapshot was written. @default the host writes snapshots by itself */
   write?(store: MapStore, done: (isWritten: boolean) => void): void;

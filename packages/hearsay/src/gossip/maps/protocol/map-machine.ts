@@ -13,7 +13,7 @@ import { MapStore } from "./map-store.ts";
 import type { MapStoreConfig, MapStoreOptions } from "./map-store.ts";
 import { RowComparison } from "./row-comparison.ts";
 
-/** What the machine is made from: plain data. */
+/** The machine's configuration, as plain data. */
 export interface MapsConfig extends MapStoreConfig {
   /** Options of the comparison between nodes. */
   readonly antiEntropy: Partial<AntiEntropyConfig>;

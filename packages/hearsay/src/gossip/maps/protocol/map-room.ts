@@ -5,8 +5,9 @@
  *       writes of this node     │   writes of other nodes,  │  only deletions,
  *                               │   snapshots               │  and values that are not larger
  *
- * Other nodes have acknowledged their writes already. So these have more room, and two nodes that fill a map at the same time still
- * end with the same map. Remembered deletions never keep a node below the limit from writing: they are forgotten early instead.
+ * Writes from other nodes have a higher limit because they are already acknowledged, so two nodes
+ * that fill a map concurrently still converge. Tombstones never block writes below the limit: they
+ * are garbage-collected early instead.
  * @module
  */
 import { MERGE_ROOM } from "../../crdt/index.ts";
@@ -26,11 +27,11 @@ export interface ByteLimits {
   readonly maxMapBytes?: number | undefined;
 }
 
-/** What one map takes, or all maps of a node, in bytes. */
+/** The memory that one map, or all maps of a node, use in bytes. */
 export class MapMemory {
   values = 0;
   deletions = 0;
-  /** Snapshots that are loaded, and not taken up yet. */
+  /** Bytes of snapshots that are loaded but not yet merged. */
   loaded = 0;
   /** Open maps. */
   maps = 0;
@@ -80,7 +81,7 @@ export class MapRoom {
     for (const { memory } of this.#accounts) memory.maps++;
   }
 
-  /** Bytes of the values, and of the deletions that are remembered. */
+  /** Bytes of the values and tombstones. */
   get bytes(): number {
     return this.#own.values + this.#own.deletions;
   }
@@ -90,12 +91,15 @@ export class MapRoom {
     return this.#own.values;
   }
 
-  /** The limit for which it has refused a row of another node, and would refuse it again. */
+  /** The limit that caused a remote row to be refused, if it still would. */
   get shortage(): Shortage | undefined {
     return this.lacked === 0 ? undefined : this.shortageFor(this.lacked);
   }
 
-  /** Whether it has too many deletions, or the node has, and this map has its share of them. */
+  /**
+   * Whether the map has too many tombstones, or the node has too many and this map holds its share
+   * of them.
+   */
   get hasTooManyDeletions(): boolean {
     if (this.#own.deletions > DELETIONS_KEPT * (this.cacheBytes ?? Infinity)) return true;
     return this.#accounts.some(({ limit, memory: { deletions, maps } }) => {
@@ -103,7 +107,10 @@ export class MapRoom {
     });
   }
 
-  /** The limit that has no room for so many more bytes from other nodes or from a snapshot, if other maps get `elsewhere` more. */
+  /**
+   * The limit that these additional bytes from peers or a snapshot would exceed, if other maps grow
+   * by `elsewhere`.
+   */
   shortageFor(bytes: number, elsewhere = 0): Shortage | undefined {
     for (const { option, limit, memory } of this.#accounts) {
       const used = memory.total + (memory === this.#node ? elsewhere : 0);
@@ -128,7 +135,7 @@ export class MapRoom {
     }
   }
 
-  /** The rows of a snapshot that wait beside the map take this many bytes now. */
+  /** Sets the bytes used by snapshot rows that are waiting to be merged. */
   hold(bytes: number): void {
     this.#node.loaded += bytes - this.#own.loaded;
     this.#own.loaded = bytes;
@@ -165,7 +172,7 @@ export class MapRoom {
   }
 
   /**
-   * Checks rows that must be taken all together.
+   * Checks rows that must be merged atomically.
    * @throws HearsayError `ERR_QUEUE_FULL`
    */
   checkAll(rows: readonly Row<unknown>[], map: SharedCrdt): void {
@@ -173,7 +180,7 @@ export class MapRoom {
     if (shortage !== undefined) throw noRoomError(shortage, lacked, "an agreed update");
   }
 
-  /** Those rows of another node that there is room for. */
+  /** Returns the remote rows that fit within the limits. */
   admit(rows: readonly Row<unknown>[], map: SharedCrdt): readonly Row<unknown>[] {
     const { fitting, lacked } = this.#sift(rows, map);
     if (fitting.length < rows.length) this.lacked = lacked;

@@ -1,9 +1,9 @@
 /**
- * One shared map at one node: a replicated type, stored and compared by anti-entropy.
+ * One node's replica of a shared map: a CRDT that anti-entropy stores and compares.
  *
- *     set ──▶ stamp ──▶ map ──▶ delta ──▶ news
+ *     set ──▶ stamp ──▶ map ──▶ delta ──▶ peers
  *                        │ ▲
- *     watchers ◀─ changed┘ └─ merge ◀── news, comparisons
+ *     watchers ◀─ changed┘ └─ merge ◀── updates, comparisons
  *
  *     rows of a peer ───────────────────────────▶ expired? deleted here? no room? ──▶ merge
  *     snapshot ── waits for a first comparison ──▶ expired? deleted here? ───────────▶ merge
@@ -11,8 +11,9 @@
  * The kind decides what happens to two concurrent writes of one key. A deletion is remembered for `forgetAfterMs`: see
  * `Forgetting`.
  *
- * A _checkpoint_ of agreed rows is a write without a row. It spreads only with what a node has seen, which counts when the receiver has
- * all rows of the sender, and is saved only with the rows. So a store that has seen a checkpoint has all rows from before it.
+ * A _checkpoint_ of committed rows is a write without a row. It spreads only in contexts. A context
+ * takes effect only when the receiver has all rows of the sender, and is saved only with the rows.
+ * A store that has seen a checkpoint therefore has all rows from before it.
  * @module
  */
 import { clusterMsOf, wholeMs, writeField } from "../../anti-entropy/index.ts";
@@ -46,7 +47,7 @@ import { TombstoneSweep } from "./tombstone-sweep.ts";
 import { Transfer } from "./transfer.ts";
 import { MapCodec } from "./wire.ts";
 
-/** The same for all maps of a node. */
+/** The configuration that all maps of a node share. */
 export interface MapStoreConfig extends ByteLimits {
   /** Limits that differ from the defaults. */
   readonly limits: Partial<CrdtLimits>;
@@ -56,11 +57,14 @@ export interface MapStoreConfig extends ByteLimits {
   readonly forgetAfterMs: number;
 }
 
-/** What one store is made from: plain data. */
+/** The options of one store, as plain data. */
 export interface MapStoreOptions extends MapStoreConfig {
-  /** Names the writes of this run of this node. Never used before, never used again. */
+  /** The replica id of this process. It must never be reused. */
   readonly replica: string;
-  /** Whether the application waits for what other nodes have, until the mutation `takeUp`. @default false */
+  /**
+   * Whether the application waits for the initial sync, until the mutation `takeUp`.
+   * @default false
+   */
   readonly searches?: boolean;
   /** Whether the host reads a snapshot, and then sends the mutation `load` or `noSnapshot`. @default false @internal */
   readonly readsSnapshot?: boolean;
@@ -92,13 +96,13 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   readonly search: Search;
   readonly room: MapRoom;
   readonly copies: OwnWrites<C>;
-  /** Only a counter has it. */
+  /** Set only for counters. */
   readonly folding: CounterFolding | undefined;
-  /** How often it has changed since it was opened. */
+  /** The number of changes since the store was opened. */
   changes = 0;
-  /** The first node from which this one has got everything that it had. */
+  /** The first peer with which this store has caught up. */
   inStepWith: string | undefined;
-  /** When another node that holds the map has last sent a message; 0 if there was none. */
+  /** When another replica last sent a message; 0 if none has. */
   heardAt = 0 as Instant;
   readonly forgetting: Forgetting;
   readonly #expiries: Expiries;
@@ -218,12 +222,12 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   /** @deprecated It has no effect, because maps are not compared with nodes of 0.1. */
   needsContexts(_turn: StoreTurn): void {}
 
-  /** Whether it has been compared with another node that has it, and lacked nothing then. */
+  /** Whether the store has caught up with another replica at least once. */
   get isInStep(): boolean {
     return this.inStepWith !== undefined;
   }
 
-  /** Whether a snapshot was loaded that is not taken up yet. */
+  /** Whether a snapshot is loaded but not yet merged. */
   get isLoading(): boolean {
     return this.loading.isOn;
   }
@@ -430,7 +434,10 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     return this.index.tree.size > 0 || this.changes > 0 || this.loading.isPending;
   }
 
-  /** Whether it is full, and compares itself with no other node now: there would be the same differences every time. */
+  /**
+   * Whether comparisons are suspended because the store is full. They would find the same
+   * differences every time.
+   */
   rests({ now }: StoreTurn): boolean {
     if (this.copies.isEnding) return false;
     return (this.map.isFull || this.#lacksRoom()) && now % FULL_EVERY_MS >= FULL_FOR_MS;
@@ -453,8 +460,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   /**
-   * This node lacks nothing that the replica has. `isSearching`: neither node knows yet whether a third one has more. `hasContext`: this
-   * node has also learnt which writes the replica has seen.
+   * Called when this node has caught up with a replica. `isSearching`: neither node knows yet
+   * whether a third node has more rows. `hasContext`: this node has also received the replica's
+   * context.
    */
   nothingMissing(holder: string, turn: StoreTurn, isSearching = false, hasContext = true): void {
     if (this.#lacksRoom()) return;
@@ -511,8 +519,8 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
   }
 
   /**
-   * Forgets old deletions. All nodes do it when the time of the cluster reaches the same moment; earlier, if there are more of
-   * them than there may be keys. `earlyMs` is up to when another node has forgotten them.
+   * Garbage-collects old tombstones. All nodes do so at the same cluster time, or earlier if the
+   * tombstones exceed the limit of keys. `earlyMs` is the time up to which a peer has removed them.
    */
   forget(turn: StoreTurn, earlyMs = 0): void {
     const nowMs = clusterMsOf(turn);

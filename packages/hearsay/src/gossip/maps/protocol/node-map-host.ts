@@ -69,7 +69,10 @@ export class NodeMapHost<S extends MapSnapshots = MapSnapshots> implements MapHo
     return this.#node.machine()?.listedStores ?? [];
   }
 
-  /** The other living members that have a store open. Without a directory, those that have sent a message about it. */
+  /**
+   * The other live members that have a store open. Without a directory, those that have sent a
+   * message about it.
+   */
   replicasOf(store: string): string[] {
     const machine = this.#node.machine();
     if (machine === undefined) return [];

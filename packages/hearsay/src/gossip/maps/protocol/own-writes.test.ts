@@ -1,4 +1,4 @@
-/** The writes of one node: how they wait for copies. */
+/** How local writes wait for replication. */
 import { expect, test } from "vitest";
 import type { WantedCopies } from "../../anti-entropy/index.ts";
 import { Sfc32 } from "../../../core/kernel/index.ts";

@@ -1,10 +1,10 @@
 /**
- * What this node itself writes to a shared map, and which of its writes wait for copies on other nodes.
+ * Applies local writes to a shared map, and tracks the writes that wait for replication.
  *
  *     set ──▶ stamp ──▶ map ──▶ delta ──▶ other nodes ──▶ confirmed ──▶ mapKept
  *
- * Writes can be _gathered_, so that a program that writes a thousand keys at once sends few packets.
- * Only their keys are kept, and `spread` sends what the map has at that moment.
+ * Writes can be batched (`gathered`), so that a thousand writes at once need few packets. Only
+ * their keys are kept, and `spread` sends the current rows of those keys.
  * @module
  */
 import type { StoreCopies, StoreOffering, StoreTurn } from "../../anti-entropy/index.ts";
@@ -30,7 +30,7 @@ import type {
 import type { MapRoom } from "./map-room.ts";
 import type { MapCodec } from "./wire.ts";
 
-/** The map, as its writes see it. */
+/** The parts of a map that local writes use. */
 export interface WrittenMap<C extends SharedCrdt> {
   readonly name: string;
   readonly kind: MapKind<unknown, C>;
@@ -39,7 +39,7 @@ export interface WrittenMap<C extends SharedCrdt> {
   readonly forgetting: Forgetting;
   readonly folding: CounterFolding | undefined;
   readonly room: MapRoom;
-  /** Whether it has all that another replica had at some time. */
+  /** Whether the map has caught up with another replica at least once. */
   isInStep(): boolean;
   /** The time of the cluster, in whole ms since 1970. */
   clusterMs(turn: StoreTurn): number;
@@ -188,7 +188,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     }
   }
 
-  /** Sends the present state of the writes that wait for copies. */
+  /** Resends the current rows of the writes that are waiting for replication. */
   offerAgain(turn: StoreTurn): void {
     this.#offer(this.awaited.tickets, turn);
   }

@@ -1,5 +1,5 @@
 /**
- * How two replicas of a map find out what differs: they compare the fingerprints of their rows,
+ * Finds the differences between two replicas of a map, by comparing the fingerprints of their rows
  * range by range.
  *
  *     fingerprint of all ──▶                         the same: over
@@ -9,7 +9,7 @@
  * The nodes take turns until an answer on a connection exceeds one message. They then continue in a `Pipeline`.
  *
  * Nothing depends on the number or the names of writers. Every message names its sender and shows
- * the sender's clocks. From time to time a node asks what the other has seen, to recognise
+ * the sender's clocks. From time to time a node asks which writes its peer has seen, to recognise
  * deletions: see `Forgetting`.
  * @see gossip/anti-entropy/range-comparison.ts
  * @module

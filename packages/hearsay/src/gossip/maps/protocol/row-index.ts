@@ -100,7 +100,10 @@ export class RowIndex implements RowObserver {
   }
 }
 
-/** The same at every node, whatever a row holds: a replica never uses a number twice. */
+/**
+ * Identifies a row on every node regardless of its contents, because a replica never reuses a
+ * sequence number.
+ */
 export function rowVersion(row: Row<unknown>): Fingerprint {
   return withWrite(hashOfKey(row), row).end();
 }

@@ -10,13 +10,16 @@ import type { KindLabel } from "./kinds/map-kind.ts";
 
 /** Bytes in memory, for one kind of map. */
 export interface RowWeights {
-  /** A row with its key, a value of this length or none, and its places in the tables and in the index. */
+  /**
+   * The bytes of a row, including its key, a value of this length if any, and its entries in the
+   * tables and the index.
+   */
   bytesOf(key: string, length: number | undefined): number;
-  /** The time in a row, and its place in the queue of values that expire. */
+  /** The bytes of a row's expiry time and its entry in the expiry queue. */
   readonly expiryBytes: number;
   /** Bytes of the encoded value; `undefined` for a deletion. */
   lengthOf(row: Row<unknown>): number | undefined;
-  /** Earlier writes that a row names. */
+  /** The number of replaced writes that a row lists. */
   namedBy(row: Row<unknown>): number;
 }
 
@@ -67,7 +70,7 @@ export function rowWeight(weights: RowWeights, row: Row<unknown>): number {
   return plain + NAMED_BYTES * weights.namedBy(row);
 }
 
-/** Of a row that names no earlier writes. */
+/** The weight of a row that lists no replaced writes. */
 export function plainWeight(
   weights: RowWeights,
   key: string,

@@ -1,10 +1,12 @@
 /**
- * Whether a node still looks for the contents of a map, and which other nodes do.
+ * Tracks the initial sync ("search") of a map: whether this node is still looking for the map's
+ * contents, and which peers are too.
  *
- *     dan ── ranges, asks ──▶ cee    searches too: what cee lacks may be at ann
- *     dan ── ranges, asks ──▶ ann    has the map: dan has everything of ann, and is ready
+ *     dan ── ranges, asks ──▶ cee    is also searching, and may lack rows: dan keeps searching
+ *     dan ── ranges, asks ──▶ ann    has the map: dan copies all of ann's rows, and is ready
  *
- * Nodes that start together would otherwise find each other equal, and empty, while a third one has the map.
+ * Otherwise, two nodes that start together would find their empty replicas equal and become ready,
+ * although a third node has the contents.
  * @module
  */
 
@@ -26,12 +28,15 @@ export class Search {
     this.isOn = isWanted;
   }
 
-  /** How many nodes search too, and had nothing more than this one since it last gained something. */
+  /**
+   * The number of peers that are also searching and had no additional rows, since this node last
+   * received rows.
+   */
   get others(): number {
     return this.searching.size;
   }
 
-  /** Another node searches too. Returns whether that is news. */
+  /** Records that a peer is also searching. Returns whether this was unknown. */
   met(node: string): boolean {
     const known = this.searching.size;
     this.searching.add(node);

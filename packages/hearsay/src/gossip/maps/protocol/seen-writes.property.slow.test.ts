@@ -1,6 +1,6 @@
 /**
- * A row that a node has seen and does not have counts as deleted. So no order of packets may make a node believe that it has seen
- * a row which never came.
+ * A row that a node has seen but does not store counts as deleted. No order of packets may
+ * therefore make a node mark a row as seen that never arrived.
  */
 import { describe, expect, test } from "vitest";
 import { seeds } from "../../../../../../scripts/gate.mjs";

@@ -1,9 +1,9 @@
 /**
- * Which limit of the memory of maps is reached, and what helps.
+ * Describes which memory limit of maps was reached, and the remedy.
  * @module
  */
 
-/** A limit that has no room for something. */
+/** A memory limit that would be exceeded. */
 export interface Shortage {
   readonly option: "maps.maxBytes" | "maps.maxMapBytes";
   readonly limit: number;

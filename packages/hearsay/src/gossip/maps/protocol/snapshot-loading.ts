@@ -1,5 +1,5 @@
 /**
- * A snapshot on its way into a map.
+ * Loads a snapshot into a map.
  *
  *     the host reads ──▶ load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
  *
@@ -42,11 +42,11 @@ export interface LoadingStore {
   readonly folding: CounterFolding | undefined;
   readonly clock: HybridClock;
   readonly custody: Custody;
-  /** Counts this many bytes against the limits of memory, instead of the last number. */
+  /** Sets the number of bytes that count against the memory limits. */
   hold(bytes: number): void;
   changes(): number;
   clusterMs(turn: StoreTurn): number;
-  /** Merges rows whatever their bytes, and returns whether any was new. */
+  /** Merges rows regardless of the memory limits, and returns whether any row was new. */
   merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean;
   changed(keys: readonly string[], turn: StoreTurn): void;
 }

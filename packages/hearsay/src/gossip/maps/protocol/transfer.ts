@@ -1,10 +1,11 @@
 /**
- * Where a large part of a map comes from at present.
+ * Tracks the peer from which a bulk transfer of a map is arriving.
  *
  *     bob  ══ part ══ part ══ part ══▶  this node  ◀─ ✗ ─  cee: would send the same parts
  *                                                  ◀─ ✗ ─  bob, in a second comparison
  *
- * A node takes parts in one comparison at a time. When that one is silent, any other can take its place.
+ * A node accepts parts in only one comparison at a time. If that comparison stalls, any other
+ * comparison can replace it.
  * @module
  */
 import { later, LazyMap, MINUTE_MS } from "../../../core/kernel/index.ts";
@@ -55,26 +56,32 @@ export class Transfer {
     }
   }
 
-  /** A part has come, and there is more. */
+  /** Called when a part has arrived and more will follow. */
   goesOn(from: string, comparisonId: number, now: Instant): void {
     this.from = from;
     this.comparisonId = comparisonId;
     this.until = later(now, SILENCE_MS);
   }
 
-  /** This node answers in a comparison. A silent transfer in another one is then over, so that the new stream cannot renew it. */
+  /**
+   * Called when this node answers in a comparison. A stalled transfer in another comparison then
+   * ends, so that the new stream cannot renew it.
+   */
   answers(from: string, comparisonId: number, now: Instant): void {
     const isSame = from === this.from && comparisonId === this.comparisonId;
     if (!isSame && !this.isUnderWay(now)) this.until = 0 as Instant;
   }
 
-  /** A stream goes on, or the last one has ended. `hasCome`: a piece of the next part has come. */
+  /**
+   * Called when a stream continues, or the last stream has ended. `hasCome`: a piece of the next
+   * part has arrived.
+   */
   streamed(isOpen: boolean, hasCome: boolean, now: Instant): void {
     this.streamedAt = isOpen ? now : undefined;
     if (hasCome && this.until > 0) this.until = later(now, SILENCE_MS);
   }
 
-  /** The last part has come. */
+  /** Called when the last part has arrived. */
   ends(from: string): void {
     if (from === this.from) this.until = 0 as Instant;
   }
@@ -83,7 +90,10 @@ export class Transfer {
     return now < this.until;
   }
 
-  /** Whether the rest may still come: on a busy node, or from one, that takes long. A silent stream is ended by the node. */
+  /**
+   * Whether the rest may still arrive, which can take long if either node is busy. The node closes
+   * a stream that stalls.
+   */
   mayGoOn(now: Instant): boolean {
     return this.streamedAt !== undefined || this.isUnderWay(now);
   }
@@ -93,8 +103,8 @@ export class Transfer {
   }
 
   /**
-   * Whether parts come in another comparison than this one. Of two with the same node, the one with the lower number goes on:
-   * so both nodes choose the same.
+   * Whether parts are arriving in a different comparison. Of two comparisons with the same peer,
+   * the lower number continues, so both nodes make the same choice.
    */
   isElsewhere(from: string, comparisonId: number, now: Instant): boolean {
     return this.isUnderWay(now) && (from !== this.from || comparisonId > this.comparisonId);

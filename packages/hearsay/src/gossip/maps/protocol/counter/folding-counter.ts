@@ -1,13 +1,15 @@
 /**
- * A counter that folds old sums into one total, so that processes that are gone take no room.
+ * A counter that compacts ("folds") old sums into one total, so that exited processes use no
+ * memory.
  *
  *     ──────────────────┬───────────────────────────────┬─────────────────▶ when each sum began
  *           folded      │             final             │      open
  *
  * Only the sums of the last 256 processes are open, and take additions. The sums of the last 1,024 are never folded.
  *
- * A process whose sum is final goes on in a new one. So all nodes that fold up to one time get the same total, without an
- * agreement. If they have known different sums, the total with more additions stays.
+ * A process whose sum is final continues with a new sum. All nodes that fold up to the same time
+ * therefore compute the same total, without consensus. If they knew different sums, the total with
+ * more additions wins.
  * @see docs/protocols/maps.md#counters
  * @module
  */
@@ -41,9 +43,9 @@ const RECENT = 16;
 /** The number of a row that empties a sum is a multiple of this: half of `MAX_LEAP`. Snapshots and nodes of 0.3 rely on it. */
 const EMPTYING_STEP = 0x8000_0000;
 
-/** What a later total has changed. */
+/** The effect of adopting a newer total. */
 export interface Replacement {
-  /** Whether the total is not what this replica had in the sums that it replaces. */
+  /** Whether the total differs from the local sums that it replaces. */
   readonly differs: boolean;
   /** Whether it has replaced this replica's open sum. Its latest additions are then missing. */
   readonly hasEndedOwn: boolean;
@@ -85,7 +87,7 @@ export class FoldingCounter extends PNCounter {
     return delta;
   }
 
-  /** The total that would fold the oldest sums, if too many processes are not recent: they began before this time. */
+  /** The total that would replace the oldest sums, if too many processes began before this time. */
   dueTotal(beforeMs: number): Total | undefined {
     const time = Math.max(
       Math.floor(beforeMs / 1000),
@@ -132,7 +134,10 @@ export class FoldingCounter extends PNCounter {
     return new FoldingCounter({ replica: this.replica, limits: this.limits }, this.#kept);
   }
 
-  /** Also forgets that it has seen the sums that are folded: their names show that. */
+  /**
+   * Also removes the folded sums from the seen writes, because their names show that they are
+   * folded.
+   */
   override tidySeen(): void {
     super.tidySeen();
     for (const [name] of this.seen.inOrder()) {
@@ -149,7 +154,7 @@ export class FoldingCounter extends PNCounter {
     return super.covers(row) && (isEmptied(row) || !this.isFolded(row.key));
   }
 
-  /** Also true of an emptied sum that has lost its time: it gets a new one. */
+  /** Also true for an emptied sum that has lost its time, so that it gets a new time. */
   override wasDeleted(row: Row<number>): boolean {
     if (this.isFolded(row.key)) return row.arrived === undefined || !isEmptied(row);
     return beganAt(row.key) === undefined && super.wasDeleted(row);

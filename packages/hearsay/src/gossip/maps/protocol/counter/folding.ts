@@ -18,7 +18,7 @@ import type { OwnAdditions } from "./own-additions.ts";
 import { NO_TOTAL, totalName, totalNamed } from "./sum-names.ts";
 import type { Total } from "./sum-names.ts";
 
-/** The store, as folding sees it. */
+/** The parts of a store that folding uses. */
 export interface FoldedStore {
   readonly name: string;
   readonly forgetAfterMs: number;
@@ -28,7 +28,7 @@ export interface FoldedStore {
   clusterMs(turn: StoreTurn): number;
   /** Reports changed keys, if there are any, and counts the change. */
   changed(keys: readonly string[], turn: StoreTurn): void;
-  /** Offers the additions that wait for copies again. */
+  /** Resends the additions that are waiting for replication. */
   offerAgain(turn: StoreTurn): void;
 }
 
@@ -58,7 +58,10 @@ export class CounterFolding {
     return total === NO_TOTAL ? undefined : totalName(total);
   }
 
-  /** Called when this node sends its sum. Returns the confirmations to wait for: one, if the application asks for none. */
+  /**
+   * Called when this node sends its sum. Returns the acknowledgements to wait for: one, if the
+   * application asks for none.
+   */
   sending(awaited: AwaitedCopies | undefined): AwaitedCopies {
     const wanted = awaited ?? {
       ticket: OWN_TICKETS + (this.own.added[0] % OWN_TICKETS),
@@ -68,7 +71,7 @@ export class CounterFolding {
     return wanted;
   }
 
-  /** Folds what the rows show to be folded, and returns the rows to merge. */
+  /** Applies any total among the received rows, and returns the rows to merge. */
   admit(
     given: readonly Row<unknown>[],
     from: "peer" | "snapshot",
@@ -88,7 +91,10 @@ export class CounterFolding {
     if (total !== undefined) this.#fold(total, turn);
   }
 
-  /** A peer has what was sent with this ticket; without one, all that this node has. */
+  /**
+   * Records that a peer has the additions sent with this ticket or, without a ticket, all of this
+   * node's state.
+   */
   peerHas(peer: string, turn: StoreTurn, ticket?: number): void {
     this.own.received(peer, turn.wallMs, this.#lostAfterMs, ticket);
   }

@@ -4,7 +4,7 @@
  *     added  0 ──── 7 ───────────────── 12
  *                   └ bob, long ago     └ cee, just now        bob's side of a separation lacks 5
  *
- * A process needs this when it returns and finds that the others have folded its sum.
+ * A process needs this after a partition, if the other nodes have folded its sum meanwhile.
  * @module
  */
 
@@ -56,7 +56,10 @@ export class OwnAdditions {
     this.#noteLost(wallMs, lostAfterMs);
   }
 
-  /** What was added since the last contact with a node that is lost; everything, if none is. */
+  /**
+   * The amount added since the last contact with an unreachable node, or the whole amount if no
+   * node is unreachable.
+   */
   sinceSeparation(wallMs: number, lostAfterMs: number): number {
     this.#noteLost(wallMs, lostAfterMs);
     return this.added[1] - ([...this.lost.values()].at(-1) ?? this.ofEarlier);

@@ -1,5 +1,6 @@
 /**
- * When the processes that a counter knows began to count, in seconds since 1970. A sum is old if many of them began after it.
+ * The start times of the processes that a counter knows, in seconds since 1970. A sum is old if
+ * many processes started after it.
  * @module
  */
 
@@ -15,7 +16,10 @@ export class StartTimes {
     this.#times.splice(0, this.countBefore(time));
   }
 
-  /** The time from which on `count` processes have begun, not counting those from `until` on; 0 if there are fewer. */
+  /**
+   * The earliest start time of the latest `count` processes that started before `until`; 0 if there
+   * are fewer.
+   */
   ofLatest(count: number, until: number = Infinity): number {
     const end = until === Infinity ? this.#times.length : this.countBefore(until);
     return this.#times[end - count] ?? 0;

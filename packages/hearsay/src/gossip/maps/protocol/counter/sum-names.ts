@@ -22,7 +22,10 @@ export interface Total {
 /** The total of a counter that has folded nothing. */
 export const NO_TOTAL: Total = { before: 0, additions: 0, value: 0 };
 
-/** Bytes of the name of a sum or a total that a node makes, at most. The longest total needs 33. */
+/**
+ * The maximum bytes of the name of a sum or a total that a node creates. The longest total needs
+ * 33.
+ */
 export const SUM_NAME_BYTES = 64;
 
 /** In base 36, enough for the seconds of 2,400 years. */
@@ -62,7 +65,7 @@ export function totalNamed(name: string): Total | undefined {
   return isValid && before > 0 && totalName(total) === name ? total : undefined;
 }
 
-/** Above 0 if `a` replaces `b`: it reaches further, or contains more additions. */
+/** Positive if `a` replaces `b`, because it covers a later time or contains more additions. */
 export function compareTotals(a: Total, b: Total): number {
   return a.before - b.before || a.additions - b.additions || a.value - b.value;
 }

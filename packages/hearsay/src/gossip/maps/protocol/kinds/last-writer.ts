@@ -1,5 +1,5 @@
 /**
- * The map in which the last writer wins: of two writes of a key, the one with the later stamp stays.
+ * The last-writer-wins map: of two writes to a key, the write with the later stamp wins.
  * @module
  */
 import { PackedMap } from "../../../crdt/index.ts";

@@ -1,7 +1,8 @@
 /**
- * A kind of shared value: what happens to two concurrent writes. Everything else is the same for every kind.
+ * A kind of replicated value defines how concurrent writes are resolved. All other behaviour is the
+ * same for every kind.
  *
- *     MapStore ── write ──▶ kind ──▶ its replicated type ── delta ──▶ MapStore ──▶ news
+ *     MapStore ── write ──▶ kind ──▶ its replicated type ── delta ──▶ MapStore ──▶ peers
  *        └────── keys that have changed ──▶ kind ──▶ changes for the application
  *
  * A kind has no state of its own: the replicated type holds all of it.
@@ -25,15 +26,15 @@ import type { CounterFolding, FoldedStore } from "../counter/folding.ts";
 import type { DeletedKeys } from "../../../crdt/index.ts";
 import type { MapRowChange, MapWrite } from "../map-events.ts";
 
-/** What a store needs of a replicated type. */
+/** The interface that a store requires of a CRDT. */
 export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly limits: CrdtLimits;
   readonly refusals: Refusals;
   /** @internal The name in the dots of this replica's next writes. */
   writer: string;
-  /** Deleted keys that are not forgotten yet. */
+  /** The number of tombstones. */
   readonly tombstones: number;
-  /** @internal The greatest `order` that was forgotten. */
+  /** @internal The highest `order` that was garbage-collected. */
   readonly forgottenOrder: number;
   /** @internal The rows of each key, deletions included. Iterates like a `Map`, also while the map changes. */
   scan(): IterableIterator<readonly Row<V>[]>;
@@ -41,21 +42,26 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   readonly table?: object;
   /** @internal The keys with a value and a prefix, from an index. @default all keys are scanned */
   keysWith?(prefix: string): Iterable<string>;
-  /** Merges rows, each of which stands for itself. `context` is what their sender has seen, if it says so. */
+  /**
+   * Merges individual rows. `context` has the writes that the sender has seen, if it sends them.
+   */
   mergeRows(rows: readonly Row<V>[], wallMs: number, context?: DotRuns): RowsOutcome<V>;
-  /** The rows of a key, also of a deleted one that is remembered. */
+  /** The rows of a key, including tombstones. */
   rowsAt(key: string): readonly Row<V>[];
   /** Whether this replica has the row, or a row that has replaced it. */
   covers(row: Row<V>): boolean;
-  /** Whether a row would take the place of a value that is here. */
+  /** Whether a row would replace a local value. */
   replaces(row: Row<V>): boolean;
-  /** The rows that a row would take the place of. */
+  /** The rows that a row would replace. */
   replacedBy(row: Row<V>): readonly Row<V>[];
-  /** Another replica has seen these writes, and all of its rows among them are here. */
+  /** Merges the context of another replica, whose rows for these writes must already be here. */
   noteSeen(context: DotRuns): void;
   /** Whether a write was seen here. */
   hasSeen(replica: string, number: number): boolean;
-  /** The row that a write to a map would make, without any change. @default it is no map */
+  /**
+   * Returns the row that a write to a map would create, without changing the map.
+   * @default the type is not a map
+   */
   draft?(
     key: string,
     value: unknown,
@@ -63,17 +69,17 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
     expires?: number,
     forgottenMs?: number,
   ): Row<V>;
-  /** The writes that were seen here, in at most so many bytes: of the replicas that wrote last. */
+  /** The seen writes of the most recent writers, up to the given encoded size in bytes. */
   seenWithin(maxBytes: number): DotRuns;
   /** Keeps the memory of seen writes within its limits. */
   tidySeen(): void;
-  /** Whether it takes no further keys of other nodes. */
+  /** Whether it refuses new keys from other nodes. */
   readonly isFull: boolean;
   /** The approximate median time of the tombstones. */
   middleDeletionMs(nowMs: number): number;
   /** @internal The keys that `forget` examines. Callers may reorder them. @default there are few */
   readonly tombstoneKeys?: DeletedKeys;
-  /** Forgets deletions from before this time, at most those of `keys`; returns how many. */
+  /** Removes tombstones from before this time, only among `keys` if given. Returns their number. */
   forget(beforeMs: number, nowMs: number, keys?: Iterable<string>): number;
   /** Whether a row is a deletion from before this time. */
   isForgotten(row: Row<V>, beforeMs: number, nowMs: number): boolean;
@@ -81,9 +87,9 @@ export interface SharedCrdt<V = unknown> extends DeltaCrdt<V> {
   expire(row: Row<V>): boolean;
   /** Returns the row as it is after its value has expired. */
   asExpired(row: Row<V>): Row<V>;
-  /** Whether a row was deleted here before this time, and the deletion is forgotten. */
+  /** Whether a row was deleted here before this time, and its tombstone was garbage-collected. */
   wasDeleted(row: Row<V>, beforeMs: number, nowMs: number): boolean;
-  /** Deletes such a row, at nodes that still have it. */
+  /** Creates a new tombstone for such a row, for nodes that still have the row. */
   deleteAgain(row: Row<V>, nowMs: number): void;
   /** These rows of another node, and those that must be merged together with them. @default only these */
   withImplied?(rows: readonly Row<V>[]): readonly Row<V>[];
@@ -97,14 +103,14 @@ export interface KindOptions extends CrdtOptions {
 /** The data type of a replicated value. Maps are named after their conflict resolution. */
 export type KindLabel = "last-writer-wins" | "observed-remove" | "set" | "counter";
 
-/** What a kind is called. */
+/** The names of a kind. */
 export interface KindNames {
   /** The name of the kind for anti-entropy. */
   readonly name: string;
   readonly label: KindLabel;
   /**
-   * Stands before the names of its stores, in the cluster and in snapshots. Two kinds therefore never share a store, and
-   * no store merges a delta of another kind.
+   * The prefix of its store names, in the cluster and in snapshots. Two kinds therefore never share
+   * a store, and no store merges a delta of another kind.
    */
   readonly prefix: string;
 }
@@ -122,7 +128,7 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
    * @throws HearsayError `ERR_OPTION`, `ERR_MESSAGE_TOO_LARGE`, `ERR_QUEUE_FULL`, `ERR_STATE`
    */
   write(crdt: C, asked: MapWrite, writeMs: number, forgottenMs?: number): Delta<V>;
-  /** About how many bytes the value of a row has. */
+  /** The approximate size of a row's value, in bytes. */
   sizeOf(value: V | undefined): number;
   /** The changes for the application when these keys of the replicated type have changed. */
   changes(crdt: C, keys: readonly string[]): MapRowChange[];
@@ -136,7 +142,7 @@ export interface MapKind<V = unknown, C extends SharedCrdt<V> = SharedCrdt<V>> e
   contested(crdt: C): Iterable<string>;
 }
 
-/** Ms since 1970 from which on the value of a write is gone; `undefined` if it stays. */
+/** When the value of a write expires, in ms since 1970; `undefined` if it does not expire. */
 export function expiresAt(
   { ttlMs }: Extract<MapWrite, { readonly type: "set" }>,
   writeMs: number,

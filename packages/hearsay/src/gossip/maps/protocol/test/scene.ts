@@ -84,19 +84,22 @@ export class Scene {
     node.store.mutate({ type: "delete", key, awaited: undefined }, this.turnOf(node));
   }
 
-  /** A node takes up a snapshot. */
+  /** Makes a node load a snapshot. */
   load(node: Node, saved: Delta<unknown>): void {
     node.store.mutate({ type: "load", saved, patienceMs: 0 }, this.turnOf(node));
     node.store.mutate({ type: "takeUp" }, this.turnOf(node));
   }
 
-  /** Time passes, and the nodes that run look after their maps. */
+  /** Advances the time, and runs the periodic maintenance of the running nodes. */
   pass(days: number, ...running: readonly Node[]): void {
     this.now += days * DAY_MS;
     for (const node of running) node.store.tend(this.turnOf(node));
   }
 
-  /** Both talk until one has nothing to say; returns how many messages there were. `between` acts after each. */
+  /**
+   * Runs a comparison to its end, and returns the number of messages. `between` is called after
+   * each message.
+   */
   compare(from: Node, to: Node, between: (step: number) => void = () => {}): number {
     let words: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
     let steps = 0;

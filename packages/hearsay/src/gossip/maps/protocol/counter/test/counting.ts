@@ -24,7 +24,7 @@ export class Counting extends Scene {
     super(SMALL_COUNTER as MapKind);
   }
 
-  /** A new process, which has everything of another one. */
+  /** Starts a process with a copy of another process's state. */
   start(from?: Node): Node {
     const node = this.node(`run ${this.#runs++}`);
     if (from !== undefined) this.meet(node, from);
@@ -37,7 +37,7 @@ export class Counting extends Scene {
     this.write(node, "", amount);
   }
 
-  /** Each node is compared with each. */
+  /** Synchronizes every pair of nodes. */
   meet(...nodes: readonly Node[]): void {
     for (const a of nodes) for (const b of nodes) if (a !== b) this.compare(a, b);
   }
