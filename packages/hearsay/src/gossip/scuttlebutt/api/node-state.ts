@@ -1,11 +1,11 @@
 /**
- * `node.state`: each member has keys of its own, and reads those of all others.
+ * `node.state`: each member writes its own keys, and reads the keys of all other members.
  *
  *     set ── encoding ──▶ here, at once ──▶ all others, eventually
  *     of(member) ◀── encoding ── what this node knows of the member
  *                                   └──▶ watchers
  *
- * The state ends with its member: see docs/guides/members.md#member-state.
+ * A member's state is removed when the member is gone: see docs/guides/members.md#member-state.
  * @module
  */
 import {
@@ -74,7 +74,7 @@ export interface StateView {
   readonly version: number;
 }
 
-/** What the state needs of its node. */
+/** The dependencies that the state requires of its node. */
 export interface NodeStatePorts {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
@@ -83,7 +83,7 @@ export interface NodeStatePorts {
   now(): Instant;
   command(command: StateCommand): void;
   undecodable(member: string, key: string, error: unknown): void;
-  /** This node's state has begun a new generation. */
+  /** Called when this node's state has started a new generation. */
   defended(generation: number): void;
   onError(error: unknown): void;
   readonly buffer: EventBuffer;
@@ -198,7 +198,10 @@ export class NodeState implements Subsystem {
     return [...this.eachMember()];
   }
 
-  /** @internal The same one by one, because each reads all keys of its member. @deprecated Internal. */
+  /**
+   * @internal Like `members`, but lazy, because each item reads all keys of its member.
+   * @deprecated Internal.
+   */
   *eachMember(): IterableIterator<StateView> {
     const exchange = this.#ports.machine();
     for (const { owner: member, generation, version } of exchange.digests()) {

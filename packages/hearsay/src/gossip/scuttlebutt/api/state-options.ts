@@ -16,7 +16,7 @@ export interface StateOptions extends Partial<StateConfig> {
   readonly encoding?: TopicEncoding<unknown>;
 }
 
-/** What the machine is made with: plain data. */
+/** The machine's configuration, as plain data. */
 export function configOf(options: StateOptions): Partial<StateConfig> {
   const config: { encoding?: unknown } & Partial<StateConfig> = { ...options };
   delete config.encoding;
@@ -24,7 +24,7 @@ export function configOf(options: StateOptions): Partial<StateConfig> {
 }
 
 /**
- * Checks what can be checked before a node is made.
+ * Validates the options that can be checked before a node is created.
  * @throws HearsayError `ERR_OPTION`
  */
 export function checkStateOptions(state: StateOptions | false): StateOptions | undefined {

@@ -1,5 +1,5 @@
 /**
- * Options of the state that each node owns, and their checks.
+ * Options of the per-member state, and their validation.
  * @module
  */
 import {
@@ -109,7 +109,7 @@ export interface StateConfig {
   readonly maxBytes: number;
 }
 
-/** The digest of an owner with a long name must fit, with a range and its surroundings. */
+/** A packet must fit the digest of an owner with a long name, plus a range and the headers. */
 export const LEAST_PACKET_BYTES = 192;
 
 export const STATE_OPTIONS: OptionTable<StateConfig> = optionTable<StateConfig>(

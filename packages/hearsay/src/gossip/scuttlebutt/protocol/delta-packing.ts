@@ -26,7 +26,7 @@ export interface PeerLag {
 
 export interface PackedDeltas {
   readonly packets: OwnerDelta[][];
-  /** The rest is so much, or so large, that a stream is needed. */
+  /** Whether the remaining keys are so many or so large that they need a stream. */
   readonly stream: boolean;
 }
 
@@ -50,7 +50,7 @@ interface OwnerQueue {
   isOver: boolean;
 }
 
-/** Fills packets of `packetBytes`, the first with `firstRoom` left, with as much as the budget allows. */
+/** Fills packets of `packetBytes` up to the budget. The first packet has `firstRoom` bytes left. */
 export function packDeltas(
   lags: readonly PeerLag[],
   config: StateConfig,
@@ -74,7 +74,9 @@ export function packDeltas(
   return { packets: cut(going, firstRoom - MESSAGE_BYTES, maxBytes), stream };
 }
 
-/** All missing keys of an owner, in pieces of about `pieceBytes`, or its whole state in one. */
+/**
+ * All missing keys of an owner in pieces of about `pieceBytes`, or its whole state in one piece.
+ */
 export function wholeDeltas(lag: PeerLag, pieceBytes: number, now: Instant): OwnerDelta[][] {
   const queue = queueOf(lag, now);
   queue.granted = queue.entries.length;

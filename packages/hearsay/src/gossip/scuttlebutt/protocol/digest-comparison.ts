@@ -1,11 +1,10 @@
 /**
- * Compares a digest of one node with the table of another, to find which is newer for each owner.
+ * Compares a peer's digests with the local table, to find which side is newer for each owner.
  *
  *     theirs   a@7  b@3  ·         ours   a@5  b@9  c@2
  *              │    │    └ missing in a range that is complete: all of c must be sent
  *              │    └ b must be sent from 3 on
  *              └ they are newer
- *
  * @module
  */
 import type { PeerLag } from "./delta-packing.ts";
@@ -14,13 +13,13 @@ import type { StateTable } from "./state-table.ts";
 import type { StateDigest } from "./wire.ts";
 
 export interface DigestComparison {
-  /** What they lack. */
+  /** The state that the peer lacks. */
   readonly lags: PeerLag[];
-  /** The owners of which the peer knows more, itself and this node included. */
+  /** The owners for which the peer has newer state, which can include the peer and this node. */
   readonly ahead: StateDigest[];
 }
 
-/** The range that is all hashes. */
+/** The range that covers all hashes. */
 export const ALL_OWNERS: readonly number[] = [0, 0xffff_ffff];
 
 /**
@@ -48,7 +47,7 @@ export function compareWithTable(
   return { lags, ahead };
 }
 
-/** What a node lacks of an owner of which it has this version. */
+/** The part of an owner's state that a node with this version lacks. */
 export function lagOf(
   table: StateTable,
   { owner, generation, version }: StateDigest,
@@ -59,7 +58,7 @@ export function lagOf(
   return from < state.version ? { state, from } : undefined;
 }
 
-/** The same for several owners, each once. */
+/** Like `lagOf` for several owners, without duplicates. */
 export function lagsOf(table: StateTable, wants: readonly StateDigest[]): PeerLag[] {
   return compareWithTable(table, wants, []).lags;
 }

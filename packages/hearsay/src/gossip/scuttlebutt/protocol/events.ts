@@ -1,5 +1,5 @@
 /**
- * Commands and events of the state of nodes.
+ * Commands and events of the per-member state.
  * @module
  */
 import type { Address } from "../../../core/kernel/index.ts";
@@ -42,7 +42,7 @@ export interface StateChanged {
 }
 
 /**
- * A peer has a version of this node's state that this run never wrote, so the node begins a new
+ * A peer has a version of this node's state that this process never wrote, so the node begins a new
  * generation.
  */
 export interface StateDefended {

@@ -1,8 +1,7 @@
 /**
- * Messages on a stream, each with its length in front.
+ * Length-prefixed framing of the messages on a stream.
  *
  *     ┌ length: 4 bytes ┬ message, without its prefix ┐ ┌ length …
- *
  * @module
  */
 import type { WireMessage } from "../../../core/codec/index.ts";

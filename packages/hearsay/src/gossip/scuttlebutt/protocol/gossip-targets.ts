@@ -1,13 +1,13 @@
 /**
- * The peers of a round of gossip: Cassandra's choice.
+ * Selects the targets of a gossip round in the same way as Cassandra.
  *
  *     live          one, uniformly
  *     dead          one, with probability dead / (live + 1)
  *     seed          one, with probability seeds / (live + dead); always if no member is live; not if the first was
  *                   a seed, or if there are more live members than seeds
  *
- * A member that is considered dead by mistake gets gossip this way, and two halves of a cluster
- * find a seed that both know.
+ * A member that is wrongly considered dead thus still receives gossip, and the two sides of a
+ * partition reconnect through a common seed.
  * @see apache/cassandra, Gossiper: doGossipToLiveMember, maybeGossipToUnreachableMember,
  * maybeGossipToSeed
  * @module
@@ -27,7 +27,7 @@ export interface TargetPorts {
   readonly peers: Peers;
   /** Live members that run this protocol. */
   readonly sampler: PeerSampler;
-  /** Whether a peer, dead or a seed, understands us. */
+  /** Whether a dead member or a seed supports this protocol. */
   understands(peer: PeerId): boolean;
 }
 
@@ -44,19 +44,21 @@ export class GossipTargets {
     this.#ports = ports;
   }
 
-  /** Addresses that were given to the node. */
+  /** Sets the addresses of the seeds. */
   set seeds(addresses: readonly Address[]) {
     this.seedAddresses = addresses;
   }
 
-  /** Moves a peer to the dead ones. */
+  /** Adds a peer to the dead members. */
   died(peer: PeerId): void {
     if (this.dead.length >= MAX_DEAD) return;
     this.#ports.peers.retain(peer);
     this.dead.push(peer);
   }
 
-  /** Removes a member from the dead ones, at any address: it is alive again, or forgotten. */
+  /**
+   * Removes a member from the dead members, at any address, because it is alive again or forgotten.
+   */
   gone(member: string): void {
     const { peers } = this.#ports;
     const gone = this.dead.filter((peer) => peers.nameOf(peer) === member);

@@ -1,4 +1,4 @@
-/** What liars, garbage and chance can do to the state of nodes: be counted, and be outlived. */
+/** False, malformed and random messages are counted, and do not damage the per-member state. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../../../scripts/gate.mjs";

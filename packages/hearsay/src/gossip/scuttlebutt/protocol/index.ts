@@ -1,5 +1,5 @@
 /**
- * The state that each node owns, reconciled by three-way exchanges: Scuttlebutt.
+ * Scuttlebutt: per-member state, reconciled by three-way exchanges.
  * @module
  */
 export { LEAST_PACKET_BYTES, resolveStateConfig, STATE_DEFAULTS } from "./config.ts";

@@ -1,10 +1,9 @@
 /**
- * The keys of this node, and the number of its run.
+ * The keys that this node owns, and its generation.
  *
  *     set · delete ──▶ write ──▶ table ──▶ event for the application
- *     a key's time is over ──▶ write, as deleted
- *     another node has versions that this one never wrote ──▶ a new run, with the same keys
- *
+ *     a key's TTL expires  ──▶ write, as deleted
+ *     another node has versions that this one never wrote ──▶ a new generation, with the same keys
  * @module
  */
 import { assertNever, later, NEVER } from "../../../core/kernel/index.ts";
@@ -135,8 +134,8 @@ export class OwnState {
   }
 
   /**
-   * Own keys whose time is over are deleted; others' read as missing until their owner has deleted
-   * them.
+   * Deletes this node's expired keys. Expired keys of other owners read as missing until their
+   * owner deletes them.
    */
   expire(now: Instant, effects: Effects): void {
     const over = this.#reporter.expiryAt;
@@ -147,7 +146,7 @@ export class OwnState {
     }
   }
 
-  /** Forgets old deletions. */
+  /** Garbage-collects old tombstones. */
   collect(now: Instant): void {
     if (this.#table.get(this.#name) === undefined) return;
     const { graceMs } = this.#config;
@@ -155,8 +154,8 @@ export class OwnState {
   }
 
   /**
-   * Another node has a newer version of this node's state than it ever wrote: it starts a newer
-   * run.
+   * Starts a new generation, because a peer has a newer version of this node's state than this
+   * process has written.
    */
   defend({ generation: theirs }: StateDigest, now: Instant, effects: Effects): void {
     if (now < later(this.defendedAt, this.#config.intervalMs)) return;
@@ -168,7 +167,7 @@ export class OwnState {
     effects.notify<StateDefended>({ type: "stateDefended", generation });
   }
 
-  /** Whether a run can have such a number, and have written so much. */
+  /** Whether a generation and its version are plausible. */
   isCredible({ generation, version }: StateDigest): boolean {
     return generation <= MAX_GENERATION && version <= LARGEST_VERSION;
   }

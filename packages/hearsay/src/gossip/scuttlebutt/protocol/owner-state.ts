@@ -2,8 +2,8 @@
  * The keys of one owner, in the order of their versions: what Scuttlebutt reconciles.
  *
  *     version   1     2     3     4     5     6     7        version = 7, the newest
- *               ·    zone   ·     ·   ✝ip    ·    load       · written over since;  ✝ deleted, still remembered
- *                                 floor                      deletions up to here are remembered no more
+ *               ·    zone   ·     ·   ✝ip    ·    load       · overwritten; ✝ tombstone
+ *                                 floor                      tombstones up to here were collected
  *
  * Each write takes the next version, and each key has the version of its last write. So a node that
  * has the state up to version v lacks exactly the keys with greater versions, and a delta that ends
@@ -21,15 +21,15 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { StateConfig } from "./config.ts";
 import type { DeltaEntry, OwnerDelta } from "./wire.ts";
 
-/** A key of an owner. Never changed: a write makes a new one. */
+/** An owner's key with its value. It is immutable: a write creates a new entry. */
 export interface StateEntry {
   readonly key: string;
   readonly version: number;
-  /** `undefined` for one that was deleted. */
+  /** `undefined` for a tombstone. */
   readonly value: Uint8Array | undefined;
-  /** When it ends by itself, on our clock. */
+  /** When the key expires, by this node's clock. */
   readonly expiresAt: Instant;
-  /** Time of the latest news, by this node's clock. */
+  /** When the entry was last updated, by this node's clock. */
   readonly since: Instant;
 }
 
@@ -39,7 +39,7 @@ export interface KeyChange {
   readonly after: StateEntry | undefined;
 }
 
-/** Why a delta was not taken in; a drop reason. */
+/** Why a delta was refused. It is reported as a drop reason. */
 export type DeltaRefusal = "staleDelta" | "gapInDelta" | "disorderedDelta" | "ownerTooLarge";
 
 /**
@@ -57,12 +57,12 @@ export class OwnerState {
   readonly hash: number;
   generation: number;
   version = 0;
-  /** Deletions up to this version are remembered no more. */
+  /** Tombstones up to this version were garbage-collected. */
   floor = 0;
   bytes = 0;
-  /** Deletions that are remembered, and their part of the bytes. */
+  /** The number of tombstones, and the bytes that they use. */
   deleted = { keys: 0, bytes: 0 };
-  /** Deleted keys included that are still remembered. */
+  /** All entries, including tombstones. */
   readonly entries: Map<string, StateEntry> = new Map();
 
   constructor(owner: string, generation: number) {
@@ -71,7 +71,7 @@ export class OwnerState {
     this.generation = generation;
   }
 
-  /** Those with a version greater than `version`, the oldest first. */
+  /** The entries with a version greater than `version`, oldest first. */
   after(version: number): StateEntry[] {
     const newer: StateEntry[] = [];
     if (version >= this.version) return newer;
@@ -85,8 +85,8 @@ export class OwnerState {
   }
 
   /**
-   * A run of the owner begins: a node before that version has keys of another run, and gets the
-   * whole state.
+   * Starts a generation after this version. A node with an earlier version has keys of another
+   * generation, and receives the whole state.
    */
   beginAfter(version: number): void {
     this.version = version;
@@ -101,12 +101,16 @@ export class OwnerState {
     return { before, after };
   }
 
-  /** The owner forgets deletions that are older than `graceMs`; false if there are none. */
+  /**
+   * Removes the owner's tombstones that are older than `graceMs`. Returns false if there are none.
+   */
   collect(graceMs: number, now: Instant): boolean {
     return this.forgetWhile(({ since }) => now >= later(since, graceMs));
   }
 
-  /** The owner forgets the older half of its deletions early, to make room; false if there are none. */
+  /**
+   * Removes the older half of the owner's tombstones to make room. Returns false if there are none.
+   */
   forgetHalf(): boolean {
     let left = Math.ceil(this.deleted.keys / 2);
     return this.forgetWhile(() => left-- > 0);
@@ -127,7 +131,7 @@ export class OwnerState {
     return true;
   }
 
-  /** The owner begins another run with the keys that it has. */
+  /** Starts a new generation of the owner with its current keys. */
   moveTo(generation: number, now: Instant): void {
     const all = [...this.entries.values()];
     this.generation = generation;
@@ -246,7 +250,7 @@ export class OwnerState {
   }
 }
 
-/** What a key counts for in the limits of an owner. */
+/** The bytes that a key counts towards its owner's limit. */
 export function entryBytes({ key, value }: Pick<StateEntry, "key" | "value">): number {
   return ENTRY_BYTES + utf8Size(key) + (value?.length ?? 0);
 }
@@ -270,7 +274,7 @@ export function hashOf(name: string): number {
   return mixed(hash);
 }
 
-/** The last step of MurmurHash3: each bit of the number moves half of the bits of the result. */
+/** The finalizer of MurmurHash3: each input bit affects about half of the output bits. */
 export function mixed(number: number): number {
   let hash = number ^ (number >>> 16);
   hash = Math.imul(hash, 0x85ebca6b);

@@ -22,7 +22,7 @@ export class StateReporter {
     this.#table = table;
   }
 
-  /** Keys of an owner have changed at `at`; `why` is the reason for those that are gone. */
+  /** Reports keys of an owner that changed at `at`. `why` is the reason for the removed keys. */
   report(
     owner: string,
     changes: readonly KeyChange[],
@@ -54,7 +54,10 @@ export class StateReporter {
     }
   }
 
-  /** Reports expired keys of others; returns the own ones, which this node has to delete. */
+  /**
+   * Reports the expired keys of other owners. Returns this node's expired keys, which it must
+   * delete.
+   */
   expire(now: Instant, effects: Effects): StateEntry[] {
     const over = this.expiryAt;
     this.expiryAt = NEVER;
@@ -74,12 +77,12 @@ export class StateReporter {
   }
 }
 
-/** All keys of a member that is back, as if they were set now. */
+/** Reports all keys of a member that has returned, as if they had just been set. */
 export function reread({ entries }: OwnerState): KeyChange[] {
   return [...entries.values()].map((after) => ({ before: undefined, after }));
 }
 
-/** All keys of a member that is gone. */
+/** Reports all keys of a member that is gone as removed. */
 export function lostKeys({ entries }: OwnerState): KeyChange[] {
   return [...entries.values()].map((before) => ({ before, after: undefined }));
 }

@@ -1,10 +1,11 @@
 /**
- * Streams for nodes that lack more than packets carry, above all joining ones.
+ * Transfers state over streams when a node lacks more than fits into packets, typically after a
+ * join.
  *
  *     dialer  ── pull: all digests ──▶  acceptor
- *             ◀── ack2: what it lacks, piece by piece, each as the last has gone out
+ *             ◀── ack2: what it lacks, in pieces, with back-pressure
  *
- * One at a time is dialed; a few are answered.
+ * A node has at most one outgoing stream at a time, and serves a few incoming streams.
  * @module
  */
 import { DecodeError, later, LazyMap } from "../../../core/kernel/index.ts";
@@ -67,7 +68,7 @@ export class StateStreams {
     this.#take = take;
   }
 
-  /** Asks for all that we lack, unless a stream is open or has just ended. */
+  /** Requests all missing state, unless a stream is open or has just ended. */
   ask(to: Address, now: Instant, effects: Effects): void {
     if (this.asking !== undefined || now < this.notBefore) return;
     const exchange = ++this.count as ExchangeId;
@@ -114,7 +115,7 @@ export class StateStreams {
     }
   }
 
-  /** The last piece has gone out: the next, or the end. */
+  /** Called when the previous piece was written. Sends the next piece, or ends the stream. */
   writable(exchange: ExchangeId, now: Instant, effects: Effects): void {
     const answering = this.answering.get(exchange);
     if (answering?.lags === undefined) return;
@@ -136,7 +137,7 @@ export class StateStreams {
     effects.finish(exchange);
   }
 
-  /** Ended or failed. */
+  /** Called when a stream has ended or failed. */
   over(exchange: ExchangeId, now: Instant): void {
     if (exchange !== this.asking?.exchange) return;
     this.asking = undefined;

@@ -1,14 +1,15 @@
 /**
  * The known state of all owners, and its digests.
  *
- *     ring      owners in the order of their hashes, live members alone
+ *     ring      owners in the order of their hashes, live members only
  *
  *               0 ├──a─f──┼─c─────┼──────e┼─b──d──┤ 2³²
  *     sums          part 0   part 1  part 2  part 3      all (owner, generation, version) of a part, mixed into 32 bits
  *
- * Two nodes with equal sums have the same state; where sums differ, the digests of that part show
- * more. The state of a failed member is neither sent nor accepted, so that it cannot return from a
- * node that learns of the failure late. It is kept, in case the member proves to be alive.
+ * Two nodes with equal sums have the same state; where the sums differ, the nodes compare the
+ * digests of that part. The state of a failed member is neither sent nor accepted, so that it
+ * cannot return from a node that learns of the failure late. It is kept, in case the member proves
+ * to be alive.
  * @module
  */
 import { LazyMap } from "../../../core/kernel/index.ts";
@@ -58,7 +59,7 @@ export class StateTable {
     return this.live.has(owner) ? this.owners.get(owner) : undefined;
   }
 
-  /** A member is live: its state is sent and accepted. Returns what was kept of it. */
+  /** Starts to send and accept the state of a live member. Returns any state that was kept. */
   admit(member: string): OwnerState | undefined {
     if (this.live.has(member)) return undefined;
     this.live.add(member);
@@ -67,7 +68,9 @@ export class StateTable {
     return kept;
   }
 
-  /** A member is live no more. Returns its state, which is kept or forgotten. */
+  /**
+   * Stops sending and accepting a member's state. Returns the state, which is kept or discarded.
+   */
   dismiss(member: string, keep: boolean): OwnerState | undefined {
     const state = this.owners.get(member);
     const wasLive = this.live.has(member);
@@ -82,7 +85,7 @@ export class StateTable {
     return wasLive ? state : undefined;
   }
 
-  /** Lets `change` do something to an owner, which is made if it is not known. */
+  /** Applies `change` to an owner's state, and creates the state if the owner is unknown. */
   change<T>(owner: string, generation: number, change: (state: OwnerState) => T): T {
     const known = this.owners.get(owner);
     const state = known ?? new OwnerState(owner, generation);
@@ -98,7 +101,7 @@ export class StateTable {
     return result;
   }
 
-  /** The sums of so many parts that each has a handful of owners. */
+  /** The checksums of the parts. The number of parts is chosen so that each has a few owners. */
   sums(): Uint8Array {
     let parts = 1;
     while (parts < MAX_PARTS && parts * OWNERS_A_PART < this.ring.length) parts *= 2;
@@ -110,7 +113,10 @@ export class StateTable {
     return bytes;
   }
 
-  /** Owners that have changed lately, the latest first, as far as `room` goes; each is named so many times. */
+  /**
+   * The digests of recently changed ("hot") owners that fit into `room`, latest first. Each is sent
+   * a limited number of times.
+   */
   hotDigests(room: number): StateDigest[] {
     const digests: StateDigest[] = [];
     let left = room;
@@ -124,17 +130,22 @@ export class StateTable {
     return digests;
   }
 
-  /** Counts down all hot owners: all were sent, or there is no peer. */
+  /**
+   * Decrements the remaining sends of all hot owners, because all were sent or there is no peer.
+   */
   cool(): void {
     for (const state of this.hot.keys()) this.#coolOne(state);
   }
 
-  /** The next owners in the ring, at most `count`, as far as `room` goes: all, in as many turns as it takes. */
+  /**
+   * The next owners in the ring that fit into `room`, at most `count`. Successive calls cover all
+   * owners.
+   */
   rotatingPart(room: number, count: number): DigestPart {
     return this.#part([[this.cursor, LARGEST_HASH]], room, count);
   }
 
-  /** All owners, in parts of which each fits into `room`. */
+  /** All owners, split into parts that each fit into `room`. */
   allParts(room: number): DigestPart[] {
     const parts: DigestPart[] = [];
     this.cursor = 0;
@@ -148,8 +159,8 @@ export class StateTable {
   }
 
   /**
-   * The digests of the parts that differ from these sums, as far as `room` goes, without
-   * differences that the named digests explain.
+   * The digests of the parts whose checksums differ from these, up to `room`. Differences that the
+   * given digests explain are omitted.
    */
   unexplained(sums: Uint8Array, named: readonly StateDigest[], room: number): DigestPart {
     const parts = sums.length / 4;
@@ -289,7 +300,7 @@ export function digestOf({ owner, generation, version }: OwnerState): StateDiges
   return { owner, generation, version };
 }
 
-/** Which of `a` and `b` has a newer state of the owner: above 0 if it is `a`. */
+/** Positive if `a` has a newer state of the owner than `b`. */
 export function compareDigests(
   a: Pick<StateDigest, "generation" | "version">,
   b: Pick<StateDigest, "generation" | "version">,

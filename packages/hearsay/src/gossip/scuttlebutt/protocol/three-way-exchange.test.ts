@@ -1,4 +1,4 @@
-/** What a handful of nodes makes of their state. */
+/** Reconciliation of per-member state in a small cluster. */
 import { describe, expect, test } from "vitest";
 import { NEVER, Sfc32 } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";

@@ -1,17 +1,18 @@
 /**
- * The state that each node owns, reconciled by three-way exchanges.
+ * Scuttlebutt: per-member state, reconciled by three-way exchanges.
  *
  *     every intervalMs      a   syn    ──▶  b     sums of my digests, and the digests of what has changed lately
  *                           a   ◀── ack     b     what you lack · what I lack · digests of where else we differ
  *                           a   ack2   ──▶  b     what you lack · what I lack of where else we differ
- *                           a  (◀── ack2)   b     that
+ *                           a  (◀── ack2)   b     those keys
  *
- * Guarantee: eventual, for each owner in the order of its writes. A node's copy of an owner's state
- * is the state at some version, without keys that were overwritten since: keys left out of a delta
- * have greater versions than all keys in it. Connected members have the same in the end.
+ * Guarantee: eventual consistency, with each owner's writes applied in order. A node's copy of an
+ * owner's state is the state at some version, without keys that were overwritten since: keys left
+ * out of a delta have greater versions than all keys in it. Connected members converge.
  *
  * A node's state lives as long as its member: others send and accept it while membership considers
- * the member alive or suspect. The generation distinguishes runs. Without state, nothing is sent.
+ * the member alive or suspect. The generation distinguishes a member's successive processes.
+ * Without state, nothing is sent.
  * @see van Renesse et al. 2008 (Scuttlebutt); Lakshman, Malik 2010 (Cassandra)
  * @module
  */
@@ -252,7 +253,7 @@ export class ThreeWayExchange implements Tenant<StateMessage, StateCommand> {
   }
 
   /**
-   * Without any state there is no timer; with news, a node does not wait for the end of the
+   * Without any state there is no timer; after a change, a node does not wait for the end of the
    * interval.
    */
   #scheduleRound(now: Instant, rng: Rng): void {

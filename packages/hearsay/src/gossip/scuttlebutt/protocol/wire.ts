@@ -1,6 +1,7 @@
 /**
- * The state of nodes on the wire. A digest is `[owner, generation, version]`; a range is two hashes
- * of owners, both included, in which the digests beside it are all that the sender has.
+ * The wire format of the per-member state. A digest is `[owner, generation, version]`. A range is
+ * an inclusive pair of owner hashes, within which the message lists all digests that the sender
+ * has.
  *
  *     08 73 01 [sums, ranges, digests]                      syn     my digests
  *     08 73 02 [ranges, digests, wants, deltas, stream]     ack     what you lack, what I lack, and my digests
@@ -9,8 +10,8 @@
  *
  *     delta   [owner, generation, from, upTo, floor, whole, [[key, version, ttl, value], …]]
  *
- * A value that is nil is a deletion; a ttl of 0 is none. On a stream each message has its length in
- * front, in four bytes.
+ * A value that is nil is a deletion; a ttl of 0 means no expiry. On a stream each message has its
+ * length in front, in four bytes.
  * @module
  */
 import {
@@ -36,11 +37,13 @@ export interface StateDigest {
   readonly version: number;
 }
 
-/** A key as it travels. */
+/** The wire form of a key and its value. */
 export interface DeltaEntry {
   readonly key: string;
   readonly version: number;
-  /** Ms that it has left; 0 for no end. A deletion has 1 if the key has expired. */
+  /**
+   * The remaining time to live in ms; 0 for no expiry. A tombstone has 1 if the key has expired.
+   */
   readonly ttlMs: number;
   /** `undefined` for a key that was deleted. */
   readonly value: Uint8Array | undefined;
@@ -52,9 +55,9 @@ export interface OwnerDelta {
   readonly generation: number;
   readonly from: number;
   readonly upTo: number;
-  /** Deletions up to this version are remembered no more. */
+  /** Tombstones up to this version were garbage-collected. */
   readonly floor: number;
-  /** This is all there is: keys that are not in it are gone. */
+  /** Whether the delta is the owner's whole state, so that keys that it omits are deleted. */
   readonly whole: boolean;
   readonly entries: readonly DeltaEntry[];
 }
@@ -62,7 +65,7 @@ export interface OwnerDelta {
 /** The first message of an exchange: digests of the sender's state. */
 export interface StateSyn extends Message {
   readonly type: "syn";
-  /** Four bytes for each part of all owners, the parts a power of two. */
+  /** A four-byte checksum for each group of owners. The number of groups is a power of two. */
   readonly sums: Uint8Array | undefined;
   readonly ranges: readonly number[];
   readonly digests: readonly StateDigest[];
@@ -75,7 +78,7 @@ export interface StateAck extends Message {
   readonly digests: readonly StateDigest[];
   readonly wants: readonly StateDigest[];
   readonly deltas: readonly OwnerDelta[];
-  /** There is more than packets carry: ask for it on a stream. */
+  /** Whether the rest is too large for packets, and must be requested on a stream. */
   readonly stream: boolean;
 }
 
@@ -171,7 +174,7 @@ export function entrySize(entry: DeltaEntry): number {
   return ENTRY.sizeOf(entry);
 }
 
-/** Bytes of a delta beside its entries. */
+/** Bytes of a delta without its entries. */
 export function deltaHeadSize(delta: OwnerDelta): number {
   // The count of entries may take two bytes more than none does.
   return DELTA.sizeOf({ ...delta, entries: [] }) + 2;

@@ -1,5 +1,6 @@
 /**
- * A handful of nodes that have state, by hand: what one sends arrives encoded, at once and in order, unless it is lost.
+ * A small test cluster with per-member state. Messages are encoded, and arrive immediately and in
+ * order unless the test drops them.
  */
 import { PeerTable } from "../../../../core/composition/index.ts";
 import {
@@ -114,7 +115,7 @@ export class Handful {
     this.signal(at, { type: "peerDown", peer: this.peer(at, name), reason });
   }
 
-  /** The node is gone, and no other has noticed. */
+  /** Removes a node without informing the other nodes. */
   remove(name: string): void {
     this.#nodes.delete(name);
   }
@@ -138,7 +139,7 @@ export class Handful {
     return rows.map(({ key, value }) => `${key}=${new TextDecoder().decode(value)}`).join(" ");
   }
 
-  /** Time passes. */
+  /** Advances the time. */
   run(ms: number): void {
     const end = (this.now + ms) as Instant;
     for (;;) {
