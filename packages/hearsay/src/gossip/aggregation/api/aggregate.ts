@@ -1,11 +1,11 @@
 /**
  * An aggregate: statistics over one number from each node.
  *
- *     value() ──▶ epoch ──▶ epoch ──▶ …      each with the values of its beginning
+ *     value() ──▶ epoch ──▶ epoch ──▶ …      each samples the values at its start
  *                   └──▶ result  └──▶ result      mean · sum · count · min · max · variance · quantiles
  *
- * Made by `node.aggregate`. Every node that defines it computes the same result, without a central
- * collector.
+ * Created by `node.aggregate`. Every node that defines it computes the same result, without a
+ * central collector.
  * @module
  */
 import { quantileOf } from "../protocol/index.ts";
@@ -16,7 +16,7 @@ import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
-/** What an aggregate needs of its node. */
+/** The dependencies that an aggregate requires of its node. */
 export interface AggregatePorts {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;

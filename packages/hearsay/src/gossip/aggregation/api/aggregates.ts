@@ -137,7 +137,7 @@ export class Aggregates implements Subsystem {
     }
   }
 
-  /** The node leaves: its value no longer counts, and it gets no further results. */
+  /** Called when the node leaves. Its value no longer counts, and it gets no further results. */
   leave(): void {
     for (const name of this.#defined.keys()) {
       this.#ports.command({ type: "withdraw", aggregate: name });

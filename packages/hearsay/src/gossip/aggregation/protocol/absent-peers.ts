@@ -28,7 +28,10 @@ export function remember(absent: Set<PeerId>, peer: PeerId): void {
   if (absent.size > MAX_ABSENT_PEERS) forget(absent, 1);
 }
 
-/** Call it once an epoch: the peers that were asked longest ago may take part by now. */
+/**
+ * Call it once in each epoch. It forgets the oldest entries, because those peers may take part by
+ * now.
+ */
 export function forgetSome(absent: Set<PeerId>): void {
   forget(absent, Math.ceil(absent.size / RETRY_ONE_IN));
 }

@@ -1,5 +1,5 @@
 /**
- * The result of an epoch as one node has it, or an estimate of a running one.
+ * A node's result of a completed epoch, or its estimate during an epoch.
  * @module
  */
 import { estimatedSize } from "./peaks.ts";

@@ -2,15 +2,16 @@
  * Push-pull averaging: pairs of nodes average their estimates, until each has the mean of all
  * values.
  *
- *     a, in its cycle    exchange ──▶    b     takes the half of the difference away from its own
- *                      ◀── change              a adds it: what both hold together stays the same
+ *     a, in its cycle    exchange ──▶    b     subtracts half of the difference from its estimate
+ *                      ◀── change              a adds it, so the sum of both estimates is conserved
  *
- *     epoch 6 ▏cycle 0 … 29▕ ── result ──▶ epoch 7 ▏with the values of then …
- *              ▲ a node that gets a message of a later epoch joins it at its beginning, or the next
+ *     epoch 6 ▏cycle 0 … 29▕ ── result ──▶ epoch 7 ▏with newly sampled values …
+ *              ▲ a node that gets a message of a later epoch joins it at its start, or waits for the next
  *
- * Guarantee: as long as no answer is lost, all nodes converge to the mean of the values with which
- * they went into the epoch; the variance between them falls by 1 / (2 √e) = 0.303 a cycle, whatever
- * the size. A lost answer or a crashed node shifts the mean a little, until the epoch ends.
+ * Guarantee: as long as no answer is lost, all nodes converge to the mean of the values that they
+ * had at the start of the epoch. Each cycle multiplies the variance between them by 1 / (2 √e) =
+ * 0.303, regardless of the cluster's size. A lost answer or a crashed node shifts the mean a
+ * little, until the epoch ends.
  *
  * It runs in synchronous rounds or on each node's own clock. A node that waits for an answer does
  * not answer others, so exchanges rarely cross. If they do, the sums stay exact, because answers
@@ -126,17 +127,17 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return names;
   }
 
-  /** For simulated crowds, which share one machine: selects the node that it acts as. */
+  /** For large simulations, in which many nodes share one machine: selects the node to act as. */
   at(node: number): void {
     this.#node = node;
   }
 
-  /** For simulated crowds: prefetches the state of these nodes into the CPU's cache. */
+  /** For large simulations: prefetches the state of these nodes into the CPU's cache. */
   fetch(nodes: Uint32Array, from: number, to: number): void {
     this.table.fetch(nodes, from, to);
   }
 
-  /** For simulated crowds: plain exchanges change both nodes directly, without messages. */
+  /** For large simulations: plain exchanges change both nodes directly, without messages. */
   exchangeDirectly(reaches: (peer: PeerId) => boolean): void {
     this.#reaches = reaches;
   }

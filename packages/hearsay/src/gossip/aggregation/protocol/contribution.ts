@@ -1,5 +1,5 @@
 /**
- * What the application asks of averaging.
+ * The commands of push-pull averaging.
  * @module
  */
 import type { Command } from "../../../core/kernel/index.ts";

@@ -160,7 +160,7 @@ export class EpochState {
     return this.isWaiting ? this.#record.waitsFor : (this.epoch + 1) % TWO_32;
   }
 
-  /** Whether an answer is on its way, so that exchanges would cross. */
+  /** Whether an answer is in flight, so that another exchange would overlap. */
   isBusy(now: Instant): boolean {
     const numbers = this.#numbers;
     const at = this.#at;
@@ -185,12 +185,12 @@ export class EpochState {
     this.#flag(HAS_BOUNDS, contribution.bounds !== undefined);
   }
 
-  /** A node needs the epochs up to this one. */
+  /** Records that some node needs the results up to this epoch. */
   want(epoch: number): void {
     if (epoch > this.#get(WANTED_UNTIL)) this.#set(WANTED_UNTIL, epoch);
   }
 
-  /** Epochs after this one that are wanted. */
+  /** The number of further epochs that are requested. */
   get wanted(): number {
     return wantedOf(this.#get(WANTED_UNTIL) - this.#get(EPOCH));
   }
@@ -248,7 +248,7 @@ export class EpochState {
     this.deadline = NEVER;
   }
 
-  /** The present or next epoch wakes other nodes up, which join it late. */
+  /** Marks the current or next epoch as one that wakes other nodes, which join it late. */
   wakeOthers(): void {
     this.#record.wakes = true;
   }
@@ -380,7 +380,7 @@ export class EpochState {
     ];
   }
 
-  /** Whether it waits for an answer of that peer. */
+  /** Whether this node is waiting for an answer from that peer. */
   asks(peer: PeerId): boolean {
     return this.#get(PENDING) >= 0 && peer === this.#get(PARTNER);
   }
@@ -455,8 +455,8 @@ export class EpochState {
   }
 
   /**
-   * Averages with the sender of a request; returns the change for it, or `undefined` if the result
-   * makes no sense.
+   * Averages with the sender of a request; returns the change for the sender, or `undefined` if the
+   * result would be invalid.
    */
   answer(message: Exchange): Exchange | undefined {
     const lists = this.#lists();
@@ -503,7 +503,7 @@ export class EpochState {
   }
 
   /**
-   * For simulated crowds: has exactly the effect of `answer` and `take` on two nodes, without
+   * For large simulations: has exactly the effect of `answer` and `take` on two nodes, without
    * messages. It handles only the common case: both are idle and in the same epoch, and each has
    * one aggregate without lists.
    * @param reaches whether messages to the other node arrive; called only if all other conditions

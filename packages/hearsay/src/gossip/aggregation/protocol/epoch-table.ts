@@ -22,9 +22,14 @@ export const DEADLINE = 0;
 /** Number of the aggregate's name. */
 export const NAME = 1;
 export const EPOCH = 2;
-/** Cycles of the epoch that have begun; `WAITING` or `ASLEEP` where none is under way. */
+/**
+ * The number of cycles that have begun in the epoch; `WAITING` or `ASLEEP` if no epoch is running.
+ */
 export const CYCLE = 3;
-/** Means over all that take part: of 1 where there is a value, of the values, of their squares. */
+/**
+ * The estimated means over all participants: of 1 for each node with a value, of the values, and of
+ * their squares.
+ */
 export const WEIGHT = 4;
 export const MEAN = 5;
 export const SQUARE = 6;
@@ -46,20 +51,20 @@ export const WANTED_UNTIL = 14;
 export const HAS = 15;
 export const HAS_BOUNDS = 1;
 export const HAS_LISTS = 2;
-/** Another aggregate of the node. */
+/** The node has another aggregate. */
 export const HAS_NEXT = 4;
-/** Peers that take no part. */
+/** Some peers are known not to take part. */
 export const HAS_ABSENT = 8;
 /** The row is the first of the node with the same index, so it is found without a search. */
 export const HAS_OWN_ROW = 16;
-/** A round trip that takes longer than a cycle. */
+/** A round trip has taken longer than a cycle. */
 export const HAS_ROUND_TRIP = 32;
 
 export const COLUMNS = 16;
 
 /** The node waits for a later epoch. */
 export const WAITING = -1;
-/** No node needs it: nothing happens until one does. */
+/** The aggregate is idle until some node needs its result. */
 export const ASLEEP = -2;
 
 /** An exchange whose answer may still come. */
@@ -87,12 +92,12 @@ export interface EpochRecord {
   unanswered: readonly Unanswered[];
   /** The latest report of a distant epoch, and its sender. */
   claim: { readonly epoch: number; readonly from: PeerId } | undefined;
-  /** Exchanges of the epoch before. */
+  /** The number of exchanges in the previous epoch. */
   exchangesBefore: number;
   /** The result of the last finished epoch, and its start. */
   settled: AggregateResult | undefined;
   settledFrom: Instant;
-  /** Nodes that took part in it; `undefined` without a count. */
+  /** The number of nodes that took part in that epoch; `undefined` without a count. */
   size: number | undefined;
 }
 
@@ -129,7 +134,7 @@ export class EpochTable {
   private readonly nameNumbers = new LazyMap<string, number>();
   private readonly freeNames: number[] = [];
 
-  /** @param nodes that share it, each with a row at first */
+  /** @param nodes the number of nodes that share the table, each with one initial row */
   constructor(nodes: number) {
     this.numbers = rowsOf(nodes);
     this.firsts = new Int32Array(nodes).fill(-1);

@@ -3,7 +3,7 @@
  * @module
  */
 
-/** Larger values are refused: their squares must be finite, and sums of a million of those too. */
+/** Larger values are refused, because the sum of a million squared values must be finite. */
 export const LARGEST_VALUE = 1e100;
 
 /**

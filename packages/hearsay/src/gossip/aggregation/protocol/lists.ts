@@ -48,7 +48,8 @@ export function addLists(a: Lists, b: Lists, factor: number): Lists {
 }
 
 /**
- * Whether all weights are in -1..1. Others must not be stored: each peer would refuse them later.
+ * Whether all weights are in -1..1. Other weights must not be stored, because every peer would
+ * refuse them.
  */
 export function areShares({ peaks, buckets }: Lists): boolean {
   for (const { weight } of peaks) if (!(weight >= -1 && weight <= 1)) return false;

@@ -1,11 +1,11 @@
 /**
- * COUNT: the size of the network from the average of a peak.
+ * COUNT: estimates the size of the network by averaging a peak distribution.
  *
  *     one node holds 1, all others 0      the average is 1 / n, and so n is 1 / average
  *
- * Several nodes lead a count each, with a random number. A node that does not know a count holds 0
- * of it. Beyond a limit, those with the lowest numbers stay: as every node keeps the same ones,
- * none of them loses mass.
+ * Several nodes each start a count with a random id. A node that does not know a count holds 0 for
+ * it. Beyond a limit, the counts with the lowest ids are kept. Every node keeps the same counts, so
+ * none of these loses mass.
  * @see Jelasity, Montresor, Babaoglu 2005, section 5
  * @module
  */

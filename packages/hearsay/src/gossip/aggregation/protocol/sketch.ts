@@ -1,14 +1,14 @@
 /**
- * Quantiles by counts in buckets whose bounds grow by a constant factor.
+ * A quantile sketch: a histogram whose bucket bounds grow by a constant factor.
  *
  *     key     -2        -1      0      1        2         3
  *         ────┼─────────┼──── |x| ≤ L ─┼────────┼─────────┼────▶ x        L · g^(k-1) < x ≤ L · g^k
  *
- *     too many buckets:  g → g², key k → ⌈k / 2⌉: each takes in its neighbour, the relative error doubles
+ *     too many buckets:  g → g², key k → ⌈k / 2⌉: neighbours are merged, the relative error doubles
  *
- * A bucket holds which share of all nodes has its value there. Shares are averaged like any other
- * number, so the sketch suits gossip. A collapse depends only on the key, so two sketches of
- * different levels merge at the coarser one without further error.
+ * A bucket holds the fraction of all nodes whose value falls into it. These fractions are averaged
+ * like any other number, so the sketch suits gossip. A collapse depends only on the key, so two
+ * sketches of different levels merge at the coarser one without further error.
  * @see Epicoco, Melle, Cafaro, Pulimeno, Morleo 2020, UDDSketch; Masson, Rim, Lee 2019, DDSketch
  * @module
  */

@@ -1,10 +1,10 @@
 /**
  * Aggregation on the wire, in datagrams.
  *
- *     08 67 01 [name, number, epoch, cycle, wanted, weight, mean, square, least, most, peaks, level, buckets]   exchange   what I hold
- *     08 67 02 [the same]                           change      what you are to add to yours; least, most: ours
- *     08 67 03 [name, epoch, cycle]                 elsewhere   I am in this epoch, and so we cannot exchange
- *     08 67 04 [name]                               absent      I take no part in this aggregate
+ *     08 67 01 [name, number, epoch, cycle, wanted, weight, mean, square, least, most, peaks, level, buckets]   exchange   the sender's estimate
+ *     08 67 02 [the same]                           change      the receiver adds it; least and most are those of both nodes
+ *     08 67 03 [name, epoch, cycle]                 elsewhere   no exchange: the sender is in this other epoch
+ *     08 67 04 [name]                               absent      the sender does not take part in this aggregate
  *
  * A peak is `[id, weight]`, a bucket `[key, weight]`. Numbers that are not finite, or too large,
  * make a message malformed (`outOfRange`): the decoder drops it.
@@ -49,7 +49,7 @@ export const MAX_WANTED = 2;
 export interface Holding {
   /** Share of participating nodes that have a value; the others have none. */
   readonly weight: number;
-  /** Mean of the values, those of nodes without one counted as 0; and of their squares. */
+  /** The means of the values and of their squares. A node without a value counts as 0. */
   readonly mean: number;
   readonly square: number;
   readonly least: number;
@@ -67,7 +67,7 @@ export interface Exchange extends Message, Holding {
   readonly number: number;
   readonly epoch: number;
   readonly cycle: number;
-  /** Following epochs that a node needs. */
+  /** The number of further epochs that some node needs. */
   readonly wanted: number;
 }
 
