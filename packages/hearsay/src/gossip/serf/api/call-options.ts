@@ -1,5 +1,6 @@
 /**
- * What programs give to the calls of `node.serf`. Wrong arguments are refused before anything is sent.
+ * The options of the methods of `node.serf`. Invalid arguments are rejected before anything is
+ * sent.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -73,7 +74,7 @@ export function checkSerfName(name: unknown): void {
 }
 
 /**
- * Refuses filters that no member could read, before a query waits in vain for answers.
+ * Rejects filters that no member could evaluate, so that a query does not wait in vain.
  * @param matcher this node's own; without one, other members may still understand the expression
  * @throws HearsayError `ERR_OPTION`
  */

@@ -1,10 +1,11 @@
 /**
- * The keys of the whole cluster, changed from one member: `node.serf.keys`.
+ * `node.serf.keys`: changes the encryption keys of the whole cluster from one member.
  *
  *     install new ──▶ use new ──▶ remove old          each reaches every member, Serf agents too
  *
- * Any process that can send an encrypted packet may ask, because it has a key already. While plain
- * packets are accepted or sent, no process may. A node with a `secret` refuses to install or remove keys.
+ * Any process that can send an encrypted packet may request a change, because it already has a key.
+ * While a node accepts or sends unencrypted packets, it refuses all requests. A node with a
+ * `secret` refuses to install or remove keys.
  * @module
  */
 import { encodeBase64, parseKey } from "../../../core/codec/index.ts";

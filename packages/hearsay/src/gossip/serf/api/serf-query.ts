@@ -3,7 +3,8 @@
  *
  *     for await (const { from, text } of node.serf.query("load")) …
  *
- * The iteration ends when all members that match have answered, or the time is up. It can be read once.
+ * The iteration ends when all members that match have answered, or the query times out. The answers
+ * can be iterated only once.
  * @module
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";

@@ -3,7 +3,7 @@
  * failed.
  *
  * Serf considers a member failed if it dies without an announcement. So this node announces its
- * leave, and waits until the news has spread, because its death must not arrive first.
+ * leave, and waits until the announcement has spread, because its death must not arrive first.
  * @module
  */
 import { later, NEVER, NO_CHANNELS } from "../../../core/kernel/index.ts";
@@ -54,7 +54,7 @@ export class IntentAnnouncer {
     return this.leaveBy;
   }
 
-  /** Whether a member has announced that it leaves, and is still there. */
+  /** Whether a member has announced that it is leaving, but has not left yet. */
   isLeaving(name: string): boolean {
     return this.intents.isLeaving(name);
   }
@@ -76,7 +76,7 @@ export class IntentAnnouncer {
 
   /**
    * Handles the intents of another member's state, as if each had arrived alone. They are not
-   * passed on, because that member sends them to others, too.
+   * forwarded, because that member sends them to others, too.
    */
   merge({ statusTimes, left }: SharedState, now: Instant, effects: Effects): void {
     const gone = new Set(left);
@@ -155,7 +155,7 @@ export class IntentAnnouncer {
     this.#spreader.gossip(message, effects, LEAVE_KEY);
   }
 
-  /** A message was sent for the last time. The members that have it pass it on. */
+  /** Called after the last retransmission of a message. The members that have it forward it. */
   handleSpent(key: string, now: Instant): void {
     if (key === LEAVE_KEY) this.leaveBy = later(now, this.#spreader.spreadingMs);
   }

@@ -22,7 +22,7 @@ export type SerfCommand =
       readonly filter: QueryFilter;
       /** Whether members confirm at once that the query has arrived. */
       readonly acks: boolean;
-      /** How many members relay each answer, beside the direct way. */
+      /** The number of members that relay each answer, in addition to the direct reply. */
       readonly relayFactor: number;
       /** 0 for the default. */
       readonly timeoutMs: number;
@@ -41,7 +41,10 @@ export type SerfCommand =
   | { readonly type: "announceLeave"; readonly id: number }
   /** The first join delivers earlier events, too. */
   | { readonly type: "replay"; readonly id: number }
-  /** This node has run before, and its program knows all events and queries up to these Lamport times. */
+  /**
+   * This node has restarted, and its program has handled all events and queries up to these Lamport
+   * times.
+   */
   | {
       readonly type: "resume";
       readonly id: number;

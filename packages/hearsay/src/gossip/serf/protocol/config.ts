@@ -14,7 +14,7 @@ export interface SerfLayerOptions {
   /** The address of this node, as others see it. */
   readonly address: Address;
   readonly peers: Peers;
-  /** The living members except for this node. */
+  /** The live members, excluding this node. */
   readonly sampler: PeerSampler;
   readonly members: SerfMembers;
   /** Matches regular expressions in filters; see `filters.ts`. */

@@ -1,12 +1,12 @@
 /**
- * Finds out which of two nodes with one name the cluster sees: the query `_serf_conflict` asks
- * every member for the address of that name.
+ * Resolves a name conflict between two nodes: the query `_serf_conflict` asks every member which
+ * address it has for the name.
  *
  *     06 · member        the member, as this one sees it
  *     06 · nil           unknown here
  *
- * Serf's agent asks this when another node claims its name, and ends if most answers name the other
- * one.
+ * A Serf agent sends this query when another node claims its name, and exits if the majority names
+ * the other node.
  * @module
  */
 import {

@@ -51,7 +51,10 @@ export function encodeCoordinate(coordinate: Coordinate): Uint8Array {
   return encodeTyped(VERSION, COORDINATE, coordinate);
 }
 
-/** `undefined` for a payload that is no valid coordinate, such as a program's own. */
+/**
+ * Returns `undefined` if the payload is not a valid coordinate, such as a program's own ack
+ * payload.
+ */
 export function decodeCoordinate(payload: Uint8Array): Coordinate | undefined {
   const coordinate = decodeTyped(VERSION, COORDINATE, payload);
   return coordinate && isValid(coordinate) ? coordinate : undefined;

@@ -24,15 +24,15 @@ const MAX_INTENTS = 65_536;
 export interface SerfMembers {
   /** The membership state of a name, if it is in the table. */
   stateOf(name: string): "alive" | "suspect" | "dead" | "left" | undefined;
-  /** The living members, this node included. */
+  /** The live members, including this node. */
   living(): readonly SerfMember[];
-  /** This node, with its present tags. */
+  /** This node, with its current tags. */
   self(): SerfMember;
   /** The answer to the query about a name. */
   describe(name: string): MemberDescription | undefined;
 }
 
-/** A living member. */
+/** A live member. */
 export interface SerfMember {
   readonly name: string;
   readonly tags: ReadonlyMap<string, string>;
@@ -95,8 +95,8 @@ export class Intents {
   }
 
   /**
-   * `isFromMember`: the member itself has sent the join. It then wins against a leave with the same
-   * time, because the member will not refute that again.
+   * `isFromMember` means that the member itself sent the join. The join then wins against a leave
+   * with the same time, because the member will not refute that leave again.
    */
   handleJoin({ node, ltime }: JoinIntent, now: Instant, isFromMember = false): IntentOutcome {
     const last = this.#ltimeOf(node);
@@ -124,7 +124,7 @@ export class Intents {
     });
   }
 
-  /** Forgets intents of nodes that have not been members for long. */
+  /** Forgets the intents of nodes that stopped being members long ago. */
   sweep(now: Instant): void {
     if (now < this.sweepAt) return;
     this.sweepAt = now + RECENT_INTENT_MS / 5;

@@ -37,7 +37,7 @@ export function encodeKeyRequest(key: Uint8Array): Uint8Array {
   return encodeTyped(SERF_TYPE.keyRequest, KEY_REQUEST, { key });
 }
 
-/** @returns `undefined` if the bytes are no key request */
+/** @returns `undefined` if the bytes are not a key request */
 export function decodeKeyRequest(payload: Uint8Array): Uint8Array | undefined {
   return decodeTyped(SERF_TYPE.keyRequest, KEY_REQUEST, payload)?.key;
 }
@@ -46,7 +46,7 @@ export function encodeKeyAnswer(answer: KeyAnswer): Uint8Array {
   return encodeTyped(SERF_TYPE.keyAnswer, KEY_ANSWER, answer);
 }
 
-/** @returns `undefined` if the bytes are no answer about keys */
+/** @returns `undefined` if the bytes are not an answer to a key request */
 export function decodeKeyAnswer(payload: Uint8Array): KeyAnswer | undefined {
   return decodeTyped(SERF_TYPE.keyAnswer, KEY_ANSWER, payload);
 }

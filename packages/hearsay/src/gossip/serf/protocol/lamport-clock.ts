@@ -8,7 +8,7 @@ export class LamportClock {
   /** The time of the next local event. */
   time = 1;
 
-  /** Takes a received time into account. */
+  /** Advances the clock past a received time. */
   witness(ltime: number): void {
     if (ltime >= this.time) this.time = ltime + 1;
   }

@@ -2,13 +2,12 @@
  * How hearsay nodes spread Serf's events and queries. Serf agents get neither of these messages.
  *
  *     08 6f 01 [to, until, packet]          multicast    read the packet, and pass it on to the members before `until`
- *     08 6f 02 [since, marks, is answer]    digest       which events are known of some Lamport times
+ *     08 6f 02 [since, marks, is answer]    digest       checksums of the known events in a range of Lamport times
  *
- * The packet is a compound of memberlist with whole messages of Serf. So members without the letter
- * can get it as it is:
+ * The packet is a memberlist compound message that contains complete Serf messages. Members without
+ * the `SERF_MULTICAST` capability can therefore receive it unchanged:
  *
  *     07 [count] [length, …] [message, …]
- *
  * @see docs/wire/serf.md
  * @module
  */
@@ -36,7 +35,7 @@ import type { Channel, Message, MessageType } from "../../../core/kernel/index.t
 import { lamportTime, QUERY, SERF_TYPE, USER_EVENT } from "./wire.ts";
 import type { Query, SerfMessage, UserEvent } from "./wire.ts";
 
-/** A node with this letter reads these messages, and passes multicasts on. */
+/** The capability of nodes that read these messages and forward multicasts. */
 export const SERF_MULTICAST: Channel = registeredChannel("serfMulticast");
 
 /** Bytes of the packet in a multicast: the largest UDP payload. */
@@ -112,10 +111,10 @@ export const MULTICAST_MESSAGES: readonly MessageType<Multicast | Digest | Bundl
 /** All messages of the layer. */
 export type LayerMessage = SerfMessage | Multicast | Bundle | Digest;
 
-/** What is spread this way. */
+/** The messages that are spread by multicast. */
 export type SerfNews = UserEvent | Query;
 
-/** A whole message of Serf, as it is in a packet. */
+/** Encodes a complete Serf message as it appears in a packet. */
 export function encodeNews(message: SerfNews): Uint8Array {
   return message.type === "query" ? encode(QUERY, message) : encode(USER_EVENT, message);
 }
@@ -133,7 +132,7 @@ export function pack(messages: readonly Uint8Array[]): Uint8Array {
   return packet;
 }
 
-/** Reads the messages of a packet. One that cannot be read is dropped with its reason. */
+/** Decodes the messages of a packet. A malformed message is dropped, with a reason. */
 export function unpack(
   packet: Uint8Array,
   take: (message: SerfNews) => void,

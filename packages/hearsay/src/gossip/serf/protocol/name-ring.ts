@@ -38,7 +38,7 @@ export interface Receiver {
   readonly peer: PeerId;
   /** Whether it cannot read multicasts, like a Serf agent. */
   readonly isPlain: boolean;
-  /** It passes the message on to the members between its name and this one. */
+  /** The receiver forwards the message to the members between its own name and this name. */
   readonly until: string;
 }
 
@@ -53,7 +53,7 @@ interface Ring {
 
 export class NameRing {
   readonly #options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">;
-  /** The other living members. Built on demand after each change. */
+  /** The other live members. Built on demand after each change. */
   #ring: Ring | undefined;
 
   constructor(options: Pick<SerfLayerOptions, "name" | "peers" | "sampler" | "members">) {
@@ -65,7 +65,7 @@ export class NameRing {
     if (isChange) this.#ring = undefined;
   }
 
-  /** Whether there are members that do not read multicasts: they get news by gossip. */
+  /** Whether some members cannot read multicasts, and must receive events and queries by gossip. */
   get hasPlain(): boolean {
     return this.#members().hasPlain;
   }

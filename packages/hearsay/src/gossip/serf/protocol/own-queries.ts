@@ -1,5 +1,5 @@
 /**
- * Queries of this node, until all members have answered or the time is over.
+ * Tracks the queries that this node has sent, until all members have answered or they time out.
  * @module
  */
 import { Deadlines, earlier, later, LazyMap, NEVER } from "../../../core/kernel/index.ts";

@@ -1,11 +1,11 @@
 /**
- * Queries of this node, and those that it answers and passes on.
+ * Sends this node's queries, and answers and forwards the queries of other members.
  *
  *     ask ─▶ OwnQueries ─────────────────────────────▶ answers, until all have answered
  *      └──▶ take ─▶ passed on once ─▶ do filters match? ─▶ open ─▶ respond ─▶ send
  *
- * Answers only go to members. Otherwise a forged query could make a whole cluster send to a
- * stranger.
+ * Answers only go to members. Otherwise a forged query could make a whole cluster send packets to
+ * an arbitrary address.
  * @module
  */
 import { decodeUtf8, NO_BYTES } from "../../../core/codec/index.ts";
@@ -133,7 +133,7 @@ export class Queries {
 
   /**
    * Handles a query of another member or of this node.
-   * @param isSpread whether other nodes bring it to all members already
+   * @param isSpread whether other nodes are already spreading it to all members
    */
   take(query: Query, isSpread: boolean, now: Instant, rng: Rng, effects: Effects): void {
     const { ltime, id, name, flags, timeoutNs } = query;
@@ -188,7 +188,7 @@ export class Queries {
     done(id, effects);
   }
 
-  /** Queries up to this time were handled by an earlier run. */
+  /** Queries up to this time were handled before a restart. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.seen.ignoreBefore(ltime + 1);

@@ -11,7 +11,7 @@
 import { LazyMap } from "../../../core/kernel/index.ts";
 import type { LamportClock } from "./lamport-clock.ts";
 
-/** Lamport times that are remembered. 16 times Serf's `EventBuffer`. */
+/** The number of Lamport times that are remembered: 16 times Serf's `EventBuffer`. */
 export const SEEN_TIMES = 8192;
 
 /**
@@ -69,7 +69,7 @@ export class SeenBuffer<T extends Timed> {
     this.#limits = limits;
   }
 
-  /** The time after the latest. */
+  /** The clock's current time, which is later than every remembered item. */
   get end(): number {
     return this.#clock.time;
   }

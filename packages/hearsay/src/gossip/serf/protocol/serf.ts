@@ -8,9 +8,9 @@
  *     multicasts                         Spreader        events and queries on their way to all
  *     signal stateMerged                 shared-state    repairs what was missed for long
  *
- * Every node passes on what it receives, also if its program does not use the layer. Otherwise
- * events of Serf agents would end here. If all members are hearsay nodes and no program uses the
- * layer, it sends nothing.
+ * Every node forwards what it receives, even if its program does not use the layer. Otherwise the
+ * events of Serf agents would stop spreading at this node. If all members are hearsay nodes and no
+ * program uses the layer, it sends nothing.
  * @see docs/wire/serf.md; docs/serf.md
  * @module
  */
@@ -91,7 +91,7 @@ export class SerfLayer implements Tenant<LayerMessage, SerfCommand> {
     return earlier(own, earlier(this.events.deadline, this.spreader.deadline));
   }
 
-  /** Whether a member has announced that it leaves, and is still there. */
+  /** Whether a member has announced that it is leaving, but has not left yet. */
   isLeaving(name: string): boolean {
     return this.announcer.isLeaving(name);
   }

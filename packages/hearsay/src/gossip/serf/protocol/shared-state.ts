@@ -71,7 +71,7 @@ export function encodeState(state: SharedState): Uint8Array {
   return encodeTyped(SERF_TYPE.pushPull, SHARED_STATE, state);
 }
 
-/** @throws DecodeError if the bytes are no state of Serf */
+/** @throws DecodeError if the bytes are not a Serf state */
 export function decodeState(source: Uint8Array): SharedState {
   const reader = new Reader(source);
   if (reader.uint8() !== SERF_TYPE.pushPull) {

@@ -4,8 +4,8 @@
  *     events, queries    to hearsay nodes along a tree; to other members by gossip, too
  *     intents            by gossip
  *
- * The first multicast goes at once. Those that follow within 20 ms go together, so that many cost few
- * packets. Packets can be lost: the digests of `UserEvents` bring what was in them.
+ * The first multicast is sent immediately. Multicasts that follow within 20 ms are batched, to save
+ * packets. The digests of `UserEvents` recover the events in lost packets.
  * @module
  */
 import { MAX_COMPOUND_PARTS } from "../../../core/codec/index.ts";
@@ -79,10 +79,7 @@ export class Spreader {
     return this.waiting.length > 0 ? this.nextRound : NEVER;
   }
 
-  /**
-   * Ms for which a message can still travel from member to member after this node has sent it for
-   * the last time.
-   */
+  /** Milliseconds for which a message can keep spreading after this node's last retransmission. */
   get spreadingMs(): number {
     return this.#config.gossipIntervalMs * this.#transmits(SPREADING_ROUNDS);
   }
@@ -136,12 +133,12 @@ export class Spreader {
     for (const id of this.commands.splice(0, MAX_QUEUED)) done(id, effects);
   }
 
-  /** Passes on what another node has sent. */
+  /** Forwards a multicast from another node. */
   passOn({ until, packet }: Multicast, rng: Rng, effects: Effects): void {
     if (until !== undefined) this.#send(packet, until, rng, effects);
   }
 
-  /** Sends messages to one member, in so many packets at most. */
+  /** Sends messages to one member, in at most the given number of packets. */
   sendPackets(
     peer: PeerId,
     messages: readonly Uint8Array[],
@@ -161,7 +158,7 @@ export class Spreader {
     for (const receiver of this.ring.receivers(until, rng)) {
       const { peer, isPlain } = receiver;
       if (isPlain) {
-        // With news in each packet, too, Serf agents would get more than they can handle, and drop some.
+        // If each packet also carried gossip updates, Serf agents would get more than they can handle, and drop some.
         const address = this.#options.peers.addressOf(peer);
         effects.sendTo(address, { type: "bundle", packet }, "alone");
       } else {

@@ -1,9 +1,9 @@
 /**
- * User events: each is delivered here once, and passed on.
+ * User events. Each event is delivered once on this node, and forwarded.
  *
- *     of the program, or by gossip    this node spreads it
+ *     from the program or by gossip   this node spreads it
  *     by multicast                    on its way already
- *     of a state, or of a digest      members that lack it find out by digests
+ *     from a state or a digest        members that lack it find out by digests
  *
  * Lost events are found by digests:
  *
@@ -12,8 +12,9 @@
  *     a ◀── digest: 7 · 5 9 1 ────────────────────── b
  *     a ── event 41 ──────────────────────────────▶ b
  *
- * A node that has learnt of events compares them with some members, one each round. With the tree this
- * is Bimodal Multicast: nearly all events come at once, and the others within some rounds.
+ * After it receives events, a node compares digests with a few members, one in each round. Together
+ * with the tree, this is Bimodal Multicast: nearly all events arrive immediately, and the rest
+ * within a few rounds.
  * @see Birman et al. 1999, "Bimodal Multicast"
  * @module
  */
@@ -101,14 +102,14 @@ export class UserEvents {
     this.#spreader.admit(id, effects);
   }
 
-  /** An event of this node, or of a member that does not multicast. */
+  /** Handles an event from this node, or from a member that does not multicast. */
   handle(event: UserEvent, peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
     if (!this.#take(event, now, effects)) return;
     this.#spreader.spread(event, now, rng, effects);
     this.#fetchBacklog(USER_EVENT.sizeOf(event), peer, now, effects);
   }
 
-  /** An event that other nodes bring to all members. */
+  /** Handles an event that other nodes are already multicasting to all members. */
   handleMulticast(event: UserEvent, now: Instant, effects: Effects): void {
     if (this.#take(event, now, effects)) this.#spreader.gossipToPlain(event, effects);
   }
@@ -164,7 +165,7 @@ export class UserEvents {
     }
   }
 
-  /** Events up to this time were delivered by an earlier run. */
+  /** Events up to this time were delivered before a restart. */
   resume(ltime: number): void {
     this.clock.witness(ltime);
     this.ignoreBefore(ltime + 1);

@@ -5,7 +5,7 @@
  *     08 01 · join intent        08 04 · query            08 09 · relay: an answer by way of another member
  *
  * Tables list the fields in the order of Go's declarations. Lamport times of 2^50 and more are
- * refused, because after one of them the clocks of the whole cluster could not count on.
+ * refused, because one such message could exhaust the clocks of the whole cluster.
  * @see docs/wire/serf.md
  * @module
  */
@@ -258,7 +258,7 @@ export function encodeTyped<T>(type: number, field: Field<T>, value: T): Uint8Ar
   return writer.bytes;
 }
 
-/** @returns `undefined` if the type or the form is another one */
+/** @returns `undefined` if the type or the form does not match */
 export function decodeTyped<T>(type: number, field: Field<T>, payload: Uint8Array): T | undefined {
   if (payload[0] !== type) return undefined;
   try {
@@ -280,5 +280,5 @@ export const INTERNAL_PREFIX = "_serf_";
 /** The query for the address of a member. */
 export const CONFLICT_QUERY: string = `${INTERNAL_PREFIX}conflict`;
 
-/** Serf's query for a sign of life. Its answers are acknowledgements. */
+/** Serf's reachability query. Members answer it with acknowledgements. */
 export const PING_QUERY = "_serf_ping";

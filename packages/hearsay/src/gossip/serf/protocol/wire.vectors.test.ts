@@ -1,5 +1,5 @@
 /**
- * Recorded traffic of Serf agents: what we read, we write again byte for byte.
+ * Recorded traffic of Serf agents must decode and re-encode to the same bytes.
  * @module
  */
 import { expect, test } from "vitest";
