@@ -24,7 +24,7 @@ export class ArrivalWindow {
   private sum = 0;
   private squares = 0;
 
-  /** @param size intervals that it holds at most */
+  /** @param size the maximum number of intervals */
   constructor(size: number) {
     this.size = size;
     this.intervals = new Float64Array(Math.min(size, FIRST_SLOTS));
@@ -34,7 +34,7 @@ export class ArrivalWindow {
     return this.sum / this.count;
   }
 
-  /** Standard deviation of what it holds. */
+  /** The standard deviation of the intervals in the window. */
   get deviation(): number {
     const { mean } = this;
     return Math.sqrt(Math.max(0, this.squares / this.count - mean * mean));

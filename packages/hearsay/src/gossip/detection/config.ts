@@ -10,7 +10,7 @@ import type { PhiConfig } from "./phi-config.ts";
 /**
  * The detector that decides when a member is dead:
  *
- * - `heartbeat`: no newer heartbeat of it for `failMs` (van Renesse et al. 1998).
+ * - `heartbeat`: no new heartbeat from the member for `failMs` (van Renesse et al. 1998).
  * - `phi`: a silence that is too unlikely after the known intervals (phi accrual).
  * - `gems`: all members that this node does not suspect find it silent for `failMs`, and so does
  *   this node.

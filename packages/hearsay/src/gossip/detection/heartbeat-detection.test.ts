@@ -1,4 +1,4 @@
-/** One node alone with what its peers tell it, honest or not. */
+/** One node's reactions to valid and invalid messages from its peers. */
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../../scripts/gate.mjs";

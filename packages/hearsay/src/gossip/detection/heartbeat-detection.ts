@@ -1,6 +1,6 @@
 /**
- * Failure detection by gossiped heartbeats: in each round a node raises its own and sends its table
- * to a peer.
+ * Gossip-style failure detection: in each round, a node increments its heartbeat and sends its
+ * heartbeat table to a peer.
  *
  *     tick ──▶ own heartbeat + 1 ──▶ find silent members ──▶ table to a peer        table of a peer ──▶ the greater of each
  *
@@ -8,13 +8,13 @@
  *     gems             silent ──▶ suspected ── all agree ──▶ failed        all: members that this node does not suspect
  *                                                                          any ── heard ──▶ restored
  *
- * Guarantee: every node that receives heartbeats reports a crashed member as failed, T_fail and at
- * most a round after its last heartbeat. How often it wrongly reports a living one is a matter of
- * chance, which T_fail or φ's threshold sets. Own pauses count against no member.
+ * Guarantee: every node that receives heartbeats reports a crashed member as failed, at most T_fail
+ * plus one round after its last heartbeat. T_fail or the threshold of φ determines the rate of
+ * false positives. This node's own pauses do not count as silence.
  *
  * Membership decides, by its signals, which members exist. This detector is a second opinion and
- * does not influence it. Tables are trusted: a lying member can keep a dead one alive, but cannot
- * make a living one fail.
+ * does not influence it. Tables are trusted: a lying member can keep a dead member alive, but
+ * cannot make a live member fail.
  *
  * Heartbeats only grow, and the greater one wins. Those of failed members are not sent, so that they
  * do not circulate for ever. All times in rows are those of the `AwakeClock`.

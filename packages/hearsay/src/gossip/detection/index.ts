@@ -1,6 +1,6 @@
 /**
- * Failure detectors beside SWIM: which members are silent, for how long, and how likely their death
- * is.
+ * Failure detectors that run in addition to SWIM: they report which members are silent, for how
+ * long, and how likely they are to have failed.
  * @see docs/protocols/heartbeat.md, phi-accrual.md, gems.md
  * @module
  */

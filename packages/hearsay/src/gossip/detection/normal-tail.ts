@@ -5,7 +5,7 @@
  *     Q(z) = P(Z > z)        z < 2.5    1/2 − φ(z) · (z + z³/3 + z⁵/15 + …)
  *                            z >= 2.5   φ(z) / (z + 1/(z + 2/(z + 3/(z + …))))
  *
- * By `+ − × ÷` alone, so that every engine finds the same suspicion at the same instant.
+ * It uses only `+ − × ÷`, so that every JavaScript engine computes identical suspicion levels.
  * @see Abramowitz and Stegun 26.2.11, 26.2.14
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * Phi accrual: no verdict, but a number for how likely a member's death is, learned from its
- * earlier signs of life.
+ * The phi accrual failure detector. It outputs a suspicion level instead of a verdict, based on the
+ * intervals between a member's earlier heartbeats.
  *
  *     φ(silence) = −log10 P(the next heartbeat comes later than that)
  *
@@ -8,11 +8,11 @@
  *         one in 10  in 100     in 1000      in 100,000,000 silences as long as this is an error
  *
  *     normal        silences are spread around their mean: the paper's model, for heartbeats sent at even times
- *     exponential   φ = silence / mean · log10 e: Cassandra's, for what comes by chance, such as gossip
+ *     exponential   φ = silence / mean · log10 e: Cassandra's, for random arrivals, such as gossip
  *
- * The promise holds as far as intervals are spread as the model says: the normal tail is far too
- * thin for heartbeats that come through gossip, where the longest silence in an hour is ten times
- * the mean.
+ * These error rates hold only if the intervals follow the model. The normal tail is far too thin
+ * for heartbeats that come through gossip, where the longest silence in an hour is ten times the
+ * mean.
  * @see Hayashibara, Défago, Yared, Katayama 2004, section 3; Cassandra's gms.FailureDetector
  * @module
  */

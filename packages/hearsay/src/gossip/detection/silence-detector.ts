@@ -1,14 +1,14 @@
 /**
- * The contract of silence detectors: from the times of a member's signs of life to a number for how
- * likely its death is.
+ * The interface of detectors that compute a suspicion level from the times of a member's signs of
+ * life.
  *
  *     watch ──▶ heard · heard · heard ┄┄┄ silence ┄┄┄┄▶ level grows
  *                                             level <= limit  it may be late
  *                                             level > limit   it is taken for dead
  *
  * A detector needs no network: signs of life may be gossiped heartbeats, acks, or any message. It
- * has no timer; callers read it. And it has no clock: a caller that was stopped itself passes a
- * time that has stood still meanwhile (`AwakeClock`).
+ * has no timer, so callers poll it. It has no clock either: callers pass a time that excludes their
+ * own pauses (`AwakeClock`).
  * @module
  */
 import { restoreState, saveState } from "../../core/kernel/index.ts";

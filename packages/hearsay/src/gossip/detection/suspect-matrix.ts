@@ -1,5 +1,5 @@
 /**
- * GEMS's suspect matrix without its empty parts: each member's own suspicions.
+ * The suspect matrix of GEMS in sparse form, with one row for each member's suspicions.
  *
  *               suspects    c   d
  *     by a  (stamp 17)      ×   ×
@@ -41,8 +41,8 @@ export class SuspectMatrix {
   }
 
   /**
-   * A received row: the suspicions of `by`.
-   * @param among the suspects of its bits; none for an unknown one
+   * Merges a received row with the suspicions of `by`.
+   * @param among the suspect for each bit, or none if that member is unknown
    */
   merge(
     { by, stamp, bits }: SuspectRow,
@@ -64,7 +64,7 @@ export class SuspectMatrix {
     }
   }
 
-  /** Whether each of them suspects `name`. */
+  /** Whether all of these members suspect `name`. */
   agree(name: string, voters: Iterable<string>): boolean {
     for (const voter of voters) {
       if (this.rows.get(voter)?.suspects.has(name) !== true) return false;
@@ -77,7 +77,7 @@ export class SuspectMatrix {
     this.rows.delete(by);
   }
 
-  /** Forgets its suspicions, and those against it. */
+  /** Removes a member's suspicions, and the suspicions against it. */
   forget(name: string): void {
     this.removeVoter(name);
     for (const row of this.rows.values()) {

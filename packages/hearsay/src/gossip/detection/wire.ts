@@ -38,7 +38,7 @@ export interface Heartbeats extends Message {
 /** The suspicions of one member, among the suspects of the message. */
 export interface SuspectRow {
   readonly by: string;
-  /** Its heartbeat when it last changed its suspects. */
+  /** The member's heartbeat when it last changed its suspects. */
   readonly stamp: number;
   readonly bits: Uint8Array | undefined;
 }
