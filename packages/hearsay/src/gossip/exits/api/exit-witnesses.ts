@@ -1,6 +1,6 @@
 /**
- * Connects the machine `Exits` with what can testify about processes: the kernel and the discovery
- * provider.
+ * Connects the `Exits` machine to the sources of evidence about processes: the kernel and the
+ * discovery provider.
  * @module
  */
 import {
@@ -18,11 +18,11 @@ import type { HostProcess, Ports } from "../../../runtime/host/clock.ts";
 
 export interface ExitWitnessesOptions extends Pick<Ports, "clock" | "rng" | "process"> {
   readonly provider: Discovery | undefined;
-  /** `undefined` if the program has its own transport, whose addresses the kernel may not guard. */
+  /** `undefined` with a custom transport, whose addresses the kernel may not keep exclusive. */
   readonly bound: Address | undefined;
   readonly address: Address;
   command(command: ExitsCommand): void;
-  /** Reports a trouble that may repeat; `key` identifies it. */
+  /** Emits a `trouble` event that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
 }
 
@@ -71,7 +71,7 @@ export class ExitWitnesses {
     }
   }
 
-  /** The last input of the machine. */
+  /** Announces this node's exit. It must be the machine's last input. */
   announceExit(): void {
     if (this.#hasExited) return;
     this.#hasExited = true;

@@ -6,7 +6,7 @@
  *     a tenant misses a process            the next owner of its port ┼─▶ processExited
  *                                          the process itself ────────┘
  *
- * Everything on the left is only a reason to ask. Evidence is about a process id, because names and
+ * The signals on the left only start an inquiry. Evidence refers to a process id, because names and
  * addresses are reused. Nodes exchange their ids whenever a link opens between them.
  * @see Falcon (Leners et al., SOSP 2011); docs/protocols/exits.md
  * @module
@@ -59,7 +59,7 @@ export interface ProcessWanted {
   readonly process: string;
 }
 
-/** What this machine reads of membership. */
+/** The membership data that this machine reads. */
 export interface ExitsMembers {
   readonly local: { readonly peer: PeerId; readonly incarnation: number; readonly state: string };
   member(name: string): MemberRow | undefined;
@@ -131,7 +131,9 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
   /** Peers whose link this tenant holds until they have introduced themselves. */
   private readonly meetings = new LazySet<PeerId>();
 
-  /** @param meetsMembers whether to exchange ids also with members that no other tenant talks to */
+  /**
+   * @param meetsMembers whether to exchange ids also with members that no other protocol talks to
+   */
   constructor(peers: Peers, members: ExitsMembers, meetsMembers: boolean) {
     this.#meetsMembers = meetsMembers;
     this.#peers = peers;
@@ -411,7 +413,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     else call.effects.send(peer, notice);
   }
 
-  /** Random living contacts, other than `process` and `except`. */
+  /** Random live contacts, other than `process` and `except`. */
   #sample(process: string, except: PeerId, rng: Rng): PeerId[] {
     const others = [...this.contacts]
       .filter(([peer, contact]) => peer !== except && contact.process !== process)

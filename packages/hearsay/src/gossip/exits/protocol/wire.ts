@@ -1,6 +1,6 @@
 /**
- * Messages about processes, each `08 6e kind [fields]`. They share the letter of the addressee
- * message, and go only to nodes whose link handshake has announced that they read them.
+ * Messages about processes, each `08 6e kind [fields]`. They share the channel byte of the
+ * addressee message, and go only to nodes whose link handshake has announced that they read them.
  * @module
  */
 import { bool, channelMessage, text, uint32 } from "../../../core/codec/index.ts";
@@ -26,7 +26,10 @@ export interface ExitNotice {
   readonly process: string;
   /** Its last incarnation, if it has announced the exit itself; otherwise 0. */
   readonly incarnation: number;
-  /** Whether it left the cluster before. The notice can overtake the gossip about that. */
+  /**
+   * Whether it left the cluster gracefully first. The notice can overtake the gossip about the
+   * leave.
+   */
   readonly hasLeft: boolean;
 }
 
