@@ -1,4 +1,4 @@
-/** A node whose provider of discovery does not help it. */
+/** A node whose discovery provider fails or gives unusable answers. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 import { troublesOf } from "../../../node/test/troubles.ts";

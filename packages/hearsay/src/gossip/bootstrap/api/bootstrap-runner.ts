@@ -29,7 +29,7 @@ import type { Listing } from "./listing.ts";
 export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
   readonly provider: Discovery;
   readonly self: Pick<DiscoveryQuery, "name" | "cluster"> & { readonly address: Address };
-  /** For entries without a port. */
+  /** The port for entries that have none. */
   readonly defaultPort: number;
   readonly aloneAfterMs: number;
   members(): readonly KnownMember[];
@@ -38,14 +38,17 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   join(addresses: readonly Address[]): Promise<JoinResult>;
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
-  /** For a provider that lists every instance: first `undefined`, and then each of its lists. */
+  /**
+   * Called only for a provider that lists every instance: first with `undefined`, then with each
+   * list.
+   */
   listed(listing: InstanceListing | undefined): void;
   /** Gets the addresses of each list, from any provider. */
   readonly checkList?: ((listed: readonly Address[]) => void) | undefined;
   tried(): void;
   contacted(): void;
   ready(by: ReadyBy, hasUnreached: boolean): void;
-  /** Reports a trouble that may repeat; `key` identifies it. */
+  /** Emits a `trouble` event that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
 }
 

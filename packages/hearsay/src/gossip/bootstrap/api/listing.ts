@@ -13,9 +13,9 @@ export interface Listing {
   readonly addresses: readonly Address[];
   /** See `Discovery.overdue`. */
   readonly overdue: readonly Address[];
-  /** About entries that are no `host[:port]`. */
+  /** The error for entries that are not `host[:port]`. */
   readonly malformed: HearsayError | undefined;
-  /** About names without an address, which may be instances that have not started. */
+  /** The error for names that do not resolve, which may be instances that have not started. */
   readonly unresolved: HearsayError | undefined;
 }
 

@@ -1,10 +1,10 @@
 /**
- * When a node knows its cluster. Rings, maps, channels and presence all wait for this.
+ * Tracks whether a node has found its cluster. Rings, maps, channels and presence all wait for
+ * this.
  *
  *     start ──▶ waiting ──state of another member──▶ ready by "joined"
  *                 ├── no seeds, or none but this node ──▶ ready by "first"
  *                 └── seeds are silent for aloneAfterMs ──▶ ready by "alone" ──▶ by "joined" or "first", in the end
- *
  * @module
  */
 import { Latch, later, OUTAGE_MS, RESPONSE_MS } from "../../../core/kernel/index.ts";
@@ -21,7 +21,7 @@ export interface ReadinessPorts {
   readonly hasDiscovery: boolean;
   readonly aloneAfterMs: number;
   readonly emit: (event: ReadyEvent) => void;
-  /** The node is ready, or is no longer alone. */
+  /** Called when the node becomes ready, or is no longer alone. */
   readonly changed: () => void;
 }
 
@@ -65,7 +65,10 @@ export class Readiness implements Subsystem {
     return (this.#by ?? "alone") === "alone" || this.#ports.clock.now() < this.#unreachedUntil;
   }
 
-  /** Discovery has stopped waiting for listed instances. After an outage's length, they count as gone, like dead members. */
+  /**
+   * Called when discovery stops waiting for listed instances. They count as gone after the same
+   * delay as dead members in an outage.
+   */
   gaveUp(): void {
     this.#unreachedUntil = this.#ports.clock.now() + OUTAGE_MS;
   }
@@ -97,8 +100,8 @@ export class Readiness implements Subsystem {
   }
 
   /**
-   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is not under way. Until then, a
-   * message for all members would reach none.
+   * Resolves when the first attempt to join has ended, or has taken too long; `undefined` if it is
+   * not in progress. Until then, a message for all members would reach none.
    */
   firstJoin(): Promise<void> | undefined {
     if (this.#firstJoin === undefined) return undefined;

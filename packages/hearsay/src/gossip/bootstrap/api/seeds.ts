@@ -1,5 +1,5 @@
 /**
- * Joins the seeds at the start, and tries again until one answers. Whenever membership asks for the
+ * Joins the seeds at the start, and retries until a seed answers. Whenever membership asks for the
  * seeds later, their names are resolved again.
  *
  *     start ──▶ joining ──one has answered──▶ joined ──"seeds wanted"──▶ resolved ──▶ ask
@@ -26,19 +26,22 @@ export interface JoinResult {
 
 /** Where a node finds others: its seeds, or its `discovery`. */
 export interface SeedSource {
-  /** What it has not been able to join yet, for a diagnosis. */
+  /** The addresses that could not be joined yet, for diagnosis. */
   readonly failed: JoinResult["failed"];
   /** A ring waits for a newer list of the instances. */
   listWanted?(): void;
-  /** Returns at once. */
+  /** Starts to join in the background. */
   start(): void;
   /** Membership needs the addresses of the seeds, to find lost or unknown members. */
   wanted(): unknown;
-  /** Joins the instances that have just started, until one of them is ready. Resolves with what has timed out. */
+  /**
+   * Joins the instances that have just started, until one of them is ready. Resolves with
+   * descriptions of the waits that timed out.
+   */
   findSuccessor?(departed: readonly Address[]): Promise<string[]>;
   /** Ends the search for a successor, which otherwise waits for a starting instance without a limit. */
   endSearch?(): void;
-  /** The program has joined a member. */
+  /** Called when the program has joined a member explicitly. */
   joinedByHand?(): void;
   /** Stops, and removes the registration of this node. */
   withdraw?(): Promise<void>;
@@ -55,12 +58,12 @@ export interface SeedsOptions {
   readonly unanswered: (failed: JoinResult["failed"], retryMs: number) => void;
   /** Called if the only seed is this node itself, so there is no other node to wait for. */
   readonly isFirst: () => void;
-  /** Our own address: a seed list that is the same on all nodes holds it, too. */
+  /** This node's address. A seed list that all nodes share contains it too. */
   readonly self: Address;
   readonly join: (addresses: readonly Address[]) => Promise<JoinResult>;
-  /** Whether this node knows another living member. */
+  /** Whether this node knows another live member. */
   readonly hasOthers: () => boolean;
-  /** Gives membership the present addresses of the seeds. */
+  /** Gives membership the current addresses of the seeds. */
   readonly ask: (addresses: readonly Address[]) => void;
   readonly rng: Pick<Rng, "unit">;
 }

@@ -6,9 +6,10 @@
  *        ├────── nothing but this node is listed for 5 s ─────────────────────────────▶ first
  *        └────── listed ones are silent, or the provider fails ── aloneAfterMs ──▶ joined if there are members, else alone
  *
- * Providers lag: instances that start together see empty or partial lists, and meet in small groups. No group may act before the
- * lists are whole, so a member that is forming itself is no proof of a cluster. A silent instance may be the only one that has
- * the data, so a group waits for it as a single node does.
+ * Providers lag: instances that start together see empty or partial lists, and meet in small
+ * groups. No group may act before the lists are complete, so a member that is itself still forming
+ * does not prove that a cluster exists. A silent instance may be the only one that has the data, so
+ * a group waits for it as a single node does.
  * @see docs/protocols/bootstrap.md; the stable margin of Apache Pekko's Cluster Bootstrap
  * @module
  */
@@ -37,7 +38,7 @@ export type BootstrapInput =
     }
   /** A ring waits for a newer list. */
   | { readonly type: "listWanted" }
-  /** The node closes, and may have the only copy of some data. `successorSought` follows. */
+  /** The node is closing, and may have the only copy of some data. `successorSought` follows. */
   | { readonly type: "closing"; readonly departed: readonly Address[] }
   /** The closing node stops waiting for a successor. */
   | { readonly type: "searchExpired" }
@@ -49,7 +50,7 @@ export type BootstrapInput =
       /** `undefined` if a node has answered. */
       readonly failure: JoinFailureKind | undefined;
     }
-  /** The program has joined a member by itself. */
+  /** The program has joined a member explicitly. */
   | { readonly type: "joinedByHand" };
 
 export interface BootstrapEffects {
@@ -58,15 +59,21 @@ export interface BootstrapEffects {
   giveUp(): void;
   /** `joinEnded` follows. */
   join(address: Address): void;
-  /** A new list has come, or a join has shown what is at a listed address. */
+  /** A new list has arrived, or a join has revealed what runs at a listed address. */
   listed(listing: InstanceListing): void;
-  /** The first answer has come, and its first joins are over. */
+  /** The provider's first answer has arrived, and the first joins of its addresses have ended. */
   tried(): void;
-  /** Each address of a whole list has answered, has failed, or has been silent for `RESPONSE_MS`. Repeated until the node has formed. */
+  /**
+   * Each address of a complete list has answered, has failed, or has been silent for `RESPONSE_MS`.
+   * Repeated until the node has formed.
+   */
   contacted(): void;
   /** A closing node has found a new instance that is ready, has found that none is starting, or has run out of time. */
   successorSought(awaited: AwaitedSuccessors): void;
-  /** Only `alone` is followed by another. `hasUnreached`: a group has stopped waiting for listed instances or for the provider. */
+  /**
+   * Another `ready` follows only after `alone`. `hasUnreached`: a group has stopped waiting for
+   * listed instances or for the provider.
+   */
   ready(by: "joined" | "first" | "alone", hasUnreached: boolean): void;
   /** This node knows no member, and these listed addresses have failed. */
   unanswered(addresses: readonly Address[], retryMs: number): void;

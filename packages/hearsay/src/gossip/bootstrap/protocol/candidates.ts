@@ -1,19 +1,22 @@
 /**
- * The listed addresses that belong to no member, and the outcome of joining each.
+ * The listed addresses that belong to no member, and the outcome of the attempts to join them.
  * @module
  */
 import type { Address, Rng } from "../../../core/kernel/index.ts";
 
-/** Another living member. */
+/** Another live member. */
 export interface KnownMember {
   readonly address: Address;
-  /** It does not know its cluster yet. */
+  /** Whether the member has not found its cluster yet. */
   readonly isForming: boolean;
-  /** It was forming when it last sent its list of members to this node. */
+  /** Whether the member was forming when it last sent its member list to this node. */
   readonly wasForming?: boolean;
 }
 
-/** `silent`: a process may be there, unlike with `failed`. `foreign`: a node of another cluster is there. */
+/**
+ * `silent`: no answer, but unlike with `failed`, a process may be running there. `foreign`: the
+ * address belongs to a node of another cluster.
+ */
 export type JoinFailureKind = "silent" | "failed" | "foreign";
 
 /** `own` and `alias`: a second address of this node or of a member, as when DNS lists both families. */
@@ -36,7 +39,7 @@ export class Candidates {
     return [...this.#outcomes.values()].every((outcome) => outcome === "own");
   }
 
-  /** Whether each has answered or failed once. */
+  /** Whether every address has answered or failed at least once. */
   get areTried(): boolean {
     return ![...this.#outcomes.values()].includes("untried");
   }
@@ -64,7 +67,7 @@ export class Candidates {
     return this.#outcomes.get(address);
   }
 
-  /** Follows a new list. */
+  /** Updates the candidates from a new list. */
   renew(listed: readonly Address[], members: readonly KnownMember[]): void {
     const current = new Set(members.map(({ address }) => address));
     // An alias may be the address of the member that has gone.
@@ -86,7 +89,7 @@ export class Candidates {
     this.#due = this.#due.filter((one) => this.#outcomes.has(one) && !this.#underWay.has(one));
   }
 
-  /** Draws addresses to join now, so that at most `most` joins are under way. */
+  /** Picks the addresses to join now, so that at most `most` joins are in flight. */
   draw(max: number, rng: Rng): Address[] {
     const drawn: Address[] = [];
     while (this.#underWay.size < max && this.#due.length > 0) {
@@ -97,7 +100,7 @@ export class Candidates {
     return drawn;
   }
 
-  /** Returns false if a join of this address is under way already. */
+  /** Returns false if a join of this address is already in flight. */
   begin(address: Address): boolean {
     return !this.#underWay.has(address) && this.#underWay.add(address).size > 0;
   }
@@ -107,7 +110,7 @@ export class Candidates {
     if (this.#outcomes.has(address)) this.#outcomes.set(address, outcome);
   }
 
-  /** Tries no more of the latest list. */
+  /** Stops trying the remaining addresses of the latest list. */
   stopTrying(): void {
     this.#due = [];
   }

@@ -1,5 +1,5 @@
 /**
- * Forming one cluster from the answers of a provider.
+ * Cluster bootstrap: forms one cluster from the instances that a discovery provider lists.
  * @module
  */
 export { Bootstrap, ANSWER_MS } from "./bootstrap.ts";

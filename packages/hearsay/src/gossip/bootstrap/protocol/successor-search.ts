@@ -1,6 +1,7 @@
 /**
- * Decides how long a closing node waits for instances that have just started. Its present members are no substitute, because they may be
- * closing too. A member that is still forming is no successor yet: it has opened no ring, and has begun no search for a map.
+ * Decides how long a closing node waits for instances that have just started. The current members
+ * cannot replace those instances, because they may be closing too. A member that is still forming
+ * is not a successor yet: it has not opened any ring or started to sync any map.
  * @see docs/protocols/bootstrap.md#the-search-for-a-successor
  * @module
  */
@@ -53,13 +54,14 @@ export class SuccessorSearch {
     return this.#missingLists > 0 ? now : NEVER;
   }
 
-  /** The node has no more time, or no more reason, to wait. */
+  /** Ends the search, because it has timed out or is no longer needed. */
   expire(): void {
     this.#isExpired = true;
   }
 
   /**
-   * Returns `undefined` while the search continues, and at its end what it has waited for in vain.
+   * Returns `undefined` while the search continues. At its end, returns what it was still waiting
+   * for.
    */
   outcome(
     members: readonly KnownMember[],
