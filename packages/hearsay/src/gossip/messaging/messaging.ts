@@ -2,13 +2,13 @@
  * User messages: from one member to another, and from one to all.
  *
  * - `send`, best effort: one datagram; lost when the network loses it.
- * - `send`, reliable: one stream; its outcome is known when the other side has taken it all and
- *   closed, or the stream has failed. Taken does not mean handled.
- * - `broadcast`: travels on the node's packets up to the retransmit limit. Each receiver delivers
- *   it once and passes it on once, to peers that understand it. Best effort: a node that is cut off
+ * - `send`, reliable: one stream; its outcome is known when the receiver has read it all and
+ *   closed, or the stream has failed. Read does not mean handled.
+ * - `broadcast`: piggybacks on the node's packets up to the retransmit limit. Each receiver delivers
+ *   it once and passes it on once, to peers that understand it. Best effort: a node that is partitioned
  *   meanwhile never gets it.
  *
- * The tenant learns of members only by signals, so it works with any membership protocol.
+ * This protocol learns of members only by signals, so it works with any membership protocol.
  * @module
  */
 import { NO_BYTES, TYPE_BYTE } from "../../core/codec/index.ts";
@@ -48,14 +48,15 @@ export interface MessagingOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes broadcasts of this run from those of an earlier one.
+   * Seconds since 1970 at boot, which distinguishes this process's broadcasts from those before a
+   * restart.
    */
   readonly epoch: number;
   /** The peer table that all protocols of a node share. */
   readonly peers: Peers;
   /** Options that differ from the defaults. */
   readonly config?: Partial<MessagingConfig>;
-  /** The living members, if several tenants of a node share them. @internal */
+  /** The live members, if several protocols of a node share them. @internal */
   readonly members?: LivingMembers;
 }
 

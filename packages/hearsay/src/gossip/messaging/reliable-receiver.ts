@@ -73,7 +73,7 @@ export class ReliableReceiver {
     }
   }
 
-  /** The stream is over before its message was whole. */
+  /** Called when a stream has ended before its message was complete. */
   close(
     input: { readonly type: string; readonly exchange: ExchangeId },
     effects: TenantEffects<MessagingMessage>,

@@ -37,7 +37,7 @@ export class ReliableSender {
     this.#config = config;
   }
 
-  /** Starts a send; false if too many are under way. */
+  /** Starts a send. Returns false if too many are in flight. */
   send(
     id: number,
     to: Address,

@@ -17,7 +17,7 @@ export const MESSAGING_CHANNEL: Channel = registeredChannel("messaging");
 /** Bytes of a user message on a stream: memberlist's `maxUserMsgBytes`. */
 export const MAX_USER_MESSAGE_BYTES: number = 20 * 1024 * 1024;
 
-/** From one member to another. */
+/** A message from one member to another. */
 export interface Direct {
   readonly type: "direct";
   /** Name of the sender; not verified. */
@@ -25,7 +25,7 @@ export interface Direct {
   readonly payload: Uint8Array | undefined;
 }
 
-/** From one member to all, passed on by each receiver once. */
+/** A message to all members. Each receiver forwards it once. */
 export interface Broadcast {
   readonly type: "broadcast";
   readonly origin: string;
