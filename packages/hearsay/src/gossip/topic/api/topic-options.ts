@@ -1,5 +1,6 @@
 /**
- * The options of a topic. They belong to the topic, not to the node: a library that is given a node can ask for what it needs.
+ * The options of a topic. They are set per topic, so a library that is given a node can choose its
+ * own.
  * @module
  */
 import { MAX_TOPIC_BYTES } from "../../broadcast/index.ts";

@@ -3,7 +3,8 @@
  *
  *     publish ── encoding ──▶ the nodes that want it ── encoding ──▶ subscribers
  *
- * Made by `node.topic`. Typed by an encoding of the user's; JSON if none is given.
+ * Created by `node.topic`. The type of its values comes from the encoding, which is JSON by
+ * default.
  * @module
  */
 import type { Delivered } from "../../broadcast/index.ts";
@@ -100,7 +101,7 @@ export interface TopicOwner {
   readonly after: After;
   readonly host: { trouble(error: Error): void; threw(what: string, error: unknown): void };
   readonly buffer: EventBuffer;
-  /** Reports a message that the encoding does not read. */
+  /** Reports a message that the encoding cannot decode. */
   readonly undecodable: (facts: Readonly<Record<string, unknown>>, message: string) => void;
   /** Resolves when the other members know whether this node wants the topic's messages. */
   ready(topic: string, options: AbortOptions): Promise<void>;
@@ -340,13 +341,16 @@ export class Topic<T = unknown, Input = any> {
     this.#owner.host.trouble(new HearsayError("ERR_MISSED", message));
   }
 
-  /** @internal From now on messages can come. @deprecated Internal. */
+  /** @internal Messages can arrive from now on. @deprecated Internal. */
   begin(): void {
     this.#openedAt = this.#owner.clock.now();
     this.#since = this.options.history ? -Infinity : this.#openedAt;
   }
 
-  /** @internal Returns whether others are to send the topic's messages to this node. @deprecated Internal. */
+  /**
+   * @internal Returns whether peers should send the topic's messages to this node.
+   * @deprecated Internal.
+   */
   decide(): boolean {
     this.#wantsMessages = this.#subscribers > 0 || !this.#isUsed;
     return this.#wantsMessages;
