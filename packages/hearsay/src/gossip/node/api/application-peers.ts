@@ -1,6 +1,6 @@
 /**
- * The table of peers as the application's protocols see it: a node without the option `name` is named
- * after its address, without the run that its name has on the wire.
+ * The peer table as the application's protocols see it. A node without the option `name` is named
+ * after its address, without the per-process suffix that its name has on the wire.
  * @module
  */
 import { nameWithoutRun, NO_PEER, wiring } from "../../../core/kernel/index.ts";

@@ -1,5 +1,5 @@
 /**
- * The messages that a gossip node publishes: back-pressure, and the waits for their confirmation.
+ * The messages that a gossip node publishes: back-pressure, and waiting for acknowledgements.
  * @module
  */
 import {
@@ -27,7 +27,7 @@ const RUMOR_CAPACITY = 256;
 const WINDOW_SHARE = 1 / 4;
 
 export class GossipPublications {
-  /** The number of messages that the protocol has taken. */
+  /** The number of messages that the protocol has accepted. */
   count = 0;
   readonly #node: RunningGossip;
   readonly #isFirst: () => boolean;
@@ -98,7 +98,9 @@ export class GossipPublications {
     }
   }
 
-  /** Like `flush`, for the end of the node. It also covers the messages that this node has confirmed. */
+  /**
+   * Like `flush`, for shutdown. It also covers the messages that this node has confirmed to others.
+   */
   async handOver(): Promise<void> {
     if (this.#queue.size > 0) await this.flush();
     commandBroadcast(this.#node, { type: "close" });

@@ -87,7 +87,10 @@ export class GossipSeeds {
     }
   }
 
-  /** Another run has a contact's address. It is trusted only if the seeds still lead to it. */
+  /**
+   * Called when a new process has a contact's address. It is trusted only if the seeds still
+   * resolve to that address.
+   */
   onReplaced(address: Address): void {
     for (const [seed, contact] of this.#answers) {
       if (contact.address === address) this.#answers.delete(seed);

@@ -74,7 +74,7 @@ export type GossipEvent<Tenants extends readonly Tenant[] = []> =
 export interface GossipStats extends NodeStats, DriverStats {
   /** The number of peers with which the node gossips now. */
   readonly peers: number;
-  /** The number of peers whose addresses the node holds in memory, including spare peers. */
+  /** The number of peers whose addresses the node holds in memory, including passive peers. */
   readonly knownPeers: number;
   /** The number of messages that this node has published. */
   readonly published: number;

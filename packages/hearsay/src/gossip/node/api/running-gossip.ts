@@ -1,5 +1,5 @@
 /**
- * What the parts of a started gossip node share.
+ * The state and services that the parts of a running gossip node share.
  * @module
  */
 import { later, waitFor } from "../../../core/kernel/index.ts";
@@ -19,7 +19,7 @@ export interface RunningGossip extends GossipMachine {
   readonly troubles: Troubles;
   /** Aborts when the node stops. */
   readonly signal: AbortSignalLike;
-  /** Asks a node who it is. It never rejects. */
+  /** Asks the node at an address for its identity. It never rejects. */
   readonly inquire: (
     to: Address,
     tenant?: "inquiries" | "memberNodes",
