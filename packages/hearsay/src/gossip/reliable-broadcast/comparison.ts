@@ -7,8 +7,9 @@
  *                                ◀── fetched
  *     compare: the parts that still differ ──▶ …
  *
- * The set has one item for each publisher, ordered by the stamp of its last message. Whatever a node
- * has missed recently is thus at the end, and the publishers before that cost one tally.
+ * The set has one item for each publisher, ordered by the stamp of its last message. Recently
+ * missed messages are thus at the end of the order, and all earlier publishers cost one fingerprint
+ * (`Tally`).
  * @see Meyer 2022, Range-Based Set Reconciliation
  * @module
  */
@@ -59,7 +60,7 @@ export class Comparisons {
     return this.running.has(peer);
   }
 
-  /** The peer's summary differs from this node's. */
+  /** Starts a comparison, because the peer's summary differs from this node's. */
   begin(peer: PeerId, period: Period, context: RepairContext): void {
     const { links } = this.#shared;
     const { now, effects } = context;

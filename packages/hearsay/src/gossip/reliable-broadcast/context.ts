@@ -1,5 +1,5 @@
 /**
- * What the parts of `ReliableBroadcast` share.
+ * The state and dependencies that the parts of `ReliableBroadcast` share.
  * @module
  */
 import type { Instant, Peers, Rng, RouteEffects, TenantEffects } from "../../core/kernel/index.ts";

@@ -1,8 +1,10 @@
 /**
- * When the evicted messages of a publisher were published, in a few segments of consecutive numbers.
+ * Records when the evicted messages of a publisher were published, as a few segments of consecutive
+ * sequence numbers.
  *
  * A node that lacks evicted messages needs these times, because only messages from after its start
- * are a loss. Recent segments are short and old segments are long, and a long silence stays a border.
+ * are a loss. Recent segments are short and old segments are long, and a long pause between
+ * messages remains a segment boundary.
  * @see Datar et al. 2002, Maintaining Stream Statistics over Sliding Windows (exponential histograms)
  * @module
  */
@@ -49,7 +51,7 @@ export function withEviction(marks: EvictionMarks, number: number, stamp: number
   return withMarksOf(marks, [markOf(number, number, stamp)], [number, number]);
 }
 
-/** Adds what `others` say about these numbers. */
+/** Merges the marks that `others` have for these sequence numbers. */
 export function withMarksOf(
   marks: EvictionMarks,
   others: EvictionMarks,

@@ -1,5 +1,6 @@
 /**
- * Finds a peer that confirms this node's messages, and at the end those that it has confirmed to others.
+ * Finds a peer that acknowledges this node's messages. At shutdown, this includes the messages that
+ * this node has acknowledged to others.
  *
  *     offer: rows ──▶
  *                 ◀── fetch      if the peer lacks some, and the broadcast has had its chance
@@ -38,13 +39,13 @@ import type { Receipt, PublisherRow } from "./wire.ts";
 export interface KnownPeer {
   readonly name: string;
   readonly address: Address;
-  /** Any other run at the address of a seed is a peer, too. */
+  /** Whether the peer is a seed. Any later process at a seed's address is a peer too. */
   readonly isSeed?: boolean;
 }
 
 export interface HandOverOptions {
   readonly view: PeerSampler;
-  /** The peers that the overlay remembers beside its view. */
+  /** The peers that the overlay knows outside its view. */
   readonly remembered: () => readonly KnownPeer[];
   /** Whether the node has no seeds, and therefore does not wait for a first peer. */
   readonly isStandalone: boolean;
@@ -110,7 +111,7 @@ export class HandOverSearch {
     return this.attempts.has(peer);
   }
 
-  /** The application waits for the confirmation of the messages so far. */
+  /** Called when the application waits for the messages published so far to be confirmed. */
   hurry(isFlush: boolean, context: RepairContext): void {
     this.awaited = highestOf(this.#shared.log.own.settled);
     if (isFlush) {

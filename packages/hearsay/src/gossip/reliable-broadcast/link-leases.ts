@@ -1,8 +1,9 @@
 /**
  * The links that repair, hand-over and large rumors open on demand.
  *
- * A tenant holds a link only once, and the side that dialed closes it. So no user releases a link
- * by itself, which could end the transfer of another user or of the peer. A link closes when it is idle.
+ * A protocol holds at most one reference to a link, and the side that dialed closes it. Callers
+ * therefore never release a link themselves, which could abort another transfer on either side. A
+ * link closes when it is idle.
  * @module
  */
 import { later, RESPONSE_MS } from "../../core/kernel/index.ts";

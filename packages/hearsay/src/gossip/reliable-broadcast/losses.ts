@@ -1,5 +1,6 @@
 /**
- * Decides what a node has lost, and reports it.
+ * Decides which messages a node has lost, and reports them. A message is _settled_ once it is
+ * delivered, reported as lost, or irrelevant to the node.
  *
  *     a peer has settled a message that this node lacks, and the message is
  *       in the peer's log                        ──▶ fetch it
@@ -70,7 +71,7 @@ export class Losses {
     this.#shared = shared;
   }
 
-  /** Learns what a peer has settled. Returns the messages that this node still lacks. */
+  /** Records which messages a peer has settled. Returns those that this node still lacks. */
   learn(row: PublisherRow, { now }: RepairContext): Ranges {
     const known = this.#shared.log.find(row.origin, row.epoch);
     // Stamps differ between nodes only if they are estimates, for messages that came from nodes of 0.5.
@@ -117,7 +118,7 @@ export class Losses {
     }
   }
 
-  /** Messages up to this stamp may be lost for this node. */
+  /** Records that this node may have lost messages up to this stamp. */
   suspect(stamp: number, origin: string, { now, effects }: RepairContext): void {
     const { clock } = this.#shared;
     if (stamp < clock.startStamp || stamp <= this.reportedUntil) return;
@@ -125,7 +126,7 @@ export class Losses {
     effects.notify({ type: "messagesMissed", origin, count: undefined } satisfies MessagesMissed);
   }
 
-  /** Messages up to this stamp may be lost for any node. */
+  /** Records that any node may have lost messages up to this stamp. */
   suspectEverywhere(stamp: number, origin: string, context: RepairContext): void {
     if (stamp <= this.lostUntil) return;
     this.lostUntil = stamp;

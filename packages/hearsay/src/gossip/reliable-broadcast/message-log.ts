@@ -47,7 +47,7 @@ export class MessageLog {
   readonly own: PublisherRecord;
   /** This node's messages after this number are evicted only if they alone exceed the limits. */
   confirmed = 0;
-  /** What the kept ones among them count toward `maxBytes`. */
+  /** The bytes that the retained unconfirmed messages count towards `maxBytes`. */
   unconfirmedBytes = 0;
   readonly #limits: RecentLogLimits;
   private readonly records = new Map<string, PublisherRecord>();
@@ -166,7 +166,10 @@ export class MessageLog {
     this.#setForgotten(plus(this.forgotten, missing));
   }
 
-  /** Whether this node's old messages once had this tally, so that it has had all of them. */
+  /**
+   * Whether this node's old messages ever had this tally, which means that it has received all of
+   * them.
+   */
   hadOld({ count, hash }: Tally): boolean {
     return count === 0 || this.earlierHashes.includes(hash);
   }

@@ -1,9 +1,10 @@
 /**
- * Answers the offers of peers, and remembers what this node has confirmed, to pass it on when it closes.
+ * Answers the offers of peers, and remembers the messages that this node has confirmed, so that it
+ * can hand them over when it closes.
  *
- * Nodes that close together would confirm each other's messages and exit. So a closing node confirms
- * only to closing nodes with a lower origin: the messages move up, and the highest node must find a
- * peer that stays.
+ * Nodes that close together could confirm each other's messages and then all exit. A closing node
+ * therefore confirms only to closing nodes with a lower origin. Messages move to ever higher
+ * origins, and the highest node must find a peer that keeps running.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
@@ -41,7 +42,7 @@ export class Obligations {
     return this.fetching.has(peer);
   }
 
-  /** What this node must pass on, with the latest knowledge of evictions. */
+  /** The messages that this node must hand over, with the latest eviction marks. */
   *rows(): Iterable<PublisherRow> {
     const { log, pageBytes } = this.#shared;
     for (const row of this.owed.values()) {
@@ -83,7 +84,10 @@ export class Obligations {
     this.fetching.delete(peer);
   }
 
-  /** Returns whether this node has the messages. If so, it takes over the duty to pass them on. */
+  /**
+   * Returns whether this node has the messages. If so, it becomes responsible for handing them
+   * over.
+   */
   confirm(rows: readonly PublisherRow[], closing: string): boolean {
     if (!this.#accepts(closing) || !this.#hasAll(rows)) return false;
     this.version++;
@@ -109,7 +113,10 @@ export class Obligations {
     }
   }
 
-  /** The messages up to this stamp are forgotten, or have had the time to spread. */
+  /**
+   * Drops the obligations up to this stamp, whose messages are forgotten or have had time to
+   * spread.
+   */
   expire(until: number): void {
     for (const [key, { stamp }] of this.owed) if (stamp <= until) this.owed.delete(key);
   }

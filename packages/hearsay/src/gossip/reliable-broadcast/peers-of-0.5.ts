@@ -22,7 +22,7 @@ import { clipped, span, without } from "./number-ranges.ts";
 import type { PublisherId } from "./publisher-record.ts";
 import type { PublisherRow } from "./wire.ts";
 
-/** Asks the node to put an inquiry to a peer of 0.5, and to answer with the command `receipt`. */
+/** Asks the node to send an inquiry to a peer of 0.5, and to answer with the command `receipt`. */
 export interface InquiryWanted extends NodeEvent, PublisherId {
   readonly type: "inquiryWanted";
   readonly ticket: number;
@@ -54,7 +54,7 @@ export class PeersOf05 {
     this.deltas = new DeltaSender({ get, delta: this.#delta.bind(this) }, packetBytes);
   }
 
-  /** The peer answers with the messages of the last seconds. */
+  /** Called for a new neighbour, which answers with the messages of the last few seconds. */
   onNeighbour(peer: PeerId, { effects }: RepairContext): void {
     const digest = this.#nextDigest(this.#shared.pageBytes);
     effects.sendLinked(peer, { type: "digest", asks: false, isNew: true, ...digest });

@@ -1,11 +1,10 @@
 /**
- * What a node knows about one run of a publisher.
+ * What a node knows about one publisher. Each restart of a process counts as a new publisher.
  *
  *     number     1  2  3  4  5  6  7  8
  *     settled    ■  ■  ■  ■  ■  □  ■  ■     delivered, reported as lost, or of no concern to this node
  *     kept                ■  ■     ■  ■     still in the log
  *     marks      └─ evicted ─┘
- *
  * @module
  */
 import type { Instant } from "../../core/kernel/index.ts";
@@ -17,7 +16,7 @@ import type { Ranges } from "./number-ranges.ts";
 import { addHashes, hashOfPair, hashOfText, subtractHashes } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
-/** One run of a publisher. */
+/** Identifies one process of a publisher. */
 export interface PublisherId {
   readonly origin: string;
   readonly epoch: number;
@@ -103,7 +102,7 @@ export class PublisherRecord implements PublisherId {
     this.#progress = undefined;
   }
 
-  /** Makes all stamps later. Only for messages that no other node has seen. */
+  /** Shifts all stamps forward. Use it only for messages that no other node has seen. */
   postpone(ticks: number): void {
     if (ticks === 0 || this.stamp === 0) return;
     for (const entry of this.entries()) entry.stamp += ticks;
@@ -154,7 +153,7 @@ export class PublisherRecord implements PublisherId {
     return entries;
   }
 
-  /** What was settled of the messages that were published up to `cutoff`, if anything. */
+  /** The settled messages among those published up to `cutoff`, if any. */
   progressAt(cutoff: number): Progress | undefined {
     if (this.stamp <= cutoff) {
       return (this.#progress ??= this.#progressOf(this.#settled, this.stamp));
@@ -167,7 +166,7 @@ export class PublisherRecord implements PublisherId {
     return this.#progressOf(settled, Math.max(stamp, lastStamp));
   }
 
-  /** The fingerprint of some of this publisher's messages. It is the sum of those of its parts. */
+  /** The fingerprint of some of this publisher's messages. Fingerprints of disjoint sets add up. */
   tallyOf(numbers: Ranges): Tally {
     let hash = 0;
     eachRange(numbers, (first, last) => {

@@ -64,7 +64,7 @@ import { READS_SUMMARIES, reliableMessages } from "./wire.ts";
 import type { Receipt, ReliableMessage } from "./wire.ts";
 
 export interface ReliableBroadcastOptions extends HandOverOptions {
-  /** The origin of this run, which no other run has. */
+  /** The origin id of this process, which is unique. */
   readonly origin: string;
   readonly peers: Peers;
   /** The name of an overlay of links. Without one, summaries are datagrams. */

@@ -9,7 +9,7 @@ export interface Tally {
   readonly hash: number;
 }
 
-/** The first number that is no hash. */
+/** The exclusive upper bound of hashes. */
 export const HASHES = 0x1_0000_0000_0000;
 
 export const NO_TALLY: Tally = { count: 0, hash: 0 };

@@ -1,5 +1,5 @@
 /**
- * Sends peers the messages that they fetch, as fast as their links take them.
+ * Sends the messages that peers fetch, with back-pressure from their links.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";

@@ -42,7 +42,10 @@ import type { PublisherId } from "./publisher-record.ts";
 import { HASHES } from "./tally.ts";
 import type { Tally } from "./tally.ts";
 
-/** The capability of gossip nodes since 0.6. No letter is free, and gossip nodes of 0.5 never advertise this one. */
+/**
+ * The capability of gossip nodes since 0.6. All capability letters are taken, so it reuses a letter
+ * that gossip nodes of 0.5 never advertise.
+ */
 export const READS_SUMMARIES: Channel = /* @__PURE__ */ registeredChannel("addressed");
 
 /**
