@@ -1,10 +1,9 @@
 /**
- * Sends publications of the recent log to a node whose digest lacks them.
+ * Sends publications from the recent log to a node whose digest lacks them.
  *
  *     to a new neighbour    at once, on its link: what was published within the last seconds
- *     to any other node     what came two seconds ago or earlier, since younger ones may be on their way: in packets, or
+ *     to any other node     what arrived at least two seconds ago, since newer ones may be in flight: in packets, or
  *                           if these are too few or too small, on a link, as fast as the link takes them
- *
  * @module
  */
 import { later, LazyMap } from "../../core/kernel/index.ts";
@@ -26,7 +25,10 @@ interface Packed {
   readonly hasLarge: boolean;
 }
 
-/** A younger publication may still be in flight in the inner protocol. One round of repair. */
+/**
+ * A younger publication may still be in flight in the inner protocol. The value is one round of
+ * repair.
+ */
 export const IN_FLIGHT_MS = 2000;
 /**
  * Packets that answer one digest. Further data is sent on a link. Small repairs thus need no
@@ -118,7 +120,7 @@ export class DeltaSender {
     this.#sendPackets(missed, to, now, effects);
   }
 
-  /** The link is up, or has drained: sends the next publications. */
+  /** Sends the next publications when the link is up or has drained. */
   sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
     const queued = this.queued.get(peer);
     if (queued === undefined) return;
@@ -132,7 +134,7 @@ export class DeltaSender {
     else effects.unlink(peer);
   }
 
-  /** Without a link, what fits a packet still gets through. */
+  /** Falls back to datagrams for the publications that fit into a packet. */
   linkDown(peer: PeerId, now: Instant, effects: Effects): void {
     const queued = this.queued.get(peer);
     if (queued === undefined) return;

@@ -23,8 +23,8 @@ export interface Reconcilable<D, P> {
   /** A digest of at most `maxBytes`. */
   digest(maxBytes: number): D;
   /**
-   * The publications up to the time `until` that a node with this digest lacks, as many as `take`
-   * accepts; false if it has not accepted all. Younger ones may still be on their way.
+   * Passes `take` the publications up to the time `until` that a node with this digest lacks.
+   * Returns false if `take` refuses one. Newer publications may still be in flight.
    */
   delta(theirs: D, until: Instant, take: (part: P) => boolean): boolean;
   /** Whether a node with this digest has something that this one lacks. */
@@ -42,9 +42,9 @@ export interface RecentLogLimits {
 }
 
 export interface Kept extends Publication {
-  /** Hops that it had crossed when it came. */
+  /** The number of hops that the publication had crossed when it arrived. */
   readonly hops: number;
-  /** The approximate time of its publication, and when it came here. */
+  /** The approximate time of its publication, and the time of its arrival here. */
   readonly since: Instant;
   readonly at: Instant;
 }
@@ -58,7 +58,7 @@ export interface OriginDigest {
   readonly ranges: readonly number[];
 }
 
-/** Which publications a log holds, in short. */
+/** A compact description of the publications that a log holds. */
 export interface LogDigest {
   /** Whether it lists all known origins. */
   readonly complete: boolean;

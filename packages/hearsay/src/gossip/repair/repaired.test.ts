@@ -1,4 +1,7 @@
-/** A node that is far behind, beside one that has everything. The test carries their messages. */
+/**
+ * A node that is far behind catches up with a node that has everything. The test delivers their
+ * messages.
+ */
 import { expect, test } from "vitest";
 import { Sfc32 } from "../../core/kernel/index.ts";
 import type {

@@ -8,14 +8,14 @@
  *                         delta ──▶
  *     at a new link:      digest ──▶  ◀── digest     both at once, and both are answered on the link
  *
- * Guarantee: every connected node, eventually. A node gets each publication that is in the log of a
- * peer which its sampler can choose. The log has the last `maxCount` or `maxBytes`, and later
- * joiners get these. The order is not guaranteed; `Ordered` adds it.
+ * Guarantee: every connected node eventually gets each publication that is in the log of a peer
+ * which its sampler can choose. The log has the last `maxCount` or `maxBytes`, and nodes that join
+ * later receive these too. The order is not guaranteed; `Ordered` adds it.
  *
  * It wraps any broadcast protocol, and uses its channel: `new Repaired(new RumorMongering(…), …)`.
  * The inner protocol delivers missing publications and spreads them in its own way. Publications
- * that fit a few packets use datagrams, others a link that is kept meanwhile. Those of the last two
- * seconds are left out, because they are still on their way and would arrive twice.
+ * that fit a few packets use datagrams, and larger ones use a temporary link. Publications of the
+ * last two seconds are omitted, because they are still in flight and would arrive twice.
  * @see Demers et al. 1987, sections 1.3 and 1.5: anti-entropy as a backup, with a list of recent
  * updates
  * @module
@@ -111,7 +111,10 @@ export class Repaired<M extends Message> implements Broadcaster<M | RepairMessag
     return earlier(this.inner.deadline, earlier(this.at, handshakeEndsAt));
   }
 
-  /** Whether the node knows which numbers an earlier run of it has used: it publishes from then on. */
+  /**
+   * Whether the node knows which sequence numbers it used before a restart. It publishes only after
+   * that.
+   */
   get isGreeted(): boolean {
     return this.hasHandshake;
   }

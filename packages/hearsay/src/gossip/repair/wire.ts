@@ -1,11 +1,11 @@
 /**
- * Repair on the wire: beside the messages of the machine that is repaired, on its channel.
+ * The wire format of repair. Its messages share the channel of the wrapped protocol.
  *
  *     08 id e0 [asks, complete, [[origin, epoch, floor, [first, last, …]], …], new]       digest
  *     08 id e1 [more, [[origin, epoch, number, topic, hops, payload, age or nil], …]]     delta
  *
- * A digest is answered with what its sender lacks, and, if it asks and we lack something too, with
- * our own.
+ * The receiver of a digest answers with the publications that the sender lacks. If `asks` is set
+ * and the receiver lacks publications too, it also sends its own digest.
  * @module
  */
 import {
@@ -48,7 +48,7 @@ export interface RepairedPublication extends Publication {
 
 export interface RepairDelta extends Message {
   readonly type: "delta";
-  /** Whether there is more than this. */
+  /** Whether further publications are missing. */
   readonly more: boolean;
   readonly publications: readonly RepairedPublication[];
 }
