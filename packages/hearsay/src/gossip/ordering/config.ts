@@ -1,5 +1,5 @@
 /**
- * Options of the order for each sender, with their defaults and limits.
+ * Options of per-sender FIFO ordering, with their defaults and limits.
  * @module
  */
 import type { OptionTable } from "../../core/kernel/index.ts";

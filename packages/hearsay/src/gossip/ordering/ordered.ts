@@ -9,7 +9,7 @@
  * Either all topics are ordered, or those that a command `order` has named. Messages on other
  * topics are not held back.
  *
- * Guarantee: ordered for each sender. Within one run of one origin, a publication is never
+ * Guarantee: FIFO order for each sender. Within one process of one origin, a publication is never
  * delivered after a later one. Publications that were given up are reported by the event `skipped`,
  * and dropped if they come later. There is no order between origins. It repairs nothing: put
  * `Repaired` between it and the inner protocol.
@@ -118,7 +118,7 @@ export class Ordered<M extends Message> implements Broadcaster<M> {
     return earlier(this.inner.deadline, this.gaps.next);
   }
 
-  /** Publications that wait for others before them. */
+  /** The number of publications that are held until earlier ones arrive. */
   get held(): number {
     return this.heldCount;
   }
