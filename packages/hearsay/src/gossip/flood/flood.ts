@@ -1,8 +1,8 @@
 /**
  * Flooding: a node sends everything new to all its neighbours except the sender.
  *
- * Guarantee: reaches every node that the overlay connects at that moment, with a copy for each link
- * and direction. The baseline for trees.
+ * Guarantee: a message reaches every node that the overlay connects at that moment. It costs one
+ * copy for each link and direction, which is the baseline for broadcast trees.
  * @module
  */
 import type { Traced } from "../../core/codec/index.ts";
