@@ -4,7 +4,7 @@
  *     origin ──▶ b   ──▶ c   ──▶ d   ──✗ e   …      one packet for each, no answer
  *
  * Guarantee: best effort. A known member gets the message if its packet arrives. Nothing is
- * repeated, and unknown members and later joiners get nothing. The order is not guaranteed.
+ * retransmitted, and unknown members and later joiners get nothing. The order is not guaranteed.
  * `Repaired` adds what is missing.
  *
  * A message must fit one packet.
@@ -46,8 +46,8 @@ export interface MailOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * Seconds since 1970 at boot, which distinguishes this process's publications from those before a
+   * restart.
    */
   readonly epoch: number;
   /** Supplies all receivers. */
