@@ -52,8 +52,8 @@ export function resolveRandomLinksConfig(partial?: Partial<RandomLinksConfig>): 
 }
 
 /**
- * Links that a node with `others` to choose from looks for: ceil(ln n) + spare, computed in a way
- * that gives the same result in each engine.
+ * The number of links that a node with `others` candidates wants: ceil(ln n) + `spareLinks`. The
+ * computation gives the same result in every engine.
  */
 export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLinksConfig): number {
   let logarithm = 0;
@@ -63,5 +63,5 @@ export function wantedLinks(others: number, { spareLinks, maxWanted }: RandomLin
   return Math.min(logarithm + 1 + spareLinks, maxWanted, others);
 }
 
-/** Name of the tenant and of the overlay in signals. */
+/** The name of the protocol, and of its overlay in signals. */
 export const RANDOM_LINKS = "randomLinks";

@@ -1,16 +1,16 @@
 /**
- * Random links: a few lasting links to random members, for nodes that know all members.
+ * An overlay of a few long-lived links to random members, for nodes that know all members.
  *
  *     wanted       ceil(ln n) + c links: asks members, chosen uniformly, until it has as many
- *     at most      twice as many: a node that has them refuses; a refused one asks another
- *     renewal      now and then a fresh link in the place of an old one, so that no unlucky graph lasts
+ *     at most      twice as many: a full node refuses, and the requester asks another member
+ *     renewal      periodically replaces an old link, so that a poorly connected graph does not persist
  *
- * It gives a broadcast tree its links in a cluster with full membership. Members come and go by the
- * signals of membership. Without links, it sleeps until a command or a neighbour wakes it: a
- * cluster without publishers has no links.
+ * The overlay provides the links of a broadcast tree in a cluster with full membership, and follows
+ * the signals of membership. It stays idle until a command or a neighbour wakes it, so a cluster
+ * without publishers has no links.
  *
- * Both nodes of a link are neighbours of each other; a node that closes it informs the other. Other
- * tenants learn of neighbours by `neighbourUp` and `neighbourDown`.
+ * Links are symmetric, and a node that closes a link informs its neighbour. Other protocols learn
+ * of neighbours through `neighbourUp` and `neighbourDown`.
  * @see Kermarrec, Massoulié, Ganesh 2003, for ln n + c
  * @module
  */
@@ -53,11 +53,14 @@ export interface RandomLinksOptions {
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RandomLinksConfig>;
-  /** Whether it looks for links from the start. @default false: when it is woken, or asked for one */
+  /**
+   * Whether it looks for links from the start.
+   * @default false: only after a `WakeCommand` or a peer's request
+   */
   readonly awake?: boolean;
 }
 
-/** Looks for links from now on. */
+/** Makes the node start to open links. */
 export interface WakeCommand {
   readonly type: "wake";
 }

@@ -1,11 +1,10 @@
 /**
- * Random links on the wire, on links alone.
+ * The wire format of random links. Its messages travel only on links.
  *
- *     08 6b 01 [priority]   neighbour    be my neighbour: low or high
+ *     08 6b 01 [priority]   neighbour    a request, with low or high priority
  *     08 6b 02 []           accepted
  *     08 6b 03 []           refused
- *     08 6b 04 []           disconnect   you are my neighbour no more
- *
+ *     08 6b 04 []           disconnect   the sender drops the link
  * @module
  */
 import { channelMessage, uint8 } from "../../core/codec/index.ts";
