@@ -1,5 +1,5 @@
 /**
- * Runs works of many steps one after the other, so that only one at a time holds its memory.
+ * Runs asynchronous tasks one at a time. Concurrent tasks would all hold their memory at once.
  * @module
  */
 import { nextTurn } from "../turns.ts";

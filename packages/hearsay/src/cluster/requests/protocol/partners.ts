@@ -21,7 +21,7 @@ interface Partner {
   /** Open requests to it, and from it. */
   asked: number;
   handled: number;
-  /** Too much waits for it. */
+  /** Whether the send queue to this peer is full, so that new requests get `ERR_QUEUE_FULL`. */
   isFull: boolean;
   /** `leaving`: it has announced that it leaves. `released`: this node has confirmed that. */
   departure: "none" | "leaving" | "released";
