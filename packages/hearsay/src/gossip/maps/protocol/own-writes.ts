@@ -14,7 +14,7 @@ import { optionError } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import { Custody } from "./custody.ts";
+import { Custody } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { LastWriterMap } from "./kinds/last-writer.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";

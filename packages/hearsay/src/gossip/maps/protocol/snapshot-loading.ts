@@ -24,7 +24,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import type { Custody } from "./custody.ts";
+import type { Custody } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, SavedContents } from "./map-events.ts";

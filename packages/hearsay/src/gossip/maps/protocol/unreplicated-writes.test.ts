@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { Custody } from "./custody.ts";
+import { Custody } from "./unreplicated-writes.ts";
 
 const at = (ms: number): Instant => ms as Instant;
 
