@@ -9,7 +9,7 @@ import type { SerfMembers } from "../../gossip/serf/protocol/index.ts";
 export function serfMembersOf(membership: Membership): SerfMembers {
   return {
     stateOf: (name) => membership.stateOf(name),
-    living: () =>
+    live: () =>
       membership.members().filter(({ state }) => state === "alive" || state === "suspect"),
     self: () => membership.local,
     describe: (name) => {

@@ -350,8 +350,8 @@ export class NodeSerf implements Subsystem {
   #map(): NetworkMap {
     const map = this.#host.need().serf?.networkMap;
     if (map !== undefined) return map;
-    const cure = "give it the option `serf: { coordinates: true }`";
-    throw new HearsayError("ERR_STATE", `this node keeps no coordinates: ${cure}`);
+    const remedy = "give it the option `serf: { coordinates: true }`";
+    throw new HearsayError("ERR_STATE", `this node keeps no coordinates: ${remedy}`);
   }
 
   #ask(name: string, payload: Uint8Array, options: SerfQueryOptions): SerfQuery {

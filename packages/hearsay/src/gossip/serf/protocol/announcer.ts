@@ -123,8 +123,8 @@ export class IntentAnnouncer {
   /** A state exchange has taken place. */
   handleExchange(isJoining: boolean, now: Instant, effects: Effects): void {
     this.intents.sweep(now);
-    const isNews = isJoining || !this.hasAnnounced;
-    if (this.hasPlainMembers && isNews && !this.isSelfLeaving) this.#announce(now, effects);
+    const isDue = isJoining || !this.hasAnnounced;
+    if (this.hasPlainMembers && isDue && !this.isSelfLeaving) this.#announce(now, effects);
   }
 
   handleSignal(signal: Exclude<NodeSignal, { type: "stateMerged" }>, effects: Effects): void {

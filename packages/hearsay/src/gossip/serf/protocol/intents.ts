@@ -25,7 +25,7 @@ export interface SerfMembers {
   /** The membership state of a name, if it is in the table. */
   stateOf(name: string): "alive" | "suspect" | "dead" | "left" | undefined;
   /** The live members, including this node. */
-  living(): readonly SerfMember[];
+  live(): readonly SerfMember[];
   /** This node, with its current tags. */
   self(): SerfMember;
   /** The answer to the query about a name. */

@@ -112,10 +112,10 @@ export const MULTICAST_MESSAGES: readonly MessageType<Multicast | Digest | Bundl
 export type LayerMessage = SerfMessage | Multicast | Bundle | Digest;
 
 /** The messages that are spread by multicast. */
-export type SerfNews = UserEvent | Query;
+export type SpreadMessage = UserEvent | Query;
 
 /** Encodes a complete Serf message as it appears in a packet. */
-export function encodeNews(message: SerfNews): Uint8Array {
+export function encodeSpreadMessage(message: SpreadMessage): Uint8Array {
   return message.type === "query" ? encode(QUERY, message) : encode(USER_EVENT, message);
 }
 
@@ -135,13 +135,13 @@ export function pack(messages: readonly Uint8Array[]): Uint8Array {
 /** Decodes the messages of a packet. A malformed message is dropped, with a reason. */
 export function unpack(
   packet: Uint8Array,
-  take: (message: SerfNews) => void,
+  take: (message: SpreadMessage) => void,
   drop: (reason: string) => void,
 ): void {
   readLayers(packet, DEFAULT_LAYER_LIMITS, {
     message: (source, start, end) => {
       try {
-        take(decodeNews(source, start, end));
+        take(decodeSpreadMessage(source, start, end));
       } catch (error) {
         if (!(error instanceof DecodeError)) throw error;
         drop(error.reason);
@@ -151,7 +151,7 @@ export function unpack(
   });
 }
 
-function decodeNews(source: Uint8Array, start: number, end: number): SerfNews {
+function decodeSpreadMessage(source: Uint8Array, start: number, end: number): SpreadMessage {
   const type = source[start] === TYPE_BYTE.user ? source[start + 1] : undefined;
   if (type === SERF_TYPE.userEvent) return USER_EVENT.decode(source, start + 2, end);
   if (type === SERF_TYPE.query) return QUERY.decode(source, start + 2, end);

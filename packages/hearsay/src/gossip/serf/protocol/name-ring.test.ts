@@ -25,7 +25,7 @@ function treeOf(self: string, { names, plain, suspects }: Cluster) {
   const stateOf = (name: string) => (suspects?.has(name) === true ? "suspect" : "alive");
   const members = {
     stateOf,
-    living: () => [],
+    live: () => [],
     self: expect.unreachable,
     describe: () => undefined,
   };

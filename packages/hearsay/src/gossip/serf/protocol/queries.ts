@@ -125,7 +125,7 @@ export class Queries {
     };
     if (!fits("query", QUERY.sizeOf(query), this.#maxBytes, id, effects)) return;
     const match = matchFilters(query.filters, matchPattern);
-    const asked = members.living().filter((member) => match(member) !== "differs");
+    const asked = members.live().filter((member) => match(member) !== "differs");
     const names = asked.map((member) => member.name);
     this.own.start(id, query, names, now, timeoutMs);
     this.take(query, false, now, rng, effects);

@@ -13,7 +13,7 @@ import type { Instant, NodeSignal, PeerId, TenantInput } from "../../../core/ker
 import type { SerfCommand } from "./commands.ts";
 import type { SerfMember } from "./intents.ts";
 import { MAX_MATCHED_FILTERS } from "./filters.ts";
-import { BUNDLE, encodeNews, pack, SERF_MULTICAST, unpack } from "./multicast-wire.ts";
+import { BUNDLE, encodeSpreadMessage, pack, SERF_MULTICAST, unpack } from "./multicast-wire.ts";
 import type { Bundle, LayerMessage } from "./multicast-wire.ts";
 import { SerfLayer } from "./serf.ts";
 import { decodeState, encodeState } from "./shared-state.ts";
@@ -21,7 +21,7 @@ import type { LeaveIntent, Query } from "./wire.ts";
 
 const address = parseAddress("10.0.0.1:1");
 const other = parseAddress("10.0.0.2:1");
-const stranger = parseAddress("192.0.2.9:1");
+const unknownPeer = parseAddress("192.0.2.9:1");
 
 type State = "alive" | "suspect" | "dead" | "left";
 
@@ -38,7 +38,7 @@ function layer(states: Record<string, State> = { self: "alive", other: "alive" }
       sampler: { size: 1, sample: (count): PeerId[] => [peer].slice(0, count) },
       members: {
         stateOf: (name) => states[name],
-        living: () => Object.keys(states).map(memberOf),
+        live: () => Object.keys(states).map(memberOf),
         self: () => memberOf("self"),
         describe: () => undefined,
       },
@@ -197,7 +197,7 @@ test("a query is passed on whether it is for us or not, and answered for members
   const elsewhere = Uint8Array.of(0, 0x91, 0xa1, 0x78);
   expect(hear(query({ id: 8, filters: [elsewhere] })).map(({ type }) => type)).toEqual(["offer"]);
 
-  const forged = hear(query({ id: 9, addr: addressBytes(stranger) }));
+  const forged = hear(query({ id: 9, addr: addressBytes(unknownPeer) }));
   expect(forged).toContainEqual({ type: "drop", reason: "answerToStranger" });
   const payload = new Uint8Array(1);
   expect(command({ type: "respond", id: 1, query: "1-9", payload })).toMatchObject([
@@ -221,7 +221,7 @@ test("an answer is relayed to members alone", () => {
   expect(hear({ type: "relay", to: member, answer })).toEqual([
     { type: "send", peer, message: answer },
   ]);
-  const outside = to(addressBytes(stranger));
+  const outside = to(addressBytes(unknownPeer));
   expect(hear({ type: "relay", to: outside, answer })).toEqual([
     { type: "drop", reason: "relayToStranger" },
   ]);
@@ -313,7 +313,10 @@ test("a query with too many filters is for no member, even if each of them match
 
 test("a bundle and a multicast deliver their events, and count what is none", () => {
   const event = { type: "userEvent", ltime: 9, name: "deploy", coalesce: false } as const;
-  const packet = pack([Uint8Array.of(0, 0x80), encodeNews({ ...event, payload: undefined })]);
+  const packet = pack([
+    Uint8Array.of(0, 0x80),
+    encodeSpreadMessage({ ...event, payload: undefined }),
+  ]);
   const bytes = encode(BUNDLE, { type: "bundle", packet });
   const bundle = BUNDLE.decode(bytes, BUNDLE.prefix.length, bytes.length);
   const multicast = { type: "multicast", to: "self", until: undefined, packet } as const;

@@ -13,8 +13,8 @@ import { later, NEVER, retransmitLimit } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Rng, TenantEffects } from "../../../core/kernel/index.ts";
 import { SERF_DEFAULTS } from "./config.ts";
 import type { SerfConfig, SerfLayerOptions } from "./config.ts";
-import { encodeNews, pack } from "./multicast-wire.ts";
-import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
+import { encodeSpreadMessage, pack } from "./multicast-wire.ts";
+import type { LayerMessage, Multicast, SpreadMessage } from "./multicast-wire.ts";
 import { NameRing } from "./name-ring.ts";
 import { done } from "./outcomes.ts";
 import { SERF_MESSAGES } from "./wire.ts";
@@ -90,22 +90,22 @@ export class Spreader {
   }
 
   /** Spreads an event or a query that no hearsay node has spread yet. */
-  spread(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
+  spread(message: SpreadMessage, now: Instant, rng: Rng, effects: Effects): void {
     if (sizeOf(message) + LENGTH_BYTES > this.#packetBytes) return this.gossip(message, effects);
-    this.waiting.push(encodeNews(message));
+    this.waiting.push(encodeSpreadMessage(message));
     this.handleTimeout(now, rng, effects);
     this.gossipToPlain(message, effects);
   }
 
   /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
-  gossipToPlain(message: SerfNews, effects: Effects): void {
+  gossipToPlain(message: SpreadMessage, effects: Effects): void {
     if (this.ring.hasPlain) this.gossip(message, effects);
   }
 
   /** Sends a query to one member, which does not spread it. */
-  sendToMember(peer: PeerId, message: SerfNews, effects: Effects): void {
+  sendToMember(peer: PeerId, message: SpreadMessage, effects: Effects): void {
     if (!this.ring.reads(peer)) return effects.send(peer, message);
-    this.sendPackets(peer, [encodeNews(message)], 1, effects);
+    this.sendPackets(peer, [encodeSpreadMessage(message)], 1, effects);
   }
 
   /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */

@@ -22,7 +22,7 @@ import { later, NEVER, NO_PEER, ROUND_TRIP_MS } from "../../../core/kernel/index
 import type { Instant, PeerId, Rng, TenantEffects } from "../../../core/kernel/index.ts";
 import type { SerfCommand } from "./commands.ts";
 import { LamportClock } from "./lamport-clock.ts";
-import { encodeNews, MAX_DIGEST_TIMES } from "./multicast-wire.ts";
+import { encodeSpreadMessage, MAX_DIGEST_TIMES } from "./multicast-wire.ts";
 import type { Digest, LayerMessage } from "./multicast-wire.ts";
 import { fits } from "./outcomes.ts";
 import { SeenBuffer } from "./seen-buffer.ts";
@@ -134,7 +134,7 @@ export class UserEvents {
     for (const [i, theirs] of marks.entries()) {
       if (this.seen.isOld(since + i)) continue;
       if (this.seen.markAt(since + i) === theirs) continue;
-      for (const event of this.seen.at(since + i)) missing.push(encodeNews(event));
+      for (const event of this.seen.at(since + i)) missing.push(encodeSpreadMessage(event));
       if (theirs !== 0) isBehind = true;
     }
     this.#spreader.sendPackets(peer, missing, MAX_ANSWER_PACKETS, effects);
