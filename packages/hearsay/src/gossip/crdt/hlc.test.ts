@@ -22,11 +22,11 @@ describe("the hybrid logical clock", () => {
     );
     const skews = fc.tuple(fc.nat(500), fc.nat(500), fc.nat(500));
     fc.assert(
-      fc.property(events, skews, (story, skew) => {
+      fc.property(events, skews, (transcript, skew) => {
         const clocks = skew.map(() => new HybridClock());
         let fastest = 0;
         let time = NOW;
-        for (const { who, from, passed, hears } of story) {
+        for (const { who, from, passed, hears } of transcript) {
           time += passed;
           const clock = clocks[who] as HybridClock;
           const wall = time + (skew[who] as number);
@@ -35,7 +35,7 @@ describe("the hybrid logical clock", () => {
           if (hears) expect(clock.observe(heard, wall)).toBe(true);
           const stamp = clock.tick(wall);
           if (hears) expect(stamp).toBeGreaterThan(heard);
-          expect(stamp).toBeLessThanOrEqual(stampOf(fastest) + story.length);
+          expect(stamp).toBeLessThanOrEqual(stampOf(fastest) + transcript.length);
           expect(stampMs(stamp)).toBeGreaterThanOrEqual(wall);
         }
       }),

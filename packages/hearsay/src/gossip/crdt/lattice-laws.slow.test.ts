@@ -51,10 +51,14 @@ interface Played {
   readonly deltas: Delta<unknown>[];
 }
 
-function play(subject: Subject, story: readonly Step[], names: readonly string[] = NAMES): Played {
+function play(
+  subject: Subject,
+  transcript: readonly Step[],
+  names: readonly string[] = NAMES,
+): Played {
   const players = names.map((name) => subject.make(name));
   const deltas: Delta<unknown>[] = [];
-  for (const [at, step] of story.entries()) {
+  for (const [at, step] of transcript.entries()) {
     const player = players[step.who % names.length] as Player;
     switch (step.type) {
       case "act":
@@ -95,7 +99,7 @@ function joined(subject: Subject, ...states: readonly Delta<unknown>[]): Player 
 
 function holds(subject: Subject, law: (played: Played) => void): void {
   fc.assert(
-    fc.property(steps, (story) => law(play(subject, story))),
+    fc.property(steps, (transcript) => law(play(subject, transcript))),
     { numRuns: sized(5, 50) },
   );
 }
@@ -135,8 +139,8 @@ describe.each(subjects)("$name", (subject) => {
 
   test("reordered and duplicated deltas give the same result as full states", () => {
     fc.assert(
-      fc.property(steps, fc.infiniteStream(fc.nat(1000)), (story, numbers) => {
-        const { players, deltas } = play(subject, story);
+      fc.property(steps, fc.infiniteStream(fc.nat(1000)), (transcript, numbers) => {
+        const { players, deltas } = play(subject, transcript);
         const whole = joined(subject, ...players.map(({ crdt }) => crdt.save()));
         const order = [...deltas, ...deltas.slice(0, 5)]
           .map((delta) => [numbers.next().value as number, delta] as const)
@@ -185,9 +189,9 @@ describe.each(subjects)("$name", (subject) => {
 
   test("what is forgotten because all have seen it is missed by nobody", () => {
     fc.assert(
-      fc.property(steps, steps, (story, sequel) => {
-        const pruned = playPruned(subject, story, sequel, true);
-        const kept = playPruned(subject, story, sequel, false);
+      fc.property(steps, steps, (transcript, sequel) => {
+        const pruned = playPruned(subject, transcript, sequel, true);
+        const kept = playPruned(subject, transcript, sequel, false);
         expect(pruned).toEqual(kept);
       }),
     );
@@ -200,11 +204,11 @@ describe.each(subjects)("$name", (subject) => {
  */
 function playPruned(
   subject: Subject,
-  story: readonly Step[],
+  transcript: readonly Step[],
   sequel: readonly Step[],
   prunes: boolean,
 ): unknown {
-  const { players, deltas } = play(subject, story);
+  const { players, deltas } = play(subject, transcript);
   const [ann, ...others] = players as [Player, ...Player[]];
   const stability = new CausalStability();
   stability.setReplicas(others.map(({ crdt }) => crdt.replica));

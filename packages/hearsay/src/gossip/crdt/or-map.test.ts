@@ -23,7 +23,7 @@ type Step =
       readonly key: number;
       readonly skew: number;
     }
-  | { readonly type: "news"; readonly who: number; readonly which: number }
+  | { readonly type: "update"; readonly who: number; readonly which: number }
   | {
       readonly type: "compare";
       readonly who: number;
@@ -39,7 +39,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
     { weight: 2, arbitrary: fc.record({ type: fc.constant("delete" as const), ...write }) },
     {
       weight: 3,
-      arbitrary: fc.record({ type: fc.constant("news" as const), who, which: fc.nat(60) }),
+      arbitrary: fc.record({ type: fc.constant("update" as const), who, which: fc.nat(60) }),
     },
     {
       weight: 2,
@@ -65,13 +65,13 @@ class Story {
   });
   readonly #writes = new Map<string, Written>();
   readonly #seenOver = new Set<string>();
-  readonly #news: Delta<Sibling<string>>[] = [];
+  readonly #updates: Delta<Sibling<string>>[] = [];
 
   take(step: Step, at: number): void {
     const map = this.maps[step.who] as ORMap<string>;
-    if (step.type === "news") {
-      const news = this.#news[step.which % Math.max(1, this.#news.length)];
-      if (news !== undefined) map.merge(news, START_MS);
+    if (step.type === "update") {
+      const update = this.#updates[step.which % Math.max(1, this.#updates.length)];
+      if (update !== undefined) map.merge(update, START_MS);
     } else if (step.type === "compare") {
       const other = this.maps[step.whom] as ORMap<string>;
       map.merge(other.delta(map.context(), step.rows), START_MS);
@@ -102,7 +102,7 @@ class Story {
     const delta = value === undefined ? map.delete(key, wallMs) : map.set(key, value, wallMs);
     const [row] = delta.rows;
     if (row === undefined) return;
-    this.#news.push(delta);
+    this.#updates.push(delta);
     this.#writes.set(nameOf(row), { key, value });
     for (const name of before) this.#seenOver.add(name);
   }
@@ -114,9 +114,9 @@ function nameOf({ replica, number }: Row<unknown>): string {
 
 test("has at last every value that nobody had seen who wrote later, and no other", () => {
   fc.assert(
-    fc.property(steps, (story) => {
+    fc.property(steps, (transcript) => {
       const played = new Story();
-      for (const [at, step] of story.entries()) played.take(step, at);
+      for (const [at, step] of transcript.entries()) played.take(step, at);
       played.settle();
       for (const key of KEYS) {
         const [first, ...others] = played.maps.map((map) => map.values(key));
@@ -130,9 +130,9 @@ test("has at last every value that nobody had seen who wrote later, and no other
 
 test("forgets nothing that matters, if it forgets what all have seen while the story goes on", () => {
   fc.assert(
-    fc.property(steps, steps, (story, sequel) => {
+    fc.property(steps, steps, (transcript, sequel) => {
       const played = new Story();
-      for (const [at, step] of story.entries()) played.take(step, at);
+      for (const [at, step] of transcript.entries()) played.take(step, at);
       played.settle();
       for (const map of played.maps) {
         const stability = new CausalStability();
