@@ -26,7 +26,7 @@ const FIRST_GROUP = 0x80_0000_0000;
  * Stale groups are dropped when there are so many more groups than twice the waiting writes. It
  * makes the search for them rare.
  */
-const SPARE_GROUPS = 1024;
+const EXTRA_GROUPS = 1024;
 
 export class AwaitedWrites {
   private readonly waiting = new LazyMap<number, Waiting>();
@@ -81,7 +81,7 @@ export class AwaitedWrites {
     const number = FIRST_GROUP + first.ticket;
     const sent = waiting.map(({ ticket }) => ticket);
     this.groups.set(number, sent);
-    if (this.groups.size > 2 * this.waiting.size + SPARE_GROUPS) this.#dropOldGroups();
+    if (this.groups.size > 2 * this.waiting.size + EXTRA_GROUPS) this.#dropOldGroups();
     const copies = waiting.reduce((most, one) => Math.max(most, one.copies), 0);
     return { ticket: number, copies, isForAll: waiting.some((one) => one.isForAll) };
   }

@@ -10,17 +10,17 @@ const MAX_ROWS = 64;
 function compare(scene: Scene, from: Node, to: Node, limits = [MAX_ROWS, MAX_ROWS]) {
   const turnOf = (side: number) => ({ ...scene.turn, maxRows: limits[side] as number });
   const figures = { steps: 0, rows: 0, bytes: 0 };
-  let words: Uint8Array | undefined = from.comparison.begin(turnOf(0));
-  for (let step = 1; words !== undefined && step < 1024; step++) {
+  let payload: Uint8Array | undefined = from.comparison.begin(turnOf(0));
+  for (let step = 1; payload !== undefined && step < 1024; step++) {
     const side = step % 2;
     figures.steps = step;
-    figures.bytes += words.length;
+    figures.bytes += payload.length;
     scene.events.length = 0;
-    words = (side === 1 ? to : from).comparison.answer(words, turnOf(side));
+    payload = (side === 1 ? to : from).comparison.answer(payload, turnOf(side));
     const changes = scene.events.flatMap((event) => ("changes" in event ? event.changes : []));
     figures.rows = Math.max(figures.rows, changes.length);
   }
-  expect(words).toBeUndefined();
+  expect(payload).toBeUndefined();
   expect(rowsOf(to)).toEqual(rowsOf(from));
   return figures;
 }

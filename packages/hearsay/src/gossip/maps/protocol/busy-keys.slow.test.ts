@@ -38,11 +38,11 @@ describe.each(["observed-remove", "set"] as const)("%s", (label) => {
   }
 
   test("a write names the writers of the last day, and an older value does not return", () => {
-    const story = rewritten(400, 40);
-    const [named = 0] = namedBy(story.keeper);
+    const history = rewritten(400, 40);
+    const [named = 0] = namedBy(history.keeper);
     expect(named).toBeGreaterThanOrEqual(40);
     expect(named).toBeLessThan(45);
-    expectDeleted(story);
+    expectDeleted(history);
   });
 
   test("where few write it, a write names the last ones", () => {
@@ -50,8 +50,8 @@ describe.each(["observed-remove", "set"] as const)("%s", (label) => {
   });
 
   test("nor does a value of today that a write has no room to name", () => {
-    const story = rewritten(MAX_RECENT_AFTER + 40, 20_000);
-    expect(namedBy(story.keeper)).toEqual([MAX_RECENT_AFTER]);
-    expectDeleted(story);
+    const history = rewritten(MAX_RECENT_AFTER + 40, 20_000);
+    expect(namedBy(history.keeper)).toEqual([MAX_RECENT_AFTER]);
+    expectDeleted(history);
   });
 });

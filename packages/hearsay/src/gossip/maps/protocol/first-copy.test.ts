@@ -3,30 +3,30 @@ import { describe, expect, test } from "vitest";
 import { DAY_MS } from "../../../core/kernel/index.ts";
 import { ScriptedReplica } from "./test/scripted-replica.ts";
 
-const SEEK = { type: "seek", store: "map", isChosen: false, gap: "" } as const;
+const SYNC_REQUEST = { type: "seek", store: "map", isChosen: false, gap: "" } as const;
 const ENDED = { type: "mapSearchEnded" };
 const LOST = [{ gap: "lost" }, ENDED];
 
-function sought(state: "opening" | "searching" | "complete" | "closed", rows = 0, gap = "") {
+function syncResponse(state: "opening" | "searching" | "complete" | "closed", rows = 0, gap = "") {
   return { type: "sought", store: "map", state, rows, gap } as const;
 }
 const outcome = (node: ScriptedReplica) => node.take("mapPartial", "mapSearchEnded");
-const answerOf = (node: ScriptedReplica) => node.receive(1, SEEK).sent("sought").at(-1);
+const answerOf = (node: ScriptedReplica) => node.receive(1, SYNC_REQUEST).sent("sought").at(-1);
 
 describe("a search", () => {
   test("asks the replicas, then the other members, and ends with the last answer", () => {
     const node = new ScriptedReplica([1], [1, 2, 3]).search();
     expect(node.receivers("seek")).toEqual([1]);
-    expect(node.receive(1, sought("searching")).receivers("seek")).toEqual([2, 3]);
-    expect(outcome(node.receive(2, sought("closed")))).toEqual([]);
-    expect(outcome(node.receive(3, sought("closed")))).toMatchObject([ENDED]);
+    expect(node.receive(1, syncResponse("searching")).receivers("seek")).toEqual([2, 3]);
+    expect(outcome(node.receive(2, syncResponse("closed")))).toEqual([]);
+    expect(outcome(node.receive(3, syncResponse("closed")))).toMatchObject([ENDED]);
   });
 
   test("begins only when the replicas are known", () => {
     const node = new ScriptedReplica([1]);
     node.isSettled = false;
     expect(
-      node.search().receive(1, sought("complete")).run(3000).take("seek", "talk", "summary"),
+      node.search().receive(1, syncResponse("complete")).run(3000).take("seek", "talk", "summary"),
     ).toEqual([]);
     expect(node.settle().receivers("seek")).toEqual([1]);
   });
@@ -34,13 +34,13 @@ describe("a search", () => {
   test("draws no conclusion while the directory is unsettled", () => {
     const node = new ScriptedReplica([1]).search();
     node.isSettled = false;
-    expect(outcome(node.receive(1, sought("closed")))).toEqual([]);
+    expect(outcome(node.receive(1, syncResponse("closed")))).toEqual([]);
     expect(outcome(node.settle().run(200))).toMatchObject([ENDED]);
   });
 
   test("waits for silent and opening members, and names them once after a minute", () => {
     const node = new ScriptedReplica([1, 2, 3]).search();
-    node.receive(1, sought("closed")).receive(2, sought("opening"));
+    node.receive(1, syncResponse("closed")).receive(2, syncResponse("opening"));
     expect(node.run(50_000).take("mapWaits")).toEqual([]);
     expect(node.run(20_000).take("mapWaits")).toMatchObject([{ members: ["3", "2"] }]);
     expect(outcome(node)).toEqual([]);
@@ -48,9 +48,11 @@ describe("a search", () => {
 
   test("compares with one complete replica in each try", () => {
     const node = new ScriptedReplica([1, 2]).search();
-    node.receive(1, sought("complete"), false).receive(2, sought("complete"), false);
+    node.receive(1, syncResponse("complete"), false).receive(2, syncResponse("complete"), false);
     expect(node.receivers("talk")).toEqual([1]);
-    expect(node.run(200).receive(2, sought("complete"), false).receivers("talk")).toEqual([2]);
+    expect(node.run(200).receive(2, syncResponse("complete"), false).receivers("talk")).toEqual([
+      2,
+    ]);
   });
 
   test.for([
@@ -59,7 +61,7 @@ describe("a search", () => {
   ] as const)(
     "that begins with %j and finds no source reports the gap %s, also to later askers",
     ([doubts, gap]) => {
-      const node = new ScriptedReplica([1]).search(doubts).receive(1, sought("closed"));
+      const node = new ScriptedReplica([1]).search(doubts).receive(1, syncResponse("closed"));
       expect(outcome(node)).toMatchObject([{ gap }, ENDED]);
       expect(answerOf(node)).toMatchObject({ state: "complete", gap });
     },
@@ -72,7 +74,7 @@ describe("a search", () => {
   ] as const)(
     "whose only answer is %s with the gap %s reports the gap %s",
     ([state, given, gap]) => {
-      const node = new ScriptedReplica([1]).search().receive(1, sought(state, 0, given));
+      const node = new ScriptedReplica([1]).search().receive(1, syncResponse(state, 0, given));
       expect(outcome(node)).toMatchObject([{ gap }, ENDED]);
     },
   );
@@ -84,18 +86,20 @@ describe("a search", () => {
   ] as const)(
     "shares the gap of its source only if it has waited for the source: first answer %s",
     ([first, gaps]) => {
-      const node = new ScriptedReplica([1, 2]).search().receive(1, sought(first));
-      node.receive(1, sought("complete", 0, "unread")).serve(1, node.scene.node("1"));
+      const node = new ScriptedReplica([1, 2]).search().receive(1, syncResponse(first));
+      node.receive(1, syncResponse("complete", 0, "unread")).serve(1, node.scene.node("1"));
       expect([node.store.search.isOn, node.take("mapPartial")]).toMatchObject([false, gaps]);
     },
   );
 
   test("reports how many rows were lost with its source", () => {
-    const node = new ScriptedReplica([1]).search().set("own").receive(1, sought("complete", 5));
-    expect(outcome(node.listed(1, false).run(200).receive(1, sought("closed")))).toMatchObject([
-      { gap: "lost", lostRows: 4 },
-      ENDED,
-    ]);
+    const node = new ScriptedReplica([1])
+      .search()
+      .set("own")
+      .receive(1, syncResponse("complete", 5));
+    expect(
+      outcome(node.listed(1, false).run(200).receive(1, syncResponse("closed"))),
+    ).toMatchObject([{ gap: "lost", lostRows: 4 }, ENDED]);
   });
 
   test.for([
@@ -115,7 +119,8 @@ describe("a search", () => {
     [1, LOST],
     [0, [ENDED]],
   ] as const)("reports an opening member that dies only if it had rows: %i", ([rows, expected]) => {
-    const waiting = () => new ScriptedReplica([], [1]).search().receive(1, sought("opening", rows));
+    const waiting = () =>
+      new ScriptedReplica([], [1]).search().receive(1, syncResponse("opening", rows));
     expect(outcome(waiting().down(1, "failed").run(0))).toMatchObject(expected);
     expect(outcome(waiting().session(1, "sessionDown", "refused"))).toMatchObject(expected);
   });
@@ -130,7 +135,7 @@ describe("a search", () => {
     "asks everyone again when a member %s, because the contents may have moved",
     (how) => {
       const node = new ScriptedReplica(how === "leaves" ? [1] : [1, 2], [1, 2]).search();
-      node.receive(1, sought("searching")).take("seek");
+      node.receive(1, syncResponse("searching")).take("seek");
       if (how === "leaves") node.down(2, "left").run(0);
       else node.listed(2, false).run(200);
       expect([node.receivers("seek"), outcome(node)]).toEqual([[1], []]);
@@ -138,9 +143,9 @@ describe("a search", () => {
   );
 
   test("asks a member again that has opened the map since its answer", () => {
-    const node = new ScriptedReplica([], [1, 2]).search().receive(1, sought("closed"));
+    const node = new ScriptedReplica([], [1, 2]).search().receive(1, syncResponse("closed"));
     node.listed(1, true).take("seek");
-    expect(node.receive(2, sought("closed")).receivers("seek")).toEqual([1]);
+    expect(node.receive(2, syncResponse("closed")).receivers("seek")).toEqual([1]);
   });
 
   test("does not trust a member's death while its own node is overloaded", () => {
@@ -166,7 +171,8 @@ describe("a search", () => {
   test("lets the searching replica with the most writes go first", () => {
     const node = new ScriptedReplica([1, 2, 3]).search({ hasUnreached: true }).set("own");
     node.take("seek");
-    for (const [i, rows] of [2, 5, 3].entries()) node.receive(i + 1, sought("searching", rows));
+    for (const [i, rows] of [2, 5, 3].entries())
+      node.receive(i + 1, syncResponse("searching", rows));
     expect([node.sent("seek"), outcome(node)]).toMatchObject([
       [{ to: 2, isChosen: true, gap: "unreached" }],
       [],
@@ -174,7 +180,7 @@ describe("a search", () => {
   });
 
   test("that is chosen ends with the gap of the root, but not before it has begun", () => {
-    const chosen = { ...SEEK, isChosen: true, gap: "unreached" };
+    const chosen = { ...SYNC_REQUEST, isChosen: true, gap: "unreached" };
     const node = new ScriptedReplica([1]).open({ searches: true });
     expect(outcome(node.receive(1, chosen))).toEqual([]);
     expect(outcome(node.search().receive(1, chosen))).toMatchObject([{ gap: "unreached" }, ENDED]);
@@ -184,7 +190,7 @@ describe("a search", () => {
     const node = new ScriptedReplica([1]).open({ searches: true, maxMapBytes: 10 }).search();
     const source = node.scene.node("1");
     node.scene.write(source, "k");
-    node.receive(1, sought("complete", 1)).serve(1, source).run(200);
+    node.receive(1, syncResponse("complete", 1)).serve(1, source).run(200);
     expect(node.take("mapFull", "mapInStep", "mapPartial", "mapSearchEnded")).toMatchObject([
       { isFull: true },
       ENDED,
@@ -203,8 +209,8 @@ describe("a search", () => {
 
 describe("a node that is asked for a map", () => {
   test("answers again with each phase of its own search", () => {
-    const node = new ScriptedReplica([1]).open({ searches: true }).receive(1, SEEK);
-    node.search({ isUnread: true }).receive(1, sought("searching"));
+    const node = new ScriptedReplica([1]).open({ searches: true }).receive(1, SYNC_REQUEST);
+    node.search({ isUnread: true }).receive(1, syncResponse("searching"));
     expect(node.sent("sought")).toMatchObject([
       { state: "opening" },
       { state: "searching", gap: "unread" },
@@ -227,10 +233,10 @@ describe("a node that is asked for a map", () => {
       answerOf(keep(true)),
       answerOf(node.open({ searches: true })),
     ]).toMatchObject([
-      sought("opening", 1),
-      sought("closed"),
-      sought("opening", 1),
-      sought("opening", 1),
+      syncResponse("opening", 1),
+      syncResponse("closed"),
+      syncResponse("opening", 1),
+      syncResponse("opening", 1),
     ]);
     expect(node.take("storeSought")).toHaveLength(2);
   });
@@ -240,16 +246,16 @@ describe("a node that is asked for a map", () => {
     const earlier = node.scene.node("earlier");
     for (const key of ["a", "a", "b"]) node.scene.write(earlier, key);
     node.mutate({ type: "load", saved: earlier.store.map.save(), patienceMs: Infinity });
-    expect(answerOf(node)).toMatchObject(sought("searching", 3));
+    expect(answerOf(node)).toMatchObject(syncResponse("searching", 3));
   });
 
   test("confirms no absence while it suspects a replica other than the asker", () => {
     const node = new ScriptedReplica([1, 2]);
     node.suspects = [1];
-    expect(answerOf(node)).toMatchObject(sought("closed"));
+    expect(answerOf(node)).toMatchObject(syncResponse("closed"));
     node.suspects = [2];
-    expect(answerOf(node)).toMatchObject(sought("opening", 0, "lost"));
-    expect(answerOf(node.open())).toMatchObject(sought("complete"));
+    expect(answerOf(node)).toMatchObject(syncResponse("opening", 0, "lost"));
+    expect(answerOf(node.open())).toMatchObject(syncResponse("complete"));
   });
 
   test("reports the crash of the last replica", () => {
@@ -276,12 +282,12 @@ describe("a search in a large zone", () => {
   test("asks only its parent while the parent searches", () => {
     const { node, parents } = child();
     expect(parents).toHaveLength(1);
-    expect(node.receive(parents[0]!, sought("searching")).run(400).receivers("seek")).toEqual(
+    expect(node.receive(parents[0]!, syncResponse("searching")).run(400).receivers("seek")).toEqual(
       parents,
     );
   });
 
-  test.for([undefined, sought("closed"), sought("complete", 0, "full")])(
+  test.for([undefined, syncResponse("closed"), syncResponse("complete", 0, "full")])(
     "passes over a parent with the answer %j",
     (answer) => {
       const { node, parents } = child();
@@ -299,9 +305,9 @@ describe("a search in a large zone", () => {
 test("a search neither ends nor asks further while rows arrive", () => {
   const node = new ScriptedReplica([1]).search();
   node.store.transfer.goesOn("2", 1, node.scene.turn.now);
-  expect([outcome(node.receive(1, sought("closed")).run(1499)), node.receivers("seek")]).toEqual([
-    [],
-    [1],
-  ]);
+  expect([
+    outcome(node.receive(1, syncResponse("closed")).run(1499)),
+    node.receivers("seek"),
+  ]).toEqual([[], [1]]);
   expect(outcome(node.run(200))).toMatchObject([ENDED]);
 });

@@ -27,7 +27,7 @@ type Step = { readonly type: string; readonly node: number; readonly other: numb
  */
 function play(
   kind: MapKind,
-  story: readonly Step[],
+  transcript: readonly Step[],
   most: number,
 ): { expected: string[]; maps: string[][] } {
   const scene = new Scene(kind);
@@ -42,7 +42,7 @@ function play(
     scene.now = Math.ceil(scene.now / MINUTE_MS) * MINUTE_MS;
     if (i % NODES !== j % NODES) for (let n = 0; n < 2; n++) scene.compare(at(i), at(j));
   };
-  for (const { type, node: i, other } of story) {
+  for (const { type, node: i, other } of transcript) {
     scene.now += 1000;
     if (type === "write") {
       if (alive.size === most || at(i).store.size >= LIMITS.maxEntries) continue;
@@ -89,8 +89,8 @@ describe.each(KINDS.filter(({ label }) => label !== "counter").map((kind) => [ki
       "nothing that was written is lost, and nothing that was deleted comes back%s",
       (_name, most) => {
         fc.assert(
-          fc.property(fc.array(step, { maxLength: 80 }), (story) => {
-            const { expected, maps } = play(kind as MapKind, story, most);
+          fc.property(fc.array(step, { maxLength: 80 }), (transcript) => {
+            const { expected, maps } = play(kind as MapKind, transcript, most);
             for (const map of maps) expect(map).toEqual(expected);
           }),
           { numRuns: 30 },

@@ -39,7 +39,7 @@ function attempt(act: () => void): void {
 describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, kind) => {
   test("bytes that are no words, or words that have changed on their way, harm nothing", () => {
     const { comparison: theirs } = scene(kind, "bob");
-    const words = theirs.begin(TURN);
+    const payload = theirs.begin(TURN);
     const told = scene(kind, "bob").comparison.answer(scene(kind, "cee").comparison.begin(TURN), {
       ...TURN,
     });
@@ -47,7 +47,11 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), flips, (garbage, changes) => {
         const { store, comparison } = scene(kind, "ann");
-        for (const bytes of [garbage, changed(words, changes), changed(told ?? words, changes)]) {
+        for (const bytes of [
+          garbage,
+          changed(payload, changes),
+          changed(told ?? payload, changes),
+        ]) {
           attempt(() => void comparison.answer(bytes, TURN));
           attempt(() => void store.merge(bytes, TURN));
         }
@@ -74,12 +78,12 @@ describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, ki
   test("a state that was written out goes on as the one that it was", () => {
     const [ann, bob] = [scene(kind, "ann"), scene(kind, "bob")];
     ann.store.mutate(writeOf(kind, "x"), TURN);
-    const words = bob.comparison.begin(TURN);
+    const payload = bob.comparison.begin(TURN);
     const again = new MapStore("map", kind, { replica: "ann", ...OPTIONS });
     again.restore(ann.store.save());
     expect(again.save()).toEqual(ann.store.save());
-    const answer = new RowComparison("ann", again).answer(words, TURN);
-    expect(answer).toEqual(ann.comparison.answer(words, TURN));
+    const answer = new RowComparison("ann", again).answer(payload, TURN);
+    expect(answer).toEqual(ann.comparison.answer(payload, TURN));
     expect(again.mutate(writeOf(kind, "y"), TURN)).toEqual(
       ann.store.mutate(writeOf(kind, "y"), TURN),
     );

@@ -37,9 +37,9 @@ function scene(kind: MapKind) {
   };
   const [ann, bob] = [node("ann"), node("bob")];
   const compare = (from = ann, to = bob): void => {
-    let words: Uint8Array | undefined = from.comparison.begin(turn());
-    for (let i = 0; words !== undefined; i++) {
-      words = (i % 2 === 0 ? to : from).comparison.answer(words, turn());
+    let payload: Uint8Array | undefined = from.comparison.begin(turn());
+    for (let i = 0; payload !== undefined; i++) {
+      payload = (i % 2 === 0 ? to : from).comparison.answer(payload, turn());
     }
   };
   const compareBoth = (): void => {

@@ -14,7 +14,7 @@ import { optionError } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { AwaitedWrites } from "./awaited-writes.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import { Custody } from "./unreplicated-writes.ts";
+import { UnreplicatedWrites } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { LastWriterMap } from "./kinds/last-writer.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
@@ -68,7 +68,7 @@ interface Part {
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOffering {
   wanted: StoreCopies["wanted"];
   isEnding = false;
-  readonly custody: Custody = new Custody();
+  readonly custody: UnreplicatedWrites = new UnreplicatedWrites();
   /** Whether the deprecated mutation `handOn` waits for `mapHandedOn`. */
   isHandingOn = false;
   readonly offering: StoreOffering = this;

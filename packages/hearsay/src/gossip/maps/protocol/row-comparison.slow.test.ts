@@ -96,9 +96,9 @@ describe("a newcomer", () => {
     const scene = new Scene();
     const [ann, bob, cee] = [scene.node("ann"), scene.node("bob"), scene.node("cee")];
     for (const node of [ann, bob]) for (let i = 0; i < 2000; i++) scene.write(node, `key ${i}`);
-    let words: Uint8Array | undefined = cee.comparison.begin(scene.turn);
+    let payload: Uint8Array | undefined = cee.comparison.begin(scene.turn);
     for (let step = 1; step < 8; step++) {
-      words = (step % 2 === 1 ? ann : cee).comparison.answer(words as Uint8Array, scene.turn);
+      payload = (step % 2 === 1 ? ann : cee).comparison.answer(payload as Uint8Array, scene.turn);
     }
     expect([cee.store.size > 0, cee.store.isInStep]).toEqual([true, false]);
     scene.compare(bob, cee);
@@ -115,7 +115,7 @@ describe("a newcomer", () => {
     let talks: Uint8Array[] = Array.from({ length: 10 }, () => ann.comparison.begin(scene.turn));
     for (let step = 1; talks.length > 0; step++) {
       const { comparison } = step % 2 === 1 ? bob : ann;
-      talks = talks.flatMap((words) => comparison.answer(words, scene.turn) ?? []);
+      talks = talks.flatMap((payload) => comparison.answer(payload, scene.turn) ?? []);
       // Those that began before the first part came may bring one each.
       if (step > 12) expect(talks.length).toBeLessThan(2);
     }

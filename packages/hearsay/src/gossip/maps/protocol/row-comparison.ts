@@ -111,22 +111,22 @@ export class RowComparison implements Comparison {
   }
 
   /** @throws DecodeError */
-  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    return this.#answerOrReport(words, turn, undefined)?.[0];
+  answer(payload: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    return this.#answerOrReport(payload, turn, undefined)?.[0];
   }
 
   /** @throws DecodeError @internal */
-  answerOrdered(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined {
-    return this.#answerOrReport(words, turn, count);
+  answerOrdered(payload: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined {
+    return this.#answerOrReport(payload, turn, count);
   }
 
   #answerOrReport(
-    words: Uint8Array,
+    payload: Uint8Array,
     turn: StoreTurn,
     count: number | undefined,
   ): Uint8Array[] | undefined {
     try {
-      return this.#answer(words, turn, count);
+      return this.#answer(payload, turn, count);
     } catch (error) {
       this.#store.reportTooLarge(error, turn);
       throw error;
@@ -134,9 +134,13 @@ export class RowComparison implements Comparison {
   }
 
   /** `count` is the number of allowed answers on a connection. */
-  #answer(words: Uint8Array, turn: StoreTurn, count: number | undefined): Uint8Array[] | undefined {
+  #answer(
+    payload: Uint8Array,
+    turn: StoreTurn,
+    count: number | undefined,
+  ): Uint8Array[] | undefined {
     const store = this.#store;
-    const heard = this.#renumbered(store.codec.readRowMessage(words), turn);
+    const heard = this.#renumbered(store.codec.readRowMessage(payload), turn);
     const { sender, asks, asksContext, ranges, total } = heard;
     if (heard.to !== "" && heard.to !== store.map.replica) return undefined;
     turn.time?.heard(sender, heard, turn.wallMs, turn.now, store.search.isOn);
@@ -148,7 +152,7 @@ export class RowComparison implements Comparison {
     // The pull of another node brings no rows, so a full store can answer it.
     const isPulled = heard.comparisonId < PULL_IDS && !this.#isPull(heard);
     if (!isPulled && store.rests(turn)) return undefined;
-    const isLarge = words.length > turn.packetBytes;
+    const isLarge = payload.length > turn.packetBytes;
     if (heard.pipeline !== undefined) {
       if (count === undefined) return void turn.drop("unasked");
       return this.#answerPipelined(heard, heard.pipeline, isLarge, turn, count);

@@ -18,7 +18,7 @@ const STEPS = 80;
 interface Packet {
   readonly from: Node;
   readonly to: Node;
-  readonly words: Uint8Array;
+  readonly payload: Uint8Array;
 }
 
 function lacking({ store: { map } }: Node, written: readonly Row<unknown>[]): string[] {
@@ -47,11 +47,13 @@ function play(kind: MapKind, maxEntries: number, seed: number): string[] {
     const lot = rng.below(10);
     if (lot < 2) bring(one);
     else if (lot < 3 || packets.length === 0) {
-      packets.push({ from: one, to: other, words: one.comparison.begin(scene.turn) });
+      packets.push({ from: one, to: other, payload: one.comparison.begin(scene.turn) });
     } else {
-      const { from, to, words } = packets.at(-1 - rng.below(Math.min(6, packets.length))) as Packet;
-      const answer = to.comparison.answer(words, scene.turn);
-      if (answer !== undefined) packets.push({ from: to, to: from, words: answer });
+      const { from, to, payload } = packets.at(
+        -1 - rng.below(Math.min(6, packets.length)),
+      ) as Packet;
+      const answer = to.comparison.answer(payload, scene.turn);
+      if (answer !== undefined) packets.push({ from: to, to: from, payload: answer });
       const keys = lacking(to, written);
       if (keys.length > 0) return keys;
     }

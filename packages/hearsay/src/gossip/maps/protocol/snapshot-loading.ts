@@ -24,7 +24,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import type { Custody } from "./unreplicated-writes.ts";
+import type { UnreplicatedWrites } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, SavedContents } from "./map-events.ts";
@@ -41,7 +41,7 @@ export interface LoadingStore {
   readonly forgetting: Forgetting;
   readonly folding: CounterFolding | undefined;
   readonly clock: HybridClock;
-  readonly custody: Custody;
+  readonly custody: UnreplicatedWrites;
   /** Sets the number of bytes that count against the memory limits. */
   hold(bytes: number): void;
   changes(): number;

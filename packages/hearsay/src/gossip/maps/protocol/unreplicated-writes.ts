@@ -11,7 +11,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 /** Rows that are older than this have been part of several comparisons. Three rounds. */
 const SPREAD_MS = 3000;
 
-export class Custody {
+export class UnreplicatedWrites {
   /** How often this node has become responsible for rows. */
   version = 0;
   /** When this node last wrote a key, or applied a committed update. */

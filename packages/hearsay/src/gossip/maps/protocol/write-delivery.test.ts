@@ -160,8 +160,8 @@ describe("a write that does not wait", () => {
   });
 });
 
-/** Answers the waves in flight, and returns their receivers. */
-function echo(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): number[] {
+/** Acknowledges the multicasts in flight, and returns their receivers. */
+function acknowledge(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): number[] {
   return node.sent("changeWave").map(({ to, id }) => {
     const refusals = Number(to === refusing);
     if (to !== silent)
@@ -173,13 +173,13 @@ function echo(node: ScriptedReplica, { silent = 0, refusing = 0 } = {}): number[
 describe("a write that waits for all replicas", () => {
   test("names a silent replica, and does not count it", () => {
     const node = nodeWith(1, 2, 3).set("k", ALL);
-    expect([echo(node, { silent: 2 }), node.take("mapKept")]).toEqual([[1, 2, 3], []]);
+    expect([acknowledge(node, { silent: 2 }), node.take("mapKept")]).toEqual([[1, 2, 3], []]);
     expect(node.run(750).take("mapKept")).toMatchObject([{ copies: 2, unconfirmed: ["2"] }]);
   });
 
   test.for([1, 2])("is not kept if replica %i refuses it", (refusing) => {
     const node = nodeWith(1, 2).set("k", ALL);
-    echo(node, { refusing });
+    acknowledge(node, { refusing });
     expect(node.run(3000).take("mapKept")).toEqual([]);
   });
 
@@ -189,8 +189,8 @@ describe("a write that waits for all replicas", () => {
       .set("k", ALL)
       .listed(2, false)
       .listed(3, true);
-    expect([echo(node), node.take("mapKept")]).toEqual([[1, 2], []]);
-    expect([echo(node), node.take("mapKept")]).toMatchObject([
+    expect([acknowledge(node), node.take("mapKept")]).toEqual([[1, 2], []]);
+    expect([acknowledge(node), node.take("mapKept")]).toMatchObject([
       [1, 3],
       [{ copies: 2, unconfirmed: [] }],
     ]);
@@ -202,8 +202,8 @@ describe("a write that waits for all replicas", () => {
       .set("a", ALL)
       .set("b", { ...ALL, ticket: 8 })
       .mutate({ type: "unawait", ticket: 7 });
-    expect(echo(node.settle())).toEqual([]);
-    expect([echo(node.search().run(100)), node.take("mapKept")]).toMatchObject([
+    expect(acknowledge(node.settle())).toEqual([]);
+    expect([acknowledge(node.search().run(100)), node.take("mapKept")]).toMatchObject([
       [1],
       [{ ticket: 8 }],
     ]);
@@ -214,9 +214,11 @@ describe("a write that waits for all replicas", () => {
     const value = new Uint8Array(60_000);
     for (let ticket = 1; ticket <= 40; ticket++)
       node.mutate(setOf("k", { value, awaited: { ...ALL, ticket } }));
-    expect([echo(node).length, echo(node).length, node.take("mapKept").length]).toEqual([
-      35, 5, 40,
-    ]);
+    expect([
+      acknowledge(node).length,
+      acknowledge(node).length,
+      node.take("mapKept").length,
+    ]).toEqual([35, 5, 40]);
   });
 
   test("stops waiting for a replica that has crashed or exited", () => {
@@ -237,7 +239,7 @@ describe("a write that waits for all replicas", () => {
   ])("after a crash, if %s, names %j", ([, unconfirmed, act]) => {
     const node = nodeWith(1, 2).down(1, "failed").run(1);
     act(node);
-    echo(node.set("k", ALL));
+    acknowledge(node.set("k", ALL));
     expect(node.take("mapKept")).toMatchObject([{ unconfirmed }]);
   });
 });
@@ -339,7 +341,10 @@ describe("a relay", () => {
 
   test("echoes the answers, refusals and silent replicas of its branch", () => {
     const { node, head } = relayOf(1, 2, 3, 10);
-    echo(node.receive(10, { ...head, type: "changeWave", id: 9 }), { silent: 1, refusing: 2 });
+    acknowledge(node.receive(10, { ...head, type: "changeWave", id: 9 }), {
+      silent: 1,
+      refusing: 2,
+    });
     expect(node.run(750).sent("changeEcho")).toMatchObject([
       { to: 10, id: 9, holders: 4, answers: 3, refusals: 1, silent: ["1"] },
     ]);

@@ -16,7 +16,7 @@ const step = fc.record({
 });
 type Step = typeof step extends fc.Arbitrary<infer S> ? S : never;
 
-class Story {
+class Simulation {
   readonly scene = new Counting();
   readonly nodes = Array.from({ length: NODES }, () => this.scene.start());
 
@@ -45,11 +45,11 @@ test("a counter is exact after each separation in which few processes begin, how
   const separation = fc.array(step, { minLength: 8, maxLength: (3 * KEPT) / 4 - 1 });
   fc.assert(
     fc.property(fc.array(separation, { minLength: 20, maxLength: 25 }), (separations) => {
-      const story = new Story();
-      const { scene, nodes } = story;
+      const simulation = new Simulation();
+      const { scene, nodes } = simulation;
       for (const steps of separations) {
-        for (const one of steps) story.play(one);
-        story.heal();
+        for (const one of steps) simulation.play(one);
+        simulation.heal();
         expect(nodes.map(valueOf)).toEqual(Array(NODES).fill(scene.total));
       }
       expect(scene.separations).toEqual([]);
@@ -61,13 +61,13 @@ test("a counter is exact after each separation in which few processes begin, how
 test("after any separations all nodes agree, and the value is exact unless one of them reports it", () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 300, maxLength: 400 }), (steps) => {
-      const story = new Story();
-      const { scene, nodes } = story;
+      const simulation = new Simulation();
+      const { scene, nodes } = simulation;
       for (const one of steps) {
         // The halves never meet.
-        story.play(one.type === "compare" ? { ...one, other: one.node ^ 1 } : one);
+        simulation.play(one.type === "compare" ? { ...one, other: one.node ^ 1 } : one);
       }
-      story.heal();
+      simulation.heal();
       const [first] = nodes as [Node];
       expect(nodes.map(rowsOf)).toEqual(Array(NODES).fill(rowsOf(first)));
       expect(valueOf(first) === scene.total || scene.separations.length > 0).toBe(true);

@@ -101,14 +101,14 @@ export class Scene {
    * each message.
    */
   compare(from: Node, to: Node, between: (step: number) => void = () => {}): number {
-    let words: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
+    let payload: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
     let steps = 0;
-    while (words !== undefined) {
+    while (payload !== undefined) {
       if (++steps > 5000) throw new Error("the comparison does not end");
-      if (words.length > this.#maxBytes) throw new Error(`a message of ${words.length} bytes`);
+      if (payload.length > this.#maxBytes) throw new Error(`a message of ${payload.length} bytes`);
       between(steps);
       const next = steps % 2 === 1 ? to : from;
-      words = next.comparison.answer(words, this.turnOf(next));
+      payload = next.comparison.answer(payload, this.turnOf(next));
     }
     return steps;
   }
