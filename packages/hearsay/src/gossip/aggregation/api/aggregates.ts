@@ -53,7 +53,7 @@ export const AGGREGATE_OPTIONS: OptionTable<AggregateOptions> = callOptionTable<
 /** Returns this node's value, or `undefined` if the node only reads the results. */
 export type AggregateValue = () => number | undefined;
 
-export interface AggregatesPorts {
+export interface AggregatesDependencies {
   /** @internal */
   readonly calls: Calls;
   /** Ignored while the node does not run. */
@@ -70,13 +70,13 @@ interface Defined {
 }
 
 export class Aggregates implements Subsystem {
-  readonly #ports: AggregatesPorts;
+  readonly #dependencies: AggregatesDependencies;
   readonly #defined = new LazyMap<string, Defined>();
   /** Why there are no further results: the node was stopped. */
   #ended: Error | undefined;
 
-  constructor(ports: AggregatesPorts) {
-    this.#ports = ports;
+  constructor(dependencies: AggregatesDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** @internal */
@@ -93,7 +93,7 @@ export class Aggregates implements Subsystem {
       throw optionError("aggregate", "a name that this node has not defined yet", name);
     }
     if (this.#defined.size >= MAX_AGGREGATES) {
-      throw this.#ports.calls.refused(
+      throw this.#dependencies.calls.refused(
         new HearsayError(
           "ERR_QUEUE_FULL",
           `${MAX_AGGREGATES} aggregates are already defined: close those that you no longer need`,
@@ -101,12 +101,12 @@ export class Aggregates implements Subsystem {
       );
     }
     const aggregate = new Aggregate(name, {
-      calls: this.#ports.calls,
-      result: (inProgress) => this.#ports.result(name, inProgress),
+      calls: this.#dependencies.calls,
+      result: (inProgress) => this.#dependencies.result(name, inProgress),
       withdraw: () => this.#withdraw(name),
-      want: () => this.#ports.command({ type: "want", aggregate: name }),
-      onError: (error) => this.#ports.onError(error),
-      buffer: this.#ports.buffer,
+      want: () => this.#dependencies.command({ type: "want", aggregate: name }),
+      onError: (error) => this.#dependencies.onError(error),
+      buffer: this.#dependencies.buffer,
     });
     this.#defined.set(name, { aggregate, value, options });
     if (this.#ended === undefined) this.#contribute(name);
@@ -140,7 +140,7 @@ export class Aggregates implements Subsystem {
   /** Called when the node leaves. Its value no longer counts, and it gets no further results. */
   leave(): void {
     for (const name of this.#defined.keys()) {
-      this.#ports.command({ type: "withdraw", aggregate: name });
+      this.#dependencies.command({ type: "withdraw", aggregate: name });
     }
   }
 
@@ -156,7 +156,7 @@ export class Aggregates implements Subsystem {
     const value = this.#valueOf(name, defined.value);
     const { bounds, onDemand = false } = defined.options;
     const command = { type: "contribute", aggregate: name, value, onDemand } as const;
-    this.#ports.command(bounds === undefined ? command : { ...command, bounds });
+    this.#dependencies.command(bounds === undefined ? command : { ...command, bounds });
   }
 
   /**
@@ -165,13 +165,13 @@ export class Aggregates implements Subsystem {
    */
   #valueOf(name: string, valueOf: AggregateValue): number | undefined {
     try {
-      const value = this.#ports.calls.detached(valueOf);
-      asPromise(value)?.catch(this.#ports.onError);
+      const value = this.#dependencies.calls.detached(valueOf);
+      asPromise(value)?.catch(this.#dependencies.onError);
       if (value === undefined || isValue(value)) return value;
       const expected = "a number from -10^100 to 10^100, or undefined";
       throw optionError(`value of aggregate ${name}`, expected, value);
     } catch (error) {
-      this.#ports.onError(error);
+      this.#dependencies.onError(error);
       return undefined;
     }
   }
@@ -187,7 +187,7 @@ export class Aggregates implements Subsystem {
     const defined = this.#defined.get(name);
     if (defined === undefined) return;
     this.#defined.delete(name);
-    this.#ports.command({ type: "withdraw", aggregate: name });
+    this.#dependencies.command({ type: "withdraw", aggregate: name });
     defined.aggregate.end(new HearsayError("ERR_STATE", `the aggregate ${name} was closed`));
   }
 }
