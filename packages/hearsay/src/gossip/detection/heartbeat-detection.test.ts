@@ -292,16 +292,16 @@ test("whatever peers say, nothing throws, and nothing is kept of those who are n
     fc.property(
       fc.constantFrom("heartbeat", "phi", "gems"),
       fc.array(fc.tuple(anyMessage, fc.nat(5000))),
-      (detector, story) => {
+      (detector, transcript) => {
         const bench = new Bench(["a", "b"], { detector });
-        for (const [message, ms] of story) {
+        for (const [message, ms] of transcript) {
           bench.runTo(bench.now + ms);
           bench.hears(message);
         }
         bench.runTo(bench.now + 60_000);
         const kept = writePlain(bench.machine.save());
         expect(kept).not.toContain("nobody");
-        expect(kept.length).toBeLessThan(4000 + 100 * story.length);
+        expect(kept.length).toBeLessThan(4000 + 100 * transcript.length);
       },
     ),
     { numRuns: sized(50, 200) },
