@@ -78,7 +78,7 @@ export class BootstrapRunner implements SeedSource {
   /** When the joins of each listed address began to fail. */
   readonly #failingSince = new Map<string, number>();
   #isFormed = false;
-  #sought: Promise<AwaitedSuccessors> | undefined;
+  #searchOutcome: Promise<AwaitedSuccessors> | undefined;
   #withdrawal: Promise<void> | undefined;
   #endSearch: (awaited: AwaitedSuccessors) => void = noop;
   #cancel: () => void = noop;
@@ -113,13 +113,13 @@ export class BootstrapRunner implements SeedSource {
 
   findSuccessor(departed: readonly Address[]): Promise<string[]> {
     if (this.#isStopped) return Promise.resolve([]);
-    this.#sought = new Promise((resolve) => (this.#endSearch = resolve));
+    this.#searchOutcome = new Promise((resolve) => (this.#endSearch = resolve));
     this.#handle({ type: "closing", departed });
     const describe = (one: AwaitedSuccessors[number]): string =>
       one === "list"
         ? `a list of successors from ${this.#options.provider.name}`
         : `the new instance at ${one}`;
-    return this.#sought.then((awaited) => awaited.map(describe));
+    return this.#searchOutcome.then((awaited) => awaited.map(describe));
   }
 
   endSearch(): void {
@@ -142,7 +142,7 @@ export class BootstrapRunner implements SeedSource {
   }
 
   async #withdraw(): Promise<void> {
-    if (this.#sought !== undefined) await this.#sought;
+    if (this.#searchOutcome !== undefined) await this.#searchOutcome;
     if (this.#isStopped) return;
     const { provider, self, trouble } = this.#options;
     if (provider.withdraw === undefined) return this.stop();
@@ -199,7 +199,7 @@ export class BootstrapRunner implements SeedSource {
     },
     tried: () => this.#options.tried(),
     contacted: () => this.#options.contacted(),
-    successorSought: (awaited) => this.#endSearch(awaited),
+    successorSearchEnded: (awaited) => this.#endSearch(awaited),
     ready: (by, hasUnreached) => {
       this.#isFormed = by !== "alone";
       this.#options.ready(by, hasUnreached);

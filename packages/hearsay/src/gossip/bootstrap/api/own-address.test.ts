@@ -70,12 +70,12 @@ test.each([
   ["lists nothing", () => [], "start() waits up to 30000 ms"],
   ["fails", () => Promise.reject(new Error("status 403")), "status 403"],
   ["hangs", () => new Promise<never>(() => {}), "expected an answer within 5000 ms"],
-])("if the provider %s, the node says so, and guesses after 30 s", async (_, find, words) => {
+])("if the provider %s, the node says so, and guesses after 30 s", async (_, find, content) => {
   const { own, troubles, elapsed } = choose({ discovery: listingAll(find) });
   expect((await own)?.advertise).toBe(GATEWAY);
   expect(elapsed()).toBeGreaterThanOrEqual(30_000);
   expect(elapsed()).toBeLessThanOrEqual(35_500);
-  expect(troubles).toContainEqual(expect.stringContaining(words));
+  expect(troubles).toContainEqual(expect.stringContaining(content));
 });
 
 test("a node waits neither on a single network nor for a list that may stay empty", async () => {

@@ -14,7 +14,7 @@ import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 
-export interface ReadinessPorts {
+export interface ReadinessDependencies {
   readonly clock: Clock;
   readonly hasSeeds: boolean;
   /** Discovery decides when the node is ready. */
@@ -36,7 +36,7 @@ export class Readiness implements Subsystem {
   successorSearch: Promise<void> | undefined;
   /** Set by `close`. Resolves when a slow successor must no longer delay the close hooks, and thus the hand-over of votes. */
   successorOverdue: Promise<unknown> | undefined;
-  readonly #ports: ReadinessPorts;
+  readonly #dependencies: ReadinessDependencies;
   readonly #latch = new Latch();
   readonly #contacted = new Latch();
   #by: ReadyBy | undefined;
@@ -46,8 +46,8 @@ export class Readiness implements Subsystem {
   #firstJoin: Latch | undefined;
   #cancelFirstJoin: (() => void) | undefined;
 
-  constructor(ports: ReadinessPorts) {
-    this.#ports = ports;
+  constructor(dependencies: ReadinessDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** How the node became ready; `undefined` before. */
@@ -57,12 +57,14 @@ export class Readiness implements Subsystem {
 
   /** How long maps wait for the node to become ready. */
   get maxJoinMs(): number {
-    return this.#ports.hasDiscovery ? Infinity : SEEDS_WAIT_MS;
+    return this.#dependencies.hasDiscovery ? Infinity : SEEDS_WAIT_MS;
   }
 
   /** Whether seeds or listed instances may be running although they are not members. */
   get hasUnreached(): boolean {
-    return (this.#by ?? "alone") === "alone" || this.#ports.clock.now() < this.#unreachedUntil;
+    return (
+      (this.#by ?? "alone") === "alone" || this.#dependencies.clock.now() < this.#unreachedUntil
+    );
   }
 
   /**
@@ -70,7 +72,7 @@ export class Readiness implements Subsystem {
    * delay as dead members in an outage.
    */
   gaveUp(): void {
-    this.#unreachedUntil = this.#ports.clock.now() + OUTAGE_MS;
+    this.#unreachedUntil = this.#dependencies.clock.now() + OUTAGE_MS;
   }
 
   async ready(options: AbortOptions): Promise<ReadyBy> {
@@ -91,7 +93,7 @@ export class Readiness implements Subsystem {
   }
 
   start(): void {
-    const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#ports;
+    const { clock, hasSeeds, hasDiscovery, aloneAfterMs } = this.#dependencies;
     if (!hasSeeds && !hasDiscovery) return this.become("first");
     if (this.#by === undefined) this.#firstJoin = new Latch();
     if (hasDiscovery || aloneAfterMs === Infinity) return;
@@ -105,7 +107,7 @@ export class Readiness implements Subsystem {
    */
   firstJoin(): Promise<void> | undefined {
     if (this.#firstJoin === undefined) return undefined;
-    const { clock } = this.#ports;
+    const { clock } = this.#dependencies;
     this.#cancelFirstJoin ??= clock.wake(later(clock.now(), FIRST_JOIN_MS), () => this.tried());
     return this.#firstJoin.wait();
   }
@@ -119,7 +121,7 @@ export class Readiness implements Subsystem {
 
   deliver(event: NodeEvent): boolean {
     const isJoined = event.type === "join" && isFromState(event as MemberEvent);
-    if (isJoined && !this.#ports.hasDiscovery) this.become("joined");
+    if (isJoined && !this.#dependencies.hasDiscovery) this.become("joined");
     return false;
   }
 
@@ -137,11 +139,11 @@ export class Readiness implements Subsystem {
     this.#by = by;
     this.#cancel();
     this.tried();
-    this.#ports.changed();
+    this.#dependencies.changed();
     if (before !== undefined) return;
     this.#latch.resolve();
     this.markContacted();
-    this.#ports.emit({ type: "ready", by });
+    this.#dependencies.emit({ type: "ready", by });
   }
 }
 

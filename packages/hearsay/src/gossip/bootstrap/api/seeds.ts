@@ -157,8 +157,8 @@ export function noSeedAnswered(
 ): HearsayError {
   const reasons = failed.map(describeFailure).join("; ");
   const seconds = Math.ceil(retryMs / 1000);
-  const cure = `The node keeps retrying, next in ${seconds} s. This is expected while an instance starts, or after it has crashed. If this persists, check the addresses, the firewall, the label, and the secret or keys`;
-  return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${cure}`, {
+  const remedy = `The node keeps retrying, next in ${seconds} s. This is expected while an instance starts, or after it has crashed. If this persists, check the addresses, the firewall, the label, and the secret or keys`;
+  return new HearsayError("ERR_JOIN", `no ${seed} answered (${reasons}). ${remedy}`, {
     expected: "an address of a running member",
     received: failed.map(({ address }) => address),
   });

@@ -38,7 +38,7 @@ export type BootstrapInput =
     }
   /** A ring waits for a newer list. */
   | { readonly type: "listWanted" }
-  /** The node is closing, and may have the only copy of some data. `successorSought` follows. */
+  /** The node is closing, and may have the only copy of some data. `successorSearchEnded` follows. */
   | { readonly type: "closing"; readonly departed: readonly Address[] }
   /** The closing node stops waiting for a successor. */
   | { readonly type: "searchExpired" }
@@ -69,7 +69,7 @@ export interface BootstrapEffects {
    */
   contacted(): void;
   /** A closing node has found a new instance that is ready, has found that none is starting, or has run out of time. */
-  successorSought(awaited: AwaitedSuccessors): void;
+  successorSearchEnded(awaited: AwaitedSuccessors): void;
   /**
    * Another `ready` follows only after `alone`. `hasUnreached`: a group has stopped waiting for
    * listed instances or for the provider.
@@ -157,7 +157,7 @@ export class Bootstrap {
     const awaited = this.#successor?.outcome(members, this.#candidates, now);
     if (awaited === undefined) return;
     this.#successor = undefined;
-    effects.successorSought(awaited);
+    effects.successorSearchEnded(awaited);
   }
 
   #onInput(
