@@ -76,12 +76,12 @@ function cluster(count: number, options: { deaf?: number[]; config?: object } = 
         outcome.type === "sent" ? `${outcome.id} sent` : `${outcome.id} ${outcome.code}`,
       );
   };
-  const send = (i: number, id: number, to: string, words: string, reliable: boolean) => {
-    const payload = Uint8Array.from(words, (letter) => letter.charCodeAt(0));
+  const send = (i: number, id: number, to: string, content: string, reliable: boolean) => {
+    const payload = Uint8Array.from(content, (letter) => letter.charCodeAt(0));
     command(i, "messaging", { type: "send", id, to, payload, reliable });
   };
-  const broadcast = (i: number, words: string) => {
-    const payload = Uint8Array.from(words, (letter) => letter.charCodeAt(0));
+  const broadcast = (i: number, content: string) => {
+    const payload = Uint8Array.from(content, (letter) => letter.charCodeAt(0));
     command(i, "messaging", { type: "broadcast", payload });
   };
   return { nodes, hand, send, broadcast, gossip, heard, outcomes, command };
