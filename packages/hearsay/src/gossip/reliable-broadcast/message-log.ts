@@ -33,7 +33,7 @@ export interface LogSummary {
  * Publishers beyond `repair.maxOrigins` that a gossip node remembers because they have published in
  * the last minute. Beyond the limit, the node forgets such publishers too, and may report a possible loss.
  */
-const MAX_SPARE_ORIGINS = 4096;
+const MAX_EXTRA_ORIGINS = 4096;
 /**
  * Earlier fingerprints of the forgotten messages, by which a gossip node recognizes a peer that is
  * only behind. If a peer is further behind, all nodes report a possible loss.
@@ -82,8 +82,8 @@ export class MessageLog {
     if (record !== undefined) return record;
     const { maxOrigins } = this.#limits;
     // A sixteenth at once, because each call sorts the records.
-    if (this.size > maxOrigins + MAX_SPARE_ORIGINS) {
-      this.#forgetOldest(MAX_SPARE_ORIGINS / 16, Infinity);
+    if (this.size > maxOrigins + MAX_EXTRA_ORIGINS) {
+      this.#forgetOldest(MAX_EXTRA_ORIGINS / 16, Infinity);
     }
     this.records.set(key, (record = new PublisherRecord(publisher, this.horizon, now)));
     return record;
