@@ -59,7 +59,7 @@ class Bench {
 
   put(input: TenantInput<RandomLinksMessage, WakeCommand>): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
-    return this.#effects.take().flatMap((effect) => this.#words(effect));
+    return this.#effects.take().flatMap((effect) => this.#describe(effect));
   }
 
   wake(): string[] {
@@ -92,12 +92,13 @@ class Bench {
       .join("");
   }
 
-  #words(effect: TenantEffect<RandomLinksMessage>): string[] {
+  #describe(effect: TenantEffect<RandomLinksMessage>): string[] {
     switch (effect.type) {
       case "sendLinked": {
         const { message } = effect;
-        const words = message.type === "neighbour" ? `neighbour ${message.priority}` : message.type;
-        return [`${this.peers.nameOf(effect.peer)}: ${words}`];
+        const description =
+          message.type === "neighbour" ? `neighbour ${message.priority}` : message.type;
+        return [`${this.peers.nameOf(effect.peer)}: ${description}`];
       }
       case "link":
       case "unlink":
@@ -239,8 +240,8 @@ describe("a link", () => {
     expect(bench.neighbours).toBe("ab");
     expect(bench.at(1000)).toEqual(["link c"]);
     bench.up("c");
-    const words = bench.hears("c", { type: "accepted" });
-    expect(words.filter((line) => line.endsWith(": disconnect"))).toHaveLength(1);
+    const description = bench.hears("c", { type: "accepted" });
+    expect(description.filter((line) => line.endsWith(": disconnect"))).toHaveLength(1);
     expect(bench.neighbours).toHaveLength(2);
     expect(bench.neighbours).toContain("c");
   });
