@@ -17,7 +17,7 @@ import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/ev
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
 /** The dependencies that an aggregate requires of its node. */
-export interface AggregatePorts {
+export interface AggregateDependencies {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
   /** The machine's result; `undefined` while the node does not run. */
@@ -32,7 +32,7 @@ export interface AggregatePorts {
 /** Cluster-wide statistics of one number per node, returned by `node.aggregate`. */
 export class Aggregate {
   readonly name: string;
-  readonly #ports: AggregatePorts;
+  readonly #dependencies: AggregateDependencies;
   readonly #emitter: Emitter<Aggregated>;
   readonly #waiting = new Waiters<AggregateResult>();
   /** Handlers and iterators. */
@@ -40,10 +40,10 @@ export class Aggregate {
   /** Why there are no further results. */
   #ended: Error | undefined;
 
-  constructor(name: string, ports: AggregatePorts) {
+  constructor(name: string, dependencies: AggregateDependencies) {
     this.name = name;
-    this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError, undefined, ports.calls);
+    this.#dependencies = dependencies;
+    this.#emitter = new Emitter(dependencies.onError, undefined, dependencies.calls);
   }
 
   /**
@@ -51,7 +51,7 @@ export class Aggregate {
    * ended.
    */
   result(): AggregateResult | undefined {
-    const result = this.#ports.result(false);
+    const result = this.#dependencies.result(false);
     return result?.settled === true ? result : undefined;
   }
 
@@ -60,7 +60,7 @@ export class Aggregate {
    * especially early in an epoch.
    */
   estimate(): AggregateResult | undefined {
-    return this.#ports.result(true);
+    return this.#dependencies.result(true);
   }
 
   // One number of the last result.
@@ -110,9 +110,9 @@ export class Aggregate {
    * @throws HearsayError `ERR_STATE` if the aggregate is closed or the node stops first
    */
   next(options: AbortOptions = {}): Promise<AggregateResult> {
-    return this.#ports.calls.run(() => {
+    return this.#dependencies.calls.run(() => {
       if (this.#ended !== undefined) return Promise.reject(this.#ended);
-      this.#ports.want();
+      this.#dependencies.want();
       return this.#waiting.wait(options);
     }, options);
   }
@@ -137,7 +137,7 @@ export class Aggregate {
    */
   results(buffer: Partial<EventBuffer> = {}): AsyncIterableIterator<Aggregated | MissedEvents> {
     this.#begin();
-    return this.#emitter.events({ ...this.#ports.buffer, ...checkOptions(buffer) }, () => {
+    return this.#emitter.events({ ...this.#dependencies.buffer, ...checkOptions(buffer) }, () => {
       this.#readers--;
     });
   }
@@ -148,7 +148,7 @@ export class Aggregate {
 
   /** Stops contributing to the aggregate. This node's value still counts until the next epoch. */
   close(): void {
-    this.#ports.withdraw();
+    this.#dependencies.withdraw();
   }
 
   /** @internal @deprecated Internal. */
@@ -160,12 +160,12 @@ export class Aggregate {
 
   /** @internal Repeats the request for results, which expires after some epochs. @deprecated Internal. */
   renew(): void {
-    if (this.#readers > 0 || this.#waiting.size > 0) this.#ports.want();
+    if (this.#readers > 0 || this.#waiting.size > 0) this.#dependencies.want();
   }
 
   #begin(): void {
     this.#readers++;
-    this.#ports.want();
+    this.#dependencies.want();
   }
 
   /** @internal Ends every iterator. @deprecated Internal. */

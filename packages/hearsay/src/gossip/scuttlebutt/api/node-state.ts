@@ -75,7 +75,7 @@ export interface StateView {
 }
 
 /** The dependencies that the state requires of its node. */
-export interface NodeStatePorts {
+export interface NodeStateDependencies {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
   /** The protocol that stores it. @throws HearsayError `ERR_STATE` */
@@ -104,22 +104,25 @@ export const STATE_SET_OPTIONS: OptionTable<{ ttlMs: number | undefined }> = cal
 export class NodeState implements Subsystem {
   readonly #config: StateConfig;
   readonly #encoding: TopicEncoding<unknown>;
-  readonly #ports: NodeStatePorts;
+  readonly #dependencies: NodeStateDependencies;
   readonly #emitter: Emitter<StateChange<unknown>>;
   /** Encoded size of the change that is being reported. */
   #bytes = 0;
   #watchers = 0;
 
-  constructor({ encoding = jsonEncoding(), ...config }: StateOptions, ports: NodeStatePorts) {
+  constructor(
+    { encoding = jsonEncoding(), ...config }: StateOptions,
+    dependencies: NodeStateDependencies,
+  ) {
     this.#config = resolveStateConfig(config);
     this.#encoding = encoding;
-    this.#ports = ports;
-    this.#emitter = new Emitter(ports.onError, () => this.#bytes, ports.calls);
+    this.#dependencies = dependencies;
+    this.#emitter = new Emitter(dependencies.onError, () => this.#bytes, dependencies.calls);
   }
 
   /** @internal */
   capacities(self: string): Capacity[] {
-    const rows = this.#ports.machine().of(self, this.#ports.now());
+    const rows = this.#dependencies.machine().of(self, this.#dependencies.now());
     return [
       { kind: "stateKeys", used: rows.length, limit: this.#config.maxKeys },
       {
@@ -146,18 +149,18 @@ export class NodeState implements Subsystem {
       maxValueBytes,
       "store the value elsewhere, and put a reference to it into the state",
     );
-    const refusal = this.#ports.machine().refusal(key, bytes, this.#ports.now());
+    const refusal = this.#dependencies.machine().refusal(key, bytes, this.#dependencies.now());
     if (refusal !== undefined) {
       const { maxKeys, maxOwnerBytes } = this.#config;
       const limit = refusal === "tooManyKeys" ? `${maxKeys} keys` : `${maxOwnerBytes} bytes`;
-      throw this.#ports.calls.refused(
+      throw this.#dependencies.calls.refused(
         new HearsayError(
           "ERR_QUEUE_FULL",
           `this node's state is at its limit of ${limit}: delete keys first`,
         ),
       );
     }
-    this.#ports.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });
+    this.#dependencies.command({ type: "set", key, value: bytes, ttlMs: ttlMs ?? 0 });
   }
 
   /**
@@ -166,8 +169,8 @@ export class NodeState implements Subsystem {
    */
   delete(key: string): void {
     checkKey(key, this.#config.maxKeyBytes);
-    this.#ports.machine();
-    this.#ports.command({ type: "delete", key });
+    this.#dependencies.machine();
+    this.#dependencies.command({ type: "delete", key });
   }
 
   /**
@@ -175,7 +178,7 @@ export class NodeState implements Subsystem {
    * missing or the member is gone.
    */
   get<T = unknown>(member: string, key: string): T | undefined {
-    const bytes = this.#ports.machine().get(member, key, this.#ports.now());
+    const bytes = this.#dependencies.machine().get(member, key, this.#dependencies.now());
     return bytes === undefined ? undefined : (this.#decode(member, key, bytes)?.value as T);
   }
 
@@ -186,7 +189,7 @@ export class NodeState implements Subsystem {
   of(member: string | { readonly name: string }): ReadonlyMap<string, unknown> {
     const name = typeof member === "string" ? member : member.name;
     const values = new Map<string, unknown>();
-    for (const { key, value } of this.#ports.machine().of(name, this.#ports.now())) {
+    for (const { key, value } of this.#dependencies.machine().of(name, this.#dependencies.now())) {
       const decoded = this.#decode(name, key, value);
       if (decoded !== undefined) values.set(key, decoded.value);
     }
@@ -203,9 +206,9 @@ export class NodeState implements Subsystem {
    * @deprecated Internal.
    */
   *eachMember(): IterableIterator<StateView> {
-    const exchange = this.#ports.machine();
+    const exchange = this.#dependencies.machine();
     for (const { owner: member, generation, version } of exchange.digests()) {
-      const rows = exchange.of(member, this.#ports.now());
+      const rows = exchange.of(member, this.#dependencies.now());
       const bytes = rows.reduce((sum, { key, value }) => sum + utf8Size(key) + value.length, 0);
       yield { member, keys: rows.length, bytes, generation, version };
     }
@@ -213,9 +216,9 @@ export class NodeState implements Subsystem {
 
   /** @internal The keys of a member, without reading their values. @deprecated Internal. */
   keysOf(member: string): string[] {
-    return this.#ports
+    return this.#dependencies
       .machine()
-      .of(member, this.#ports.now())
+      .of(member, this.#dependencies.now())
       .map(({ key }) => key);
   }
 
@@ -248,7 +251,7 @@ export class NodeState implements Subsystem {
   ): AsyncIterableIterator<StateChange<T> | MissedEvents> {
     const { member, key, ...buffer } = checkOptions(options);
     this.#watchers++;
-    const all = this.#emitter.events({ ...this.#ports.buffer, ...buffer }, () => {
+    const all = this.#emitter.events({ ...this.#dependencies.buffer, ...buffer }, () => {
       this.#watchers--;
     });
     const watched = { ...(member !== undefined && { member }), ...(key !== undefined && { key }) };
@@ -265,7 +268,7 @@ export class NodeState implements Subsystem {
   /** @internal @deprecated Internal. */
   deliver(event: NodeEvent): boolean {
     if (event.type === "stateDefended") {
-      this.#ports.defended((event as StateDefended).generation);
+      this.#dependencies.defended((event as StateDefended).generation);
       return true;
     }
     if (event.type !== "stateChanged") return false;
@@ -292,7 +295,7 @@ export class NodeState implements Subsystem {
     try {
       return { value: this.#encoding.decode(bytes) };
     } catch (error) {
-      this.#ports.undecodable(member, key, error);
+      this.#dependencies.undecodable(member, key, error);
       return undefined;
     }
   }
