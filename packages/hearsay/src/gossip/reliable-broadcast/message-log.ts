@@ -33,7 +33,7 @@ export interface LogSummary {
  * Publishers beyond `repair.maxOrigins` that a gossip node remembers because they have published in
  * the last minute. Beyond the limit, the node forgets such publishers too, and may report a possible loss.
  */
-const MAX_SPARE_ORIGINS = 4096;
+const MAX_EXTRA_ORIGINS = 4096;
 /**
  * Earlier fingerprints of the forgotten messages, by which a gossip node recognizes a peer that is
  * only behind. If a peer is further behind, all nodes report a possible loss.
@@ -47,7 +47,7 @@ export class MessageLog {
   readonly own: PublisherRecord;
   /** This node's messages after this number are evicted only if they alone exceed the limits. */
   confirmed = 0;
-  /** What the kept ones among them count toward `maxBytes`. */
+  /** The bytes that the retained unconfirmed messages count towards `maxBytes`. */
   unconfirmedBytes = 0;
   readonly #limits: RecentLogLimits;
   private readonly records = new Map<string, PublisherRecord>();
@@ -82,8 +82,8 @@ export class MessageLog {
     if (record !== undefined) return record;
     const { maxOrigins } = this.#limits;
     // A sixteenth at once, because each call sorts the records.
-    if (this.size > maxOrigins + MAX_SPARE_ORIGINS) {
-      this.#forgetOldest(MAX_SPARE_ORIGINS / 16, Infinity);
+    if (this.size > maxOrigins + MAX_EXTRA_ORIGINS) {
+      this.#forgetOldest(MAX_EXTRA_ORIGINS / 16, Infinity);
     }
     this.records.set(key, (record = new PublisherRecord(publisher, this.horizon, now)));
     return record;
@@ -166,7 +166,10 @@ export class MessageLog {
     this.#setForgotten(plus(this.forgotten, missing));
   }
 
-  /** Whether this node's old messages once had this tally, so that it has had all of them. */
+  /**
+   * Whether this node's old messages ever had this tally, which means that it has received all of
+   * them.
+   */
   hadOld({ count, hash }: Tally): boolean {
     return count === 0 || this.earlierHashes.includes(hash);
   }

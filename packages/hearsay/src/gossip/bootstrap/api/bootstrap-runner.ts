@@ -29,7 +29,7 @@ import type { Listing } from "./listing.ts";
 export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
   readonly provider: Discovery;
   readonly self: Pick<DiscoveryQuery, "name" | "cluster"> & { readonly address: Address };
-  /** For entries without a port. */
+  /** The port for entries that have none. */
   readonly defaultPort: number;
   readonly aloneAfterMs: number;
   members(): readonly KnownMember[];
@@ -38,14 +38,17 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   join(addresses: readonly Address[]): Promise<JoinResult>;
   /** Gives membership the listed addresses. */
   ask(addresses: readonly Address[]): void;
-  /** For a provider that lists every instance: first `undefined`, and then each of its lists. */
+  /**
+   * Called only for a provider that lists every instance: first with `undefined`, then with each
+   * list.
+   */
   listed(listing: InstanceListing | undefined): void;
   /** Gets the addresses of each list, from any provider. */
   readonly checkList?: ((listed: readonly Address[]) => void) | undefined;
   tried(): void;
   contacted(): void;
   ready(by: ReadyBy, hasUnreached: boolean): void;
-  /** Reports a trouble that may repeat; `key` identifies it. */
+  /** Emits a `trouble` event that may repeat; `key` identifies it. */
   trouble(key: string, error: HearsayError): void;
 }
 
@@ -75,7 +78,7 @@ export class BootstrapRunner implements SeedSource {
   /** When the joins of each listed address began to fail. */
   readonly #failingSince = new Map<string, number>();
   #isFormed = false;
-  #sought: Promise<AwaitedSuccessors> | undefined;
+  #searchOutcome: Promise<AwaitedSuccessors> | undefined;
   #withdrawal: Promise<void> | undefined;
   #endSearch: (awaited: AwaitedSuccessors) => void = noop;
   #cancel: () => void = noop;
@@ -110,13 +113,13 @@ export class BootstrapRunner implements SeedSource {
 
   findSuccessor(departed: readonly Address[]): Promise<string[]> {
     if (this.#isStopped) return Promise.resolve([]);
-    this.#sought = new Promise((resolve) => (this.#endSearch = resolve));
+    this.#searchOutcome = new Promise((resolve) => (this.#endSearch = resolve));
     this.#handle({ type: "closing", departed });
     const describe = (one: AwaitedSuccessors[number]): string =>
       one === "list"
         ? `a list of successors from ${this.#options.provider.name}`
         : `the new instance at ${one}`;
-    return this.#sought.then((awaited) => awaited.map(describe));
+    return this.#searchOutcome.then((awaited) => awaited.map(describe));
   }
 
   endSearch(): void {
@@ -139,7 +142,7 @@ export class BootstrapRunner implements SeedSource {
   }
 
   async #withdraw(): Promise<void> {
-    if (this.#sought !== undefined) await this.#sought;
+    if (this.#searchOutcome !== undefined) await this.#searchOutcome;
     if (this.#isStopped) return;
     const { provider, self, trouble } = this.#options;
     if (provider.withdraw === undefined) return this.stop();
@@ -196,7 +199,7 @@ export class BootstrapRunner implements SeedSource {
     },
     tried: () => this.#options.tried(),
     contacted: () => this.#options.contacted(),
-    successorSought: (awaited) => this.#endSearch(awaited),
+    successorSearchEnded: (awaited) => this.#endSearch(awaited),
     ready: (by, hasUnreached) => {
       this.#isFormed = by !== "alone";
       this.#options.ready(by, hasUnreached);

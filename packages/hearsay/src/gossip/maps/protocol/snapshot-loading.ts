@@ -1,5 +1,5 @@
 /**
- * A snapshot on its way into a map.
+ * Loads a snapshot into a map.
  *
  *     the host reads ──▶ load ──▶ waits for a first comparison ──▶ merge the rows ──▶ delete revived rows ──▶ `mapLoaded`
  *
@@ -24,7 +24,7 @@ import type {
   ValueField,
 } from "../../crdt/index.ts";
 import type { CounterFolding } from "./counter/folding.ts";
-import type { Custody } from "./custody.ts";
+import type { UnreplicatedWrites } from "./unreplicated-writes.ts";
 import type { Forgetting } from "./forgetting.ts";
 import type { MapKind, SharedCrdt } from "./kinds/map-kind.ts";
 import type { MapEvent, SavedContents } from "./map-events.ts";
@@ -41,12 +41,12 @@ export interface LoadingStore {
   readonly forgetting: Forgetting;
   readonly folding: CounterFolding | undefined;
   readonly clock: HybridClock;
-  readonly custody: Custody;
-  /** Counts this many bytes against the limits of memory, instead of the last number. */
+  readonly custody: UnreplicatedWrites;
+  /** Sets the number of bytes that count against the memory limits. */
   hold(bytes: number): void;
   changes(): number;
   clusterMs(turn: StoreTurn): number;
-  /** Merges rows whatever their bytes, and returns whether any was new. */
+  /** Merges rows regardless of the memory limits, and returns whether any row was new. */
   merge(rows: readonly Row<unknown>[], context: DotRuns, turn: StoreTurn): boolean;
   changed(keys: readonly string[], turn: StoreTurn): void;
 }

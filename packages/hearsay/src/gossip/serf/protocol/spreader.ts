@@ -4,8 +4,8 @@
  *     events, queries    to hearsay nodes along a tree; to other members by gossip, too
  *     intents            by gossip
  *
- * The first multicast goes at once. Those that follow within 20 ms go together, so that many cost few
- * packets. Packets can be lost: the digests of `UserEvents` bring what was in them.
+ * The first multicast is sent immediately. Multicasts that follow within 20 ms are batched, to save
+ * packets. The digests of `UserEvents` recover the events in lost packets.
  * @module
  */
 import { MAX_COMPOUND_PARTS } from "../../../core/codec/index.ts";
@@ -13,8 +13,8 @@ import { later, NEVER, retransmitLimit } from "../../../core/kernel/index.ts";
 import type { Instant, PeerId, Rng, TenantEffects } from "../../../core/kernel/index.ts";
 import { SERF_DEFAULTS } from "./config.ts";
 import type { SerfConfig, SerfLayerOptions } from "./config.ts";
-import { encodeNews, pack } from "./multicast-wire.ts";
-import type { LayerMessage, Multicast, SerfNews } from "./multicast-wire.ts";
+import { encodeSpreadMessage, pack } from "./multicast-wire.ts";
+import type { LayerMessage, Multicast, SpreadMessage } from "./multicast-wire.ts";
 import { NameRing } from "./name-ring.ts";
 import { done } from "./outcomes.ts";
 import { SERF_MESSAGES } from "./wire.ts";
@@ -79,10 +79,7 @@ export class Spreader {
     return this.waiting.length > 0 ? this.nextRound : NEVER;
   }
 
-  /**
-   * Ms for which a message can still travel from member to member after this node has sent it for
-   * the last time.
-   */
+  /** Milliseconds for which a message can keep spreading after this node's last retransmission. */
   get spreadingMs(): number {
     return this.#config.gossipIntervalMs * this.#transmits(SPREADING_ROUNDS);
   }
@@ -93,22 +90,22 @@ export class Spreader {
   }
 
   /** Spreads an event or a query that no hearsay node has spread yet. */
-  spread(message: SerfNews, now: Instant, rng: Rng, effects: Effects): void {
+  spread(message: SpreadMessage, now: Instant, rng: Rng, effects: Effects): void {
     if (sizeOf(message) + LENGTH_BYTES > this.#packetBytes) return this.gossip(message, effects);
-    this.waiting.push(encodeNews(message));
+    this.waiting.push(encodeSpreadMessage(message));
     this.handleTimeout(now, rng, effects);
     this.gossipToPlain(message, effects);
   }
 
   /** Gossips a multicast event or query, too, if some members cannot read multicasts. */
-  gossipToPlain(message: SerfNews, effects: Effects): void {
+  gossipToPlain(message: SpreadMessage, effects: Effects): void {
     if (this.ring.hasPlain) this.gossip(message, effects);
   }
 
   /** Sends a query to one member, which does not spread it. */
-  sendToMember(peer: PeerId, message: SerfNews, effects: Effects): void {
+  sendToMember(peer: PeerId, message: SpreadMessage, effects: Effects): void {
     if (!this.ring.reads(peer)) return effects.send(peer, message);
-    this.sendPackets(peer, [encodeNews(message)], 1, effects);
+    this.sendPackets(peer, [encodeSpreadMessage(message)], 1, effects);
   }
 
   /** Sends a message by gossip. After the last transmission, the input `spent` has the key. */
@@ -136,12 +133,12 @@ export class Spreader {
     for (const id of this.commands.splice(0, MAX_QUEUED)) done(id, effects);
   }
 
-  /** Passes on what another node has sent. */
+  /** Forwards a multicast from another node. */
   passOn({ until, packet }: Multicast, rng: Rng, effects: Effects): void {
     if (until !== undefined) this.#send(packet, until, rng, effects);
   }
 
-  /** Sends messages to one member, in so many packets at most. */
+  /** Sends messages to one member, in at most the given number of packets. */
   sendPackets(
     peer: PeerId,
     messages: readonly Uint8Array[],
@@ -161,7 +158,7 @@ export class Spreader {
     for (const receiver of this.ring.receivers(until, rng)) {
       const { peer, isPlain } = receiver;
       if (isPlain) {
-        // With news in each packet, too, Serf agents would get more than they can handle, and drop some.
+        // If each packet also carried gossip updates, Serf agents would get more than they can handle, and drop some.
         const address = this.#options.peers.addressOf(peer);
         effects.sendTo(address, { type: "bundle", packet }, "alone");
       } else {

@@ -84,28 +84,31 @@ export class Scene {
     node.store.mutate({ type: "delete", key, awaited: undefined }, this.turnOf(node));
   }
 
-  /** A node takes up a snapshot. */
+  /** Makes a node load a snapshot. */
   load(node: Node, saved: Delta<unknown>): void {
     node.store.mutate({ type: "load", saved, patienceMs: 0 }, this.turnOf(node));
     node.store.mutate({ type: "takeUp" }, this.turnOf(node));
   }
 
-  /** Time passes, and the nodes that run look after their maps. */
+  /** Advances the time, and runs the periodic maintenance of the running nodes. */
   pass(days: number, ...running: readonly Node[]): void {
     this.now += days * DAY_MS;
     for (const node of running) node.store.tend(this.turnOf(node));
   }
 
-  /** Both talk until one has nothing to say; returns how many messages there were. `between` acts after each. */
+  /**
+   * Runs a comparison to its end, and returns the number of messages. `between` is called after
+   * each message.
+   */
   compare(from: Node, to: Node, between: (step: number) => void = () => {}): number {
-    let words: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
+    let payload: Uint8Array | undefined = from.comparison.begin(this.turnOf(from));
     let steps = 0;
-    while (words !== undefined) {
+    while (payload !== undefined) {
       if (++steps > 5000) throw new Error("the comparison does not end");
-      if (words.length > this.#maxBytes) throw new Error(`a message of ${words.length} bytes`);
+      if (payload.length > this.#maxBytes) throw new Error(`a message of ${payload.length} bytes`);
       between(steps);
       const next = steps % 2 === 1 ? to : from;
-      words = next.comparison.answer(words, this.turnOf(next));
+      payload = next.comparison.answer(payload, this.turnOf(next));
     }
     return steps;
   }
