@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import type { Arbiter } from "../../../core/kernel/index.ts";
-import { emptyLedger } from "../protocol/consensus/ledger.ts";
+import { emptyLedger } from "../protocol/ledger.ts";
 import { agreed, MAJORITY, ScriptedRingNode, voter } from "../../test/scripted-node.ts";
 import { votesIn, VoteStore } from "../../test/vote-store.ts";
 

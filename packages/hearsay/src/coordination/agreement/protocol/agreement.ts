@@ -38,13 +38,13 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { setSuccessors } from "./consensus/acceptor.ts";
-import { askAgain, reconsider, retrySoon } from "./consensus/candidate.ts";
+import { askAgain, reconsider, retrySoon } from "./group/candidate.ts";
 import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
-import { isAhead, isOfLaterTerm, viewsOf } from "./consensus/ledger.ts";
+import { isAhead, isOfLaterTerm, viewsOf } from "./ledger.ts";
 import { Notices } from "./consensus/notices.ts";
 import { isInvited } from "./consensus/standby-voters.ts";
-import { closedStatus, noticeOf } from "./consensus/status-messages.ts";
-import { restoreVoter, saveVoter, voterFileOf } from "./consensus/voter-state.ts";
+import { closedStatus, noticeOf } from "./group/status-messages.ts";
+import { restoreVoter, saveVoter, voterFileOf } from "./group/voter-state.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { expireLease } from "./grants/follower-leases.ts";
 import { haltOf, mayAct } from "./grants/halt.ts";

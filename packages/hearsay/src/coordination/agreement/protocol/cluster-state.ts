@@ -23,10 +23,10 @@ import type {
   Peers,
 } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
-import { isAhead } from "./consensus/ledger.ts";
-import type { ViewMember } from "./consensus/ledger.ts";
+import { isAhead } from "./ledger.ts";
+import type { ViewMember } from "./ledger.ts";
 import { keepRecent } from "./recent-entries.ts";
-import { InstanceList } from "./recovery/instance-list.ts";
+import { InstanceList } from "./instance-list.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
 import type { CrashedLedger, Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 

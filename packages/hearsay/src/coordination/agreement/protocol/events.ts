@@ -3,8 +3,8 @@
  * @module
  */
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
-import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./consensus/ledger.ts";
-import type { QuorumRule } from "./consensus/quorums.ts";
+import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./ledger.ts";
+import type { QuorumRule } from "./quorums.ts";
 import type { KeyClaim, RingStatus, RingSuccessors } from "./wire.ts";
 
 export interface OpenRingCommand {

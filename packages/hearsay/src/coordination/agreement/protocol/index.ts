@@ -20,18 +20,18 @@ export type {
   CommittedRecords,
   RingCommand,
 } from "./events.ts";
-export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./consensus/ledger.ts";
-export { isPlaceholder, MAP_RING_PREFIX } from "./consensus/ledger.ts";
+export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./ledger.ts";
+export { isPlaceholder, MAP_RING_PREFIX } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_TICKS } from "./limits.ts";
-export { minMembers } from "./consensus/quorums.ts";
-export type { QuorumRule } from "./consensus/quorums.ts";
+export { minMembers } from "./quorums.ts";
+export type { QuorumRule } from "./quorums.ts";
 export type { RingState } from "./ring-state.ts";
 export { listed, oldMembersHalt } from "./grants/halt.ts";
 export type { Halt } from "./grants/halt.ts";
 export { needsNoStandby } from "./consensus/standby-voters.ts";
 export { TICK_MEMORY_FACTOR } from "./grants/tick-memory.ts";
-export { isRowRecorded, tickRouteOf } from "./grants/tick-rows.ts";
-export type { TickRoute } from "./grants/tick-rows.ts";
+export { isRowRecorded, tickRouteOf } from "./arbiter/tick-rows.ts";
+export type { TickRoute } from "./arbiter/tick-rows.ts";
 export { READ_HEARTBEATS, timingOf } from "./timing.ts";
 export type { AgreementTiming } from "./timing.ts";
 export {
@@ -40,4 +40,4 @@ export {
   storedRingOf,
   votesObsoleteAtMs,
   withSuccessors,
-} from "./consensus/voter-state.ts";
+} from "./group/voter-state.ts";

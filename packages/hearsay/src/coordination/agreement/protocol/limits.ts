@@ -2,7 +2,7 @@
  * The limits of agreement.
  * @module
  */
-import type { Ledger } from "./consensus/ledger.ts";
+import type { Ledger } from "./ledger.ts";
 
 /**
  * Bytes of the name of a lock or a tick. Longer ones are refused with `ERR_OPTION`. Each member

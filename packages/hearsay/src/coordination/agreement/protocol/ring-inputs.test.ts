@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { NEVER } from "../../../core/kernel/index.ts";
 import { markRecordsReported } from "./consensus/acceptor.ts";
-import { campaign } from "./consensus/candidate.ts";
-import { MAP_RING_PREFIX, setRecord } from "./consensus/ledger.ts";
-import { onSaveFailed } from "./consensus/voter-state.ts";
+import { campaign } from "./group/candidate.ts";
+import { MAP_RING_PREFIX, setRecord } from "./ledger.ts";
+import { onSaveFailed } from "./group/voter-state.ts";
 import { addClaim, sendSettings } from "./grants/own-claims.ts";
 import {
   advance,

@@ -14,17 +14,17 @@ import {
   onVoteRequest,
   reconsider,
   retrySoon,
-} from "./consensus/candidate.ts";
-import { onAnnounce, onLeaderMessage, reportRecords } from "./consensus/follower.ts";
+} from "./group/candidate.ts";
+import { onAnnounce, onLeaderMessage, reportRecords } from "./group/follower.ts";
 import {
   advanceLeader,
   dropFollower,
   onFollowerMessage,
   onOutsiderStatus,
-} from "./consensus/leader.ts";
-import { winElection } from "./consensus/leadership.ts";
-import { NO_POSITION } from "./consensus/ledger.ts";
-import { isLeased } from "./consensus/quorums.ts";
+} from "./group/leader.ts";
+import { winElection } from "./group/leadership.ts";
+import { NO_POSITION } from "./ledger.ts";
+import { isLeased } from "./quorums.ts";
 import {
   becomeLeaderless,
   denyLeadership,
@@ -32,10 +32,10 @@ import {
   setLeft,
   staggerOf,
   wakeRing,
-} from "./consensus/roles.ts";
-import { announceTo, askStatus } from "./consensus/status-messages.ts";
+} from "./group/roles.ts";
+import { announceTo, askStatus } from "./group/status-messages.ts";
 import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
-import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./consensus/voter-state.ts";
+import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./group/voter-state.ts";
 import type { RingCommand } from "./events.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
 import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";

@@ -7,7 +7,7 @@
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Deadlines, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
-import { MAP_RING_PREFIX, NO_POSITION } from "./consensus/ledger.ts";
+import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
 import type {
   Grant,
   Ledger,
@@ -16,10 +16,10 @@ import type {
   LedgerPosition,
   LedgerRecord,
   ViewMember,
-} from "./consensus/ledger.ts";
-import type { QuorumRule } from "./consensus/quorums.ts";
+} from "./ledger.ts";
+import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
-import { ClaimTable } from "./grants/claim-table.ts";
+import { ClaimTable } from "./claim-table.ts";
 import type { AgreementTiming } from "./timing.ts";
 import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
 import type { RingSuccessors, MemberSettings, Witnesses } from "./wire.ts";

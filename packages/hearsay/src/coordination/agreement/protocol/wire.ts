@@ -24,8 +24,8 @@ import type {
   LedgerOrigin,
   LedgerPosition,
   LedgerRecord,
-} from "./consensus/ledger.ts";
-import type { MemberProcess, ViewMember } from "./consensus/ledger.ts";
+} from "./ledger.ts";
+import type { MemberProcess, ViewMember } from "./ledger.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");

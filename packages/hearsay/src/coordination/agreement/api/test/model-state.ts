@@ -7,8 +7,8 @@
  */
 import type { AgreementEvent, QuorumRule, RingCommand } from "../../protocol/index.ts";
 import type { ViewMember } from "../../protocol/index.ts";
-import { MAP_RING_PREFIX, viewsOf } from "../../protocol/consensus/ledger.ts";
-import { isLeased, isQuorum } from "../../protocol/consensus/quorums.ts";
+import { MAP_RING_PREFIX, viewsOf } from "../../protocol/ledger.ts";
+import { isLeased, isQuorum } from "../../protocol/quorums.ts";
 import { votersOf } from "../../protocol/consensus/vote-count.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../../core/kernel/index.ts";
 import { isMapInput, ModelMap } from "./model-map.ts";

@@ -34,7 +34,7 @@ const LISTED = { ...THREE, hasDiscovery: true };
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the prior view needs no quorum",
-    file: "consensus/ledger.ts",
+    file: "agreement/protocol/ledger.ts",
     right: "? [members] : [members, prior]",
     wrong: "? [members] : [members]",
     scope: { ...THREE, faults: [["leave c"], ["cut a"]] },
@@ -42,7 +42,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter that has forgotten keeps its voter id",
-    file: "agreement/ring-state.ts",
+    file: "agreement/protocol/ring-state.ts",
     right: "voterId: drawId(rng),",
     wrong: "voterId: 1000 + rng.below(1024),",
     scope: { ...THREE, faults: [["delay ac"], ["release a"], ["restart b"], ["cut a"]] },
@@ -58,7 +58,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a member is evicted before its lease ends",
-    file: "consensus/next-view.ts",
+    file: "group/next-view.ts",
     right: "return now >= endsAt;",
     wrong: "return true;",
     scope: { ...THREE, faults: [["cut"]] },
@@ -66,7 +66,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "silence reduces the voters below three",
-    file: "consensus/silent-voters.ts",
+    file: "group/silent-voters.ts",
     right: "Math.max(0, ENOUGH_VOTERS - active.size)",
     wrong: "0",
     scope: { ...THREE, survivesOneLoss: true, faults: [["split ab"], ["lose a"]] },
@@ -74,7 +74,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the vote file of a map that is not open is ignored",
-    file: "agreement/agreement.ts",
+    file: "agreement/protocol/agreement.ts",
     right: "if (ledger !== undefined) this.unopened.set(command.ring, ledger);",
     wrong: ";",
     scope: { ...MAP, nodes: 2, hasDisks: true, keepsLedgers: true, faults: [["reboot a"]] },
@@ -82,7 +82,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the grace does not allow for drift",
-    file: "agreement/timing.ts",
+    file: "agreement/protocol/timing.ts",
     right: "graceMs: 12 * heartbeatMs",
     wrong: "graceMs: 11 * heartbeatMs",
     scope: { ...THREE, slow: "c", faults: [["cut"]] },
@@ -90,7 +90,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a new leader ignores inherited leases",
-    file: "consensus/leadership.ts",
+    file: "group/leadership.ts",
     right: "later(now, leasesMs)",
     wrong: "now",
     scope: { ...THREE, faults: [["split"]] },
@@ -98,7 +98,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the first publication of a term changes the voters",
-    file: "consensus/leadership.ts",
+    file: "group/leadership.ts",
     right: "{ ...none, lastToken, elders }, prior)",
     wrong: "{ ...none, lastToken, elders })",
     scope: { ...THREE, hasDisks: true, faults: [["leave c"], ["restart a"], ["cut a"]] },
@@ -106,7 +106,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a candidate with a staler ledger gets votes",
-    file: "consensus/ledger.ts",
+    file: "agreement/protocol/ledger.ts",
     right: "one.version > other.version",
     wrong: "false",
     scope: { ...THREE, faults: [["delay ab"], ["release a"], ["cut a"]] },
@@ -114,7 +114,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "messages do not wait for the disk",
-    file: "agreement/agreement.ts",
+    file: "agreement/protocol/agreement.ts",
     right: "count > disk.saved",
     wrong: "count < 0",
     scope: {
@@ -151,7 +151,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the older of two voters commits without the younger",
-    file: "consensus/leader.ts",
+    file: "group/leader.ts",
     right: "2 * lacking.length !== voters.length",
     wrong: "true",
     scope: { ...LISTED, nodes: 2, losesNothing: true, faults: [["release a"], ["crash a"]] },
@@ -159,7 +159,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a newcomer takes its keys before the others have given them up",
-    file: "consensus/next-view.ts",
+    file: "group/next-view.ts",
     right: "if (settledVersion < changedIn) return member;",
     wrong: "",
     scope: { ...THREE, nodes: 4, spares: 1, faults: [["join"], ["cut"]] },
@@ -183,7 +183,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a tick runs before the arbiter's record lists it",
-    file: "consensus/leader.ts",
+    file: "group/leader.ts",
     right: " || !areTicksRecorded(lead)",
     wrong: "",
     scope: { ...PAIR, faults: [["cut a"], ["tick"], ["kill a"]] },
@@ -207,7 +207,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a commit does not wait for the voters that the arbiter lists",
-    file: "consensus/leader.ts",
+    file: "group/leader.ts",
     right: "return missing.size === 0;",
     wrong: "return true;",
     scope: { ...PAIR, faults: [["release a"], ["kill a"]] },
@@ -215,7 +215,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a read needs neither a lease nor a commit",
-    file: "updates/leader.ts",
+    file: "updates/protocol/leader.ts",
     right: "return parts.agreement.hasReadLease(ring, now);",
     wrong: "return true;",
     scope: { ...MAP, faults: [["split a"]] },
@@ -231,7 +231,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a promise does not allow for drift",
-    file: "agreement/timing.ts",
+    file: "agreement/protocol/timing.ts",
     right: "(12 * heartbeatMs) / 5",
     wrong: "(11 * heartbeatMs) / 5",
     scope: { ...SHUNNED, slow: "a" },
@@ -239,7 +239,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter gives its vote to a candidate of 0.3 in spite of its promise",
-    file: "consensus/candidate.ts",
+    file: "group/candidate.ts",
     right: "isVote && ring.promise !== undefined",
     wrong: "false",
     scope: { ...SHUNNED, old: "b" },
@@ -247,7 +247,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter of 0.3 counts for a read lease",
-    file: "consensus/leader.ts",
+    file: "group/leader.ts",
     right: "version, round, stamp, readStamp }",
     wrong: "version, round, stamp, readStamp = step.now }",
     scope: { ...SHUNNED, old: "bc" },
@@ -263,7 +263,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a voter forgets its promise in a restart",
-    file: "consensus/voter-state.ts",
+    file: "group/voter-state.ts",
     right: "state.promisedTo !== undefined",
     wrong: "false",
     scope: { ...MAP, hasDisks: true, old: "c", faults: [["shun a"], ["restart b"]] },
@@ -301,7 +301,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a new leader reads under its lease before its first commit",
-    file: "updates/leader.ts",
+    file: "updates/protocol/leader.ts",
     right: "map.proven !== tenureOf(step, 0) || ",
     wrong: "",
     scope: { ...MAP, rule: "arbiter", faults: [["add"], ["kill a"]] },
@@ -309,7 +309,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a new leader decides before its first commit",
-    file: "updates/leader.ts",
+    file: "updates/protocol/leader.ts",
     right: "if (map.proven !== tenure)",
     wrong: "if (false)",
     scope: { ...MAP, faults: [["add"], ["split a"]] },
@@ -317,7 +317,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a deposed leader answers its last batch",
-    file: "updates/leader.ts",
+    file: "updates/protocol/leader.ts",
     right: "isCommitted ? outcome :",
     wrong: "true ? outcome :",
     scope: { ...MAP, faults: [["add"], ["split a"]] },
@@ -333,7 +333,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a replica reports a checkpoint without fetching its rows",
-    file: "updates/committed-records.ts",
+    file: "updates/protocol/committed-records.ts",
     right: "return catchUp(step);",
     wrong: ";",
     scope: { ...NEWCOMER, faults: [["join"]] },
@@ -341,7 +341,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a checkpoint does not wait for the snapshot",
-    file: "updates/committed-records.ts",
+    file: "updates/protocol/committed-records.ts",
     right: "map.savedChanges < map.noted.changes",
     wrong: "false",
     scope: { ...MAP, hasDisks: true, faults: [["fill"], ["restart"]] },
@@ -349,7 +349,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "forceLeave is forgotten if the member still counts as alive",
-    file: "agreement/cluster-state.ts",
+    file: "agreement/protocol/cluster-state.ts",
     right: "keepRecent(this.dismissedAlive, name, now);",
     wrong: ";",
     scope: { ...THREE, faults: [["kill a"], ["kill b"], ["forceLeave"]] },
@@ -373,7 +373,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "a ring gives up its history silently",
-    file: "consensus/roles.ts",
+    file: "group/roles.ts",
     right: "if (hasActed) step.notify(",
     wrong: "if (false) step.notify(",
     scope: APART,
@@ -381,7 +381,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: "the tokens of the other ring are ignored",
-    file: "consensus/roles.ts",
+    file: "group/roles.ts",
     right: "markFloorForeign(step.ring);",
     wrong: ";",
     scope: APART,

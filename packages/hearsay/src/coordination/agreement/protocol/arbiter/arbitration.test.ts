@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { campaignNow, onStatus } from "../consensus/candidate.ts";
+import { campaignNow, onStatus } from "../group/candidate.ts";
 import { countRound } from "../grants/leases.ts";
 import { ticksOf } from "../grants/tick-memory.ts";
 import type { LeaderRecord } from "../ring-state.ts";

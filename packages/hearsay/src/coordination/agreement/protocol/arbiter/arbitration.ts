@@ -12,11 +12,11 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { enterTerm } from "../consensus/acceptor.ts";
-import { startLeadership } from "../consensus/leadership.ts";
-import { becomeLeaderless } from "../consensus/roles.ts";
+import { startLeadership } from "../group/leadership.ts";
+import { becomeLeaderless } from "../group/roles.ts";
 import type { ArbiterAnswer } from "../events.ts";
 import { confirmRound, isSilent } from "../grants/leases.ts";
-import { recordSharing } from "../grants/tick-rows.ts";
+import { recordSharing } from "./tick-rows.ts";
 import { raiseTokenFloor } from "../grants/token-floor.ts";
 import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
 import type { LeaderRecord, LeaderState, RingStep } from "../ring-state.ts";

@@ -8,8 +8,8 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import { isLongLeaderless } from "../consensus/roles.ts";
+import { MAP_RING_PREFIX } from "../ledger.ts";
+import { isLongLeaderless } from "../group/roles.ts";
 import { isAnswering } from "../grants/leases.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
 

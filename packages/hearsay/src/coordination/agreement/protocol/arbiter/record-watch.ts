@@ -12,7 +12,7 @@
 import { later } from "../../../../core/kernel/index.ts";
 import type { ArbiterRecord } from "../../../../core/kernel/index.ts";
 import { readLeaderRecord, toAsciiJson, touchRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
-import { isAhead } from "../consensus/ledger.ts";
+import { isAhead } from "../ledger.ts";
 import { ledgerPositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import { noteHolder } from "../grants/tick-memory.ts";

@@ -8,8 +8,8 @@ import { invariant } from "../../../../core/kernel/index.ts";
 import { persist } from "../ring-state.ts";
 import type { AcceptorState, RingState } from "../ring-state.ts";
 import type { RingSuccessors, VoterState } from "../wire.ts";
-import { applyChange, emptyLedger } from "./ledger.ts";
-import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
+import { applyChange, emptyLedger } from "../ledger.ts";
+import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
 
 /** A voter votes only by entering a term, so the stored term is also the record of its vote. */
 export function recordVote(ring: RingState, term: number): void {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { checkpointsOf, nextRecords } from "./checkpoints.ts";
-import { applyChange, placeholderOf, setRecord } from "./ledger.ts";
+import { applyChange, placeholderOf, setRecord } from "../ledger.ts";
 
 function publish(step: LedRing, keys: string[] = [], view = step.ledger.members): string[] {
   const writes = keys.map((key) => ({ key, value: new Uint8Array(20_000) }));

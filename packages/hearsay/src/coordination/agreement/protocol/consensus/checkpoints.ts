@@ -11,8 +11,8 @@
  */
 import { decodeUtf8, encodeUtf8 } from "../../../../core/codec/index.ts";
 import { later } from "../../../../core/kernel/index.ts";
-import { isPlaceholder } from "./ledger.ts";
-import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import { isPlaceholder } from "../ledger.ts";
+import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
 import { exceeds } from "../limits.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
 import type { MemberSettings } from "../wire.ts";

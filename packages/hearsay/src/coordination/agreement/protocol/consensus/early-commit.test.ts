@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { LedRing } from "../test/led-ring.ts";
 import { earlyCommitTest } from "./early-commit.ts";
-import { snapshotOf } from "./ledger.ts";
+import { snapshotOf } from "../ledger.ts";
 
 function mayCommit(step: LedRing): boolean {
   step.ledger.prior ??= step.ledger.members;

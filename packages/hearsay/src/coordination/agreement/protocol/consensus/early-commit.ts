@@ -11,9 +11,9 @@
  * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments ("thrifty")
  * @module
  */
-import type { Ledger, LedgerChange } from "./ledger.ts";
-import { followerOf } from "./next-view.ts";
-import { isLeased, isQuorumOf } from "./quorums.ts";
+import type { Ledger, LedgerChange } from "../ledger.ts";
+import { followerOf } from "../group/next-view.ts";
+import { isLeased, isQuorumOf } from "../quorums.ts";
 import type { LeaderState, Follower, RingStep } from "../ring-state.ts";
 
 /** How long a change waits for a follower that its commit does not need. A paused next holder delays the ring's other locks by this time. */

@@ -5,7 +5,7 @@ import { ringPlaceOf } from "../../../../core/multicast/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { NoticeWave } from "../wire.ts";
 import { Notices } from "./notices.ts";
-import { noticeOf } from "./status-messages.ts";
+import { noticeOf } from "../group/status-messages.ts";
 
 test("a notice is repeated with a backoff until its echo includes every member", () => {
   const step = new LedRing("majority", "ab");

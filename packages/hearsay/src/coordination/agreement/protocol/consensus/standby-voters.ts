@@ -8,9 +8,9 @@
  */
 import { Rendezvous } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import type { ViewMember } from "./ledger.ts";
+import type { ViewMember } from "../ledger.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
-import { ENOUGH_VOTERS } from "./quorums.ts";
+import { ENOUGH_VOTERS } from "../quorums.ts";
 
 /** What the leader announces. */
 export function wantsVoters(ring: Readonly<RingState>, voters: readonly ViewMember[]): boolean {

@@ -8,8 +8,8 @@
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { CandidateFacts, RingStep } from "../ring-state.ts";
 import { setElectionTimer } from "./campaign-state.ts";
-import { viewsOf } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { viewsOf } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 
 /** A healthy follower starts a pre-vote unless its degraded leader transfers leadership in time. A leader that answers stays. */
 export function watchDegradedLeader({ ring, cluster, self, now, timing }: RingStep): void {

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { Election } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
-import { NO_POSITION } from "./ledger.ts";
-import { isQuorum } from "./quorums.ts";
+import { NO_POSITION } from "../ledger.ts";
+import { isQuorum } from "../quorums.ts";
 import { countVotes, supportersOf } from "./vote-count.ts";
 
 /** These members support the candidate, except as `ofB` says. Another answer is pending. */

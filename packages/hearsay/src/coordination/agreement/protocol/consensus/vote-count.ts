@@ -5,9 +5,9 @@
 import { ledgerPositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
-import { isAhead, viewsOf } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
-import { isLeased, isQuorum } from "./quorums.ts";
+import { isAhead, viewsOf } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isLeased, isQuorum } from "../quorums.ts";
 import { isPassedOver } from "./unresponsive-members.ts";
 
 export interface VoteCount {

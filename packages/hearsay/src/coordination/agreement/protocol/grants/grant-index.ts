@@ -3,7 +3,7 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger, LedgerChange } from "../consensus/ledger.ts";
+import type { Grant, Ledger, LedgerChange } from "../ledger.ts";
 import { MAX_TICKS } from "../limits.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
 import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";

@@ -5,10 +5,10 @@
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Refused, SideRefusal } from "../../../../cluster/ownership/index.ts";
 import { laterLedgerHolder } from "../recovery/later-ledger.ts";
-import { viewsOf } from "../consensus/ledger.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
-import { isLeased, isQuorum } from "../consensus/quorums.ts";
-import type { QuorumRule } from "../consensus/quorums.ts";
+import { viewsOf } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isLeased, isQuorum } from "../quorums.ts";
+import type { QuorumRule } from "../quorums.ts";
 import type { ListObstacle, RingState } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { votersOf } from "../consensus/vote-count.ts";

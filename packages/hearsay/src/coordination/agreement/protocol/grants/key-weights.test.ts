@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import type { NodeSignal } from "../../../../core/kernel/index.ts";
 import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
-import { nextView } from "../consensus/next-view.ts";
+import { nextView } from "../group/next-view.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { nextWeight, noteEvictions } from "./key-weights.ts";
 

@@ -7,9 +7,9 @@
 import { later } from "../../../../core/kernel/index.ts";
 import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
-import { isLeased } from "../consensus/quorums.ts";
+import { MAP_RING_PREFIX } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { isSilent } from "./leases.ts";
 

@@ -10,12 +10,12 @@
  */
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { viewsOf } from "../consensus/ledger.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
-import { isLeased, isQuorumOf, minMembers } from "../consensus/quorums.ts";
+import { viewsOf } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isLeased, isQuorumOf, minMembers } from "../quorums.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { Follower, LeaderState, RingStep, RingFacts } from "../ring-state.ts";
-import { becomeLeaderless } from "../consensus/roles.ts";
+import { becomeLeaderless } from "../group/roles.ts";
 import { FEW_FOLLOWERS, SILENT_HEARTBEATS } from "../timing.ts";
 import type { AgreementTiming } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";

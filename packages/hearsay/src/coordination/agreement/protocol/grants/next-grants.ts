@@ -10,11 +10,11 @@
 import { earlier } from "../../../../core/kernel/index.ts";
 import { preferredMember } from "../../../../cluster/ownership/index.ts";
 import { meetsFixedQuorum, isAnswering } from "./leases.ts";
-import { isPlaceholder } from "../consensus/ledger.ts";
-import type { Grant, Ledger, ViewMember } from "../consensus/ledger.ts";
+import { isPlaceholder } from "../ledger.ts";
+import type { Grant, Ledger, ViewMember } from "../ledger.ts";
 import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
-import { followerOf } from "../consensus/next-view.ts";
-import { isLeased } from "../consensus/quorums.ts";
+import { followerOf } from "../group/next-view.ts";
+import { isLeased } from "../quorums.ts";
 import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";
 import { mayBeDegraded } from "./key-weights.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { takeChange, takeCommit } from "../consensus/follower.ts";
+import { takeChange, takeCommit } from "../group/follower.ts";
 import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { addClaim, refuseClaim, releaseClaim, reviewClaims, sendSettings } from "./own-claims.ts";

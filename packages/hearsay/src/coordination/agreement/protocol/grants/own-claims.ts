@@ -8,9 +8,9 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, hasKeptBase } from "../consensus/checkpoints.ts";
-import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import type { MemberProcess } from "../consensus/ledger.ts";
-import { isLeased } from "../consensus/quorums.ts";
+import { MAP_RING_PREFIX } from "../ledger.ts";
+import type { MemberProcess } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import type { ClaimEnd } from "../events.ts";
 import { sendTo } from "../ring-state.ts";
 import type { OwnClaim, OwnRequests, RingState, RingStep } from "../ring-state.ts";

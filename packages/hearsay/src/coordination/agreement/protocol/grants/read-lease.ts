@@ -11,10 +11,10 @@
 import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
-import { MAP_RING_PREFIX, viewsOf } from "../consensus/ledger.ts";
-import { isLeased } from "../consensus/quorums.ts";
-import { staggerOf } from "../consensus/roles.ts";
-import { sendStatus } from "../consensus/status-messages.ts";
+import { MAP_RING_PREFIX, viewsOf } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
+import { staggerOf } from "../group/roles.ts";
+import { sendStatus } from "../group/status-messages.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import type { Election, RingFacts, RingState, RingStep } from "../ring-state.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { NO_POSITION } from "../consensus/ledger.ts";
-import { announceTo } from "../consensus/status-messages.ts";
+import { NO_POSITION } from "../ledger.ts";
+import { announceTo } from "../group/status-messages.ts";
 import { advance } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { addClaim } from "./own-claims.ts";

@@ -13,7 +13,7 @@
  */
 import { DAY_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger } from "../consensus/ledger.ts";
+import type { Grant, Ledger } from "../ledger.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, InheritedTicks, RingStep } from "../ring-state.ts";

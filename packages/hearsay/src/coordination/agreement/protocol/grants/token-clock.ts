@@ -11,8 +11,8 @@
  * @module
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../core/kernel/index.ts";
-import type { Ledger } from "../consensus/ledger.ts";
-import { isLeased } from "../consensus/quorums.ts";
+import type { Ledger } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import { DRAWS_PER_MS, drawTimed, ledgerPositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 

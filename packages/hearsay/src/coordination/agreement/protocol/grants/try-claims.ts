@@ -6,7 +6,7 @@
  * @module
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger } from "../consensus/ledger.ts";
+import type { Grant, Ledger } from "../ledger.ts";
 import { sendTo } from "../ring-state.ts";
 import type { LeaderState, Follower, QueuedClaim, RingStep } from "../ring-state.ts";
 

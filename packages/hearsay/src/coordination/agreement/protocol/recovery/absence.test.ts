@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
-import { setKeepsLedger } from "../consensus/voter-state.ts";
+import { setKeepsLedger } from "../group/voter-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";

@@ -5,9 +5,9 @@
  */
 import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { viewsOf } from "../consensus/ledger.ts";
-import type { Ledger, ViewMember } from "../consensus/ledger.ts";
-import { isLeased, isQuorum } from "../consensus/quorums.ts";
+import { viewsOf } from "../ledger.ts";
+import type { Ledger, ViewMember } from "../ledger.ts";
+import { isLeased, isQuorum } from "../quorums.ts";
 import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { NO_POSITION } from "../consensus/ledger.ts";
+import { NO_POSITION } from "../ledger.ts";
 import type { RingAnnouncement, RingStatus, StoredCopy } from "../wire.ts";
 import { currentCopy } from "./current-copy.ts";
 import { announcedSuccessors, storedStatus } from "./stored-ledgers.ts";

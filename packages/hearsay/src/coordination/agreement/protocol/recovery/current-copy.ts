@@ -6,8 +6,8 @@
  * @see docs/protocols/recovery.md#the-current-copy
  * @module
  */
-import { isAhead } from "../consensus/ledger.ts";
-import type { LedgerPosition } from "../consensus/ledger.ts";
+import { isAhead } from "../ledger.ts";
+import type { LedgerPosition } from "../ledger.ts";
 import type { CrashedLedger, StoredCopy } from "../wire.ts";
 
 interface CurrentCopy {

@@ -10,7 +10,7 @@
  */
 import { later, SECOND_MS } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
+import type { ViewMember } from "../ledger.ts";
 import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
 
 /**

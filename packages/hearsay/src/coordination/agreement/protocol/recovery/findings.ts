@@ -2,7 +2,7 @@
  * What a node without a leader has learned about the ring, and what it waits for.
  * @module
  */
-import { isLeased } from "../consensus/quorums.ts";
+import { isLeased } from "../quorums.ts";
 import type { RecoveryFindings, RingStep } from "../ring-state.ts";
 
 /** What an election has found. An absent field was not examined, and keeps its value. */

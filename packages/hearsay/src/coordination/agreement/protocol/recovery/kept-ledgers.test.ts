@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { dropPrior } from "../consensus/acceptor.ts";
-import { onAnnounce, takeChange, takeCommit } from "../consensus/follower.ts";
-import { leaveRing } from "../consensus/roles.ts";
-import { setKeepsLedger } from "../consensus/voter-state.ts";
+import { onAnnounce, takeChange, takeCommit } from "../group/follower.ts";
+import { leaveRing } from "../group/roles.ts";
+import { setKeepsLedger } from "../group/voter-state.ts";
 import { advance, onRingCommand } from "../ring-inputs.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";

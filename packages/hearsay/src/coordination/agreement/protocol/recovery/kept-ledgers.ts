@@ -7,8 +7,8 @@
  * @see docs/protocols/recovery.md
  * @module
  */
-import { viewsOf } from "../consensus/ledger.ts";
-import type { Ledger } from "../consensus/ledger.ts";
+import { viewsOf } from "../ledger.ts";
+import type { Ledger } from "../ledger.ts";
 import type { Follower, RingState, RingStep } from "../ring-state.ts";
 import type { RingSuccessors, StoredCopy } from "../wire.ts";
 

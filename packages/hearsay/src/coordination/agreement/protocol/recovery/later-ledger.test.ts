@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { takeChange } from "../consensus/follower.ts";
-import { setRecord } from "../consensus/ledger.ts";
+import { takeChange } from "../group/follower.ts";
+import { setRecord } from "../ledger.ts";
 import { onMemberLost, onRingMessage } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { laterLedgerHolder, noteChange } from "./later-ledger.ts";

@@ -9,8 +9,8 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { isAhead, isOfLaterTerm } from "../consensus/ledger.ts";
-import type { LedgerChange, LedgerPosition } from "../consensus/ledger.ts";
+import { isAhead, isOfLaterTerm } from "../ledger.ts";
+import type { LedgerChange, LedgerPosition } from "../ledger.ts";
 import { DRAWS_PER_MS, ledgerPositionOf } from "../ring-state.ts";
 import type { LaterLedgerState, RingState, RingStep } from "../ring-state.ts";
 

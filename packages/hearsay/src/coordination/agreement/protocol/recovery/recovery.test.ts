@@ -11,9 +11,9 @@ import type {
   Peers,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../consensus/ledger.ts";
-import type { Ledger } from "../consensus/ledger.ts";
-import { closedStatus } from "../consensus/status-messages.ts";
+import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../ledger.ts";
+import type { Ledger } from "../ledger.ts";
+import { closedStatus } from "../group/status-messages.ts";
 import { countVotes } from "../consensus/vote-count.ts";
 import { haltOf } from "../grants/halt.ts";
 import { rememberAwaited } from "../grants/tick-memory.ts";

@@ -7,9 +7,9 @@
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { isAhead, isPlaceholder, viewsOf } from "../consensus/ledger.ts";
-import type { Ledger } from "../consensus/ledger.ts";
-import { isLeased, minMembers } from "../consensus/quorums.ts";
+import { isAhead, isPlaceholder, viewsOf } from "../ledger.ts";
+import type { Ledger } from "../ledger.ts";
+import { isLeased, minMembers } from "../quorums.ts";
 import type { VoteCount } from "../consensus/vote-count.ts";
 import { ledgerPositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election, ListObstacle } from "../ring-state.ts";

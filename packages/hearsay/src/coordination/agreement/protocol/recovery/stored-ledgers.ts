@@ -10,11 +10,11 @@
  * @module
  */
 import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
-import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import type { LedgerPosition } from "../consensus/ledger.ts";
+import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../ledger.ts";
+import type { LedgerPosition } from "../ledger.ts";
 import type { RingState } from "../ring-state.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { decodeVoterState } from "../consensus/voter-state.ts";
+import { decodeVoterState } from "../group/voter-state.ts";
 import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
 export interface StoredLedger {

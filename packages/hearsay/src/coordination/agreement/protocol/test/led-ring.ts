@@ -13,11 +13,11 @@ import type {
   Rng,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger } from "../consensus/ledger.ts";
-import type { Grant, Ledger, LedgerChange, ViewMember } from "../consensus/ledger.ts";
-import type { QuorumRule } from "../consensus/quorums.ts";
+import { emptyLedger } from "../ledger.ts";
+import type { Grant, Ledger, LedgerChange, ViewMember } from "../ledger.ts";
+import type { QuorumRule } from "../quorums.ts";
 import type { RingEvent } from "../events.ts";
-import { ClaimTable } from "../grants/claim-table.ts";
+import { ClaimTable } from "../claim-table.ts";
 import { newRingState } from "../ring-state.ts";
 import type {
   Election,

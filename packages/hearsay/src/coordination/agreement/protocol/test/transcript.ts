@@ -20,8 +20,8 @@
 import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
 import { AgreementProtocol } from "../agreement.ts";
-import type { LedgerPosition } from "../consensus/ledger.ts";
-import { decodeVoterState } from "../consensus/voter-state.ts";
+import type { LedgerPosition } from "../ledger.ts";
+import { decodeVoterState } from "../group/voter-state.ts";
 import type { AgreementCommand, AgreementEvent } from "../events.ts";
 import type { RingState } from "../ring-state.ts";
 import type { AgreementMessage } from "../wire.ts";

@@ -4,11 +4,11 @@ import { addClaim } from "../grants/own-claims.ts";
 import { keepTicks, takenTick } from "../grants/tick-memory.ts";
 import { onRingCommand } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
-import { enterTerm, markRecordsReported } from "./acceptor.ts";
-import { CHECKPOINTS_KEY } from "./checkpoints.ts";
+import { enterTerm, markRecordsReported } from "../consensus/acceptor.ts";
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { onAnnounce, onLeaderMessage, reportRecords } from "./follower.ts";
-import { setRecord, viewsOf } from "./ledger.ts";
-import type { LedgerChange } from "./ledger.ts";
+import { setRecord, viewsOf } from "../ledger.ts";
+import type { LedgerChange } from "../ledger.ts";
 
 const HEAD = { ring: "r", term: 1 };
 const COMMIT = { ...HEAD, type: "commit", version: 2, isPriorOnly: false } as const;

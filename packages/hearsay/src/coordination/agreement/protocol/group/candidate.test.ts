@@ -13,10 +13,10 @@ import { advance, deadlineOf, onMemberUp } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus, VoteRequest } from "../wire.ts";
-import { setElectionTimer } from "./campaign-state.ts";
+import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaign, campaignNow, countAnswers, onStatus, onVoteRequest } from "./candidate.ts";
 import { onAnnounce } from "./follower.ts";
-import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
+import { MAP_RING_PREFIX, NO_POSITION } from "../ledger.ts";
 
 const HOLDER = { run: 13, process: "c", graceMs: 1200 };
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { sendHeartbeats } from "../grants/leases.ts";
 import { wantReadLease } from "../grants/read-lease.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
-import { setRecord } from "./ledger.ts";
+import { setRecord } from "../ledger.ts";
 import { abandonHistory, becomeLeaderless, leaveRing, staggerOf } from "./roles.ts";
 
 test("a node that leaves becomes another voter without leases, and stores its tokens and ticks", () => {

@@ -7,13 +7,13 @@ import { earlier, later } from "../../../../core/kernel/index.ts";
 import { hasQuorum, isAnswering } from "../grants/leases.ts";
 import { sendTo } from "../ring-state.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
-import { pauseTransfers } from "./campaign-state.ts";
-import { lacksStore } from "./checkpoints.ts";
-import type { Ledger, ViewMember } from "./ledger.ts";
+import { pauseTransfers } from "../consensus/campaign-state.ts";
+import { lacksStore } from "../consensus/checkpoints.ts";
+import type { Ledger, ViewMember } from "../ledger.ts";
 import { followerOf } from "./next-view.ts";
-import { isLeased, isQuorum } from "./quorums.ts";
+import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
-import { votersOf } from "./vote-count.ts";
+import { votersOf } from "../consensus/vote-count.ts";
 
 /** Transfers leadership if that is due and possible, and returns whether it did. The ledger must be committed. */
 export function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {

@@ -9,9 +9,9 @@ import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { Accepted, RingRegistration } from "../wire.ts";
-import { CHECKPOINTS_KEY } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { advanceLeader, dropFollower, onFollowerMessage } from "./leader.ts";
-import { setRecord } from "./ledger.ts";
+import { setRecord } from "../ledger.ts";
 import { becomeLeaderless } from "./roles.ts";
 
 const HEAD = { ring: "r", term: 1 };

@@ -12,9 +12,9 @@
 import { isAnswering } from "../grants/leases.ts";
 import { isLongUnlisted } from "../recovery/discovery-check.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
-import { placeholderOf } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
-import { ENOUGH_VOTERS, isQuorum } from "./quorums.ts";
+import { placeholderOf } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { ENOUGH_VOTERS, isQuorum } from "../quorums.ts";
 
 /**
  * Returns the next view with the votes that silent members keep.

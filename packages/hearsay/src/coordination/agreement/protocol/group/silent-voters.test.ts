@@ -3,7 +3,7 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { UNLISTED_MS } from "../recovery/discovery-check.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { isPlaceholder, placeholderOf } from "./ledger.ts";
+import { isPlaceholder, placeholderOf } from "../ledger.ts";
 import { nextView } from "./next-view.ts";
 
 /** The names of the next voters, with placeholders in upper case. */

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { HAS_DATABASE } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
-import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
+import { UNKNOWN_LEADER } from "./arbiter-calls.ts";
 import { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { noteHolder } from "./tick-memory.ts";
+import { noteHolder } from "../grants/tick-memory.ts";
 import { isRowRecorded, recordSharing, tickRouteOf } from "./tick-rows.ts";
 import type { TickRoute } from "./tick-rows.ts";
 

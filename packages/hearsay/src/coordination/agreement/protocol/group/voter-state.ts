@@ -11,14 +11,14 @@ import { DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import { VOTER_STATE } from "../wire.ts";
 import type { RingSuccessors, VoterState } from "../wire.ts";
-import { discardLedger, restoreAcceptor } from "./acceptor.ts";
-import { setElectionTimer } from "./campaign-state.ts";
-import { applyChange, emptyLedger, snapshotOf, viewsOf } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
-import { isQuorum } from "./quorums.ts";
-import type { QuorumRule } from "./quorums.ts";
+import { discardLedger, restoreAcceptor } from "../consensus/acceptor.ts";
+import { setElectionTimer } from "../consensus/campaign-state.ts";
+import { applyChange, emptyLedger, snapshotOf, viewsOf } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isQuorum } from "../quorums.ts";
+import type { QuorumRule } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
-import { votersOf } from "./vote-count.ts";
+import { votersOf } from "../consensus/vote-count.ts";
 
 /** Asks for a write, if something has changed and none is in flight. */
 export function saveVoter({ ring, now, notify }: RingStep): void {

@@ -29,7 +29,7 @@ import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
 import type { RingStatus, VoteRequest } from "../wire.ts";
-import { recordVote } from "./acceptor.ts";
+import { recordVote } from "../consensus/acceptor.ts";
 import {
   countAttempt,
   countFailedAttempt,
@@ -37,9 +37,9 @@ import {
   noteCampaign,
   noteTerm,
   setElectionTimer,
-} from "./campaign-state.ts";
-import { isAhead, viewsOf } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+} from "../consensus/campaign-state.ts";
+import { isAhead, viewsOf } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import {
   abandonHistory,
   becomeCandidate,
@@ -50,7 +50,7 @@ import {
   staggerOf,
 } from "./roles.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { countVotes } from "./vote-count.ts";
+import { countVotes } from "../consensus/vote-count.ts";
 
 /** Members that a node asks for the leader. One may be down. */
 const FIRST_CONTACTS = 2;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { exceeds } from "../limits.ts";
-import { LedRing } from "../test/led-ring.ts";
+import { exceeds } from "./limits.ts";
+import { LedRing } from "./test/led-ring.ts";
 import { applyChange, emptyLedger, isAhead, NO_POSITION, setRecord, snapshotOf } from "./ledger.ts";
 
 test("a ledger and its copy count the bytes of the records that they have now", () => {

@@ -7,9 +7,9 @@ import type { LeaderState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
-import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
 import { publish, winElection, witnessesOf } from "./leadership.ts";
-import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "./ledger.ts";
+import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "../ledger.ts";
 
 const LOST = { type: "recovered", loss: { cause: "restarted", names: ["b", "c"] } } as const;
 const EPOCH = { id: 7, adopts: "all" } as const;

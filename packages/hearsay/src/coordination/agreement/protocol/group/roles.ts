@@ -20,12 +20,12 @@ import { keepsLedger } from "../recovery/kept-ledgers.ts";
 import { abandonRecords } from "../recovery/later-ledger.ts";
 import { drawId, DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, LeaderState, RingState, RingStep, RoleState } from "../ring-state.ts";
-import { discardLedger, replaceVoterId } from "./acceptor.ts";
-import { noteCampaign, resetBackoff, setElectionTimer } from "./campaign-state.ts";
-import { isPlaceholder, viewsOf } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { discardLedger, replaceVoterId } from "../consensus/acceptor.ts";
+import { noteCampaign, resetBackoff, setElectionTimer } from "../consensus/campaign-state.ts";
+import { isPlaceholder, viewsOf } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import { sendStatus } from "./status-messages.ts";
-import { watchDegradedLeader } from "./unresponsive-members.ts";
+import { watchDegradedLeader } from "../consensus/unresponsive-members.ts";
 
 /**
  * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they

@@ -30,12 +30,12 @@ import {
   markCommitted,
   markRecordsReported,
   storeChange,
-} from "./acceptor.ts";
-import { forgetAttempts, setElectionTimer } from "./campaign-state.ts";
+} from "../consensus/acceptor.ts";
+import { forgetAttempts, setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaignNow } from "./candidate.ts";
-import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
-import type { LedgerChange } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
+import type { LedgerChange } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import {
   abandonHistory,
   becomeFollower,

@@ -8,8 +8,8 @@ import { DRAWS_PER_MS } from "../ring-state.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { recordVote, storeChange } from "./acceptor.ts";
-import { applyChange, NO_POSITION, placeholderOf } from "./ledger.ts";
+import { recordVote, storeChange } from "../consensus/acceptor.ts";
+import { applyChange, NO_POSITION, placeholderOf } from "../ledger.ts";
 import { leaveRing } from "./roles.ts";
 import { sendStatus } from "./status-messages.ts";
 import {

@@ -5,7 +5,7 @@
  */
 import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
-import { ClaimTable } from "../grants/claim-table.ts";
+import { ClaimTable } from "../claim-table.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
 import {
   countRound,
@@ -32,17 +32,17 @@ import type {
   RingStatus,
 } from "../wire.ts";
 import { campaignNow } from "./candidate.ts";
-import { CHECKPOINTS_KEY, nextRecords } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, nextRecords } from "../consensus/checkpoints.ts";
 import { takeCommit } from "./follower.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import { publish, witnessesOf } from "./leadership.ts";
-import { snapshotOf, viewsOf } from "./ledger.ts";
-import type { Grant, Ledger, LedgerRecord, ViewMember } from "./ledger.ts";
+import { snapshotOf, viewsOf } from "../ledger.ts";
+import type { Grant, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
 import { followerOf, nextView, viewChange } from "./next-view.ts";
-import { isLeased, isQuorum } from "./quorums.ts";
+import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
-import { votersOf } from "./vote-count.ts";
+import { votersOf } from "../consensus/vote-count.ts";
 
 export function onFollowerMessage(
   step: RingStep,

@@ -10,10 +10,10 @@
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { readLeaderRecord } from "../arbiter/arbiter-calls.ts";
+import { readLeaderRecord } from "./arbiter-calls.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import type { LeaderRecord, RingState, RingStep } from "../ring-state.ts";
-import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+import { TICK_MEMORY_FACTOR } from "../grants/tick-memory.ts";
 
 /** `unknown`: the ring has no record or has ended, so an election must first show who else uses its name. */
 export type TickRoute = "row" | "ringThenRow" | "unknown";

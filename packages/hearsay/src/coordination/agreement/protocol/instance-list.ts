@@ -2,9 +2,9 @@
  * The latest list of a discovery provider that lists every instance, and when addresses left it.
  * @module
  */
-import { LazyMap, LazySet, OUTAGE_MS } from "../../../../core/kernel/index.ts";
-import type { Address, InstanceListing, Instant } from "../../../../core/kernel/index.ts";
-import { keepRecent } from "../recent-entries.ts";
+import { LazyMap, LazySet, OUTAGE_MS } from "../../../core/kernel/index.ts";
+import type { Address, InstanceListing, Instant } from "../../../core/kernel/index.ts";
+import { keepRecent } from "./recent-entries.ts";
 
 export class InstanceList {
   /** Whether this node has such a provider. Seeds and fixed lists name only some instances. */

@@ -14,16 +14,16 @@ import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.t
 import type { Election, Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { StoredCopy, Witnesses } from "../wire.ts";
-import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "./checkpoints.ts";
-import { bystandersOf, earlyCommitTest, passesLock } from "./early-commit.ts";
+import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "../consensus/checkpoints.ts";
+import { bystandersOf, earlyCommitTest, passesLock } from "../consensus/early-commit.ts";
 import { takeChange } from "./follower.ts";
-import { emptyLedger, isPlaceholder, setRecord, snapshotOf, viewsOf } from "./ledger.ts";
-import type { LedgerChange, LedgerEpoch, ViewMember } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { emptyLedger, isPlaceholder, setRecord, snapshotOf, viewsOf } from "../ledger.ts";
+import type { LedgerChange, LedgerEpoch, ViewMember } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import { becomeLeader } from "./roles.ts";
-import { wantsVoters } from "./standby-voters.ts";
+import { wantsVoters } from "../consensus/standby-voters.ts";
 import { announceTo, announceToAll } from "./status-messages.ts";
-import { supportersOf } from "./vote-count.ts";
+import { supportersOf } from "../consensus/vote-count.ts";
 
 /** What a publication changes. */
 export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;

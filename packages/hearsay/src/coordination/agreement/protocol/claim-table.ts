@@ -3,8 +3,8 @@
  * the ledger need not visit them.
  * @module
  */
-import { stateClass } from "../../../../core/kernel/index.ts";
-import type { KeyClaim } from "../wire.ts";
+import { stateClass } from "../../../core/kernel/index.ts";
+import type { KeyClaim } from "./wire.ts";
 
 type TokenClaim = KeyClaim & { readonly token: number };
 

@@ -5,9 +5,9 @@ import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { onVoteRequest } from "./candidate.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
-import type { QuorumRule } from "./quorums.ts";
+import type { QuorumRule } from "../quorums.ts";
 import { rankOf } from "./roles.ts";
-import { countVotes } from "./vote-count.ts";
+import { countVotes } from "../consensus/vote-count.ts";
 
 function degraded(names: string, rule: QuorumRule = "majority", members = "abc"): LedRing {
   const step = new LedRing(rule, members);

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
-import { CHECKPOINTS_KEY } from "./checkpoints.ts";
-import { isPlaceholder, MAP_RING_PREFIX, placeholderOf, setRecord } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
+import { isPlaceholder, MAP_RING_PREFIX, placeholderOf, setRecord } from "../ledger.ts";
+import type { ViewMember } from "../ledger.ts";
 import { nextView } from "./next-view.ts";
 
 const next = (step: LedRing) => nextView(step, step.lead, step.ledger);

@@ -11,7 +11,7 @@
  * @module
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
-import { hasKeptBase } from "./checkpoints.ts";
+import { hasKeptBase } from "../consensus/checkpoints.ts";
 import { nextWeight } from "../grants/key-weights.ts";
 import {
   meetsFixedQuorum,
@@ -20,9 +20,9 @@ import {
   leaseEndOf,
   unlistedUntil,
 } from "../grants/leases.ts";
-import { isPlaceholder, MAP_RING_PREFIX } from "./ledger.ts";
-import type { Ledger, LedgerChange, ViewMember } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
+import { isPlaceholder, MAP_RING_PREFIX } from "../ledger.ts";
+import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { FEW_FOLLOWERS } from "../timing.ts";
 import { keepSilentVoters } from "./silent-voters.ts";

@@ -5,7 +5,7 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../../core/multicast/index.ts";
-import { NO_POSITION } from "./ledger.ts";
+import { NO_POSITION } from "../ledger.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
