@@ -1,5 +1,5 @@
 /** A snapshot store in memory, and the contents of vote files. */
-import { voterFileOf } from "../agreement/protocol/group/voter-state.ts";
+import { voterFileOf } from "../agreement/protocol/consensus/vote-file.ts";
 import { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
 import { SteppedClock } from "../../node/test/stepped-clock.ts";
 import { VoterFile } from "../agreement/api/voter-file.ts";

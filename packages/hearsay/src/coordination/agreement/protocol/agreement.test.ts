@@ -9,7 +9,7 @@ import type {
 } from "../../../core/kernel/index.ts";
 import { AgreementProtocol } from "./agreement.ts";
 import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./ledger.ts";
-import { voterFileOf } from "./group/voter-state.ts";
+import { voterFileOf } from "./consensus/vote-file.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
 import type { AgreementMessage, RingAnnouncement } from "./wire.ts";

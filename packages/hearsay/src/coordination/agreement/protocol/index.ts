@@ -2,12 +2,18 @@
  * Agreement decides which node may act: leader election, views, leases, and grants of jobs, locks
  * and ticks, as one pure machine.
  *
+ * From the top down. Each layer imports only the layers below it, and returns decisions to those above.
+ *
  *     agreement, ring-inputs   the protocol of a node, and the inputs of one ring
- *     ring-state, wire         what a node keeps and which file owns each part; the messages
- *     consensus/               roles, elections, replication of the ledger, changes of the view, the voter's file
- *     recovery/                when a ring may start, or continue without a quorum; start at `recovery.ts`
- *     grants/                  leases, and the jobs, locks and ticks that depend on them
+ *     group/                   candidate, leader and follower, which connect the folders below; start at `roles.ts`
  *     arbiter/                 a store outside the cluster in place of quorums
+ *     grants/                  leases, and the jobs, locks and ticks that depend on them
+ *     recovery/                when a ring may start, or continue without a quorum; start at `recovery.ts`
+ *     consensus/               the rules of votes, commits and checkpoints, and the vote file
+ *     ring-state               what a node keeps of a ring, and which file owns each part
+ *     cluster-state            what a node knows of the cluster's members
+ *     events, wire             the commands and events, and the messages
+ *     ledger, quorums          the replicated state, and the quorum policies
  *
  * @module
  */
@@ -40,4 +46,4 @@ export {
   storedRingOf,
   votesObsoleteAtMs,
   withSuccessors,
-} from "./group/voter-state.ts";
+} from "./consensus/vote-file.ts";

@@ -15,6 +15,7 @@ import {
   onRingMessage,
 } from "./ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
+import { makePromise } from "./grants/follower-leases.ts";
 
 test.for(["campaignAt", "leaseUntil", "reviewAt", "heartbeatAt", "extraRoundAt"])(
   "a ring's deadline includes %s",
@@ -146,4 +147,15 @@ test("an exit repeats a failed election at once", () => {
   Object.assign(step.ring, { failures: 1, campaignAt: 1000 });
   onExit(step);
   expect(step.ring.campaignAt).toBe(1);
+});
+
+test("a voter sends the vote that a promise has held back when the promise ends", () => {
+  const step = new LedRing().leaderless();
+  step.ring.campaignAt = NEVER;
+  makePromise(step, { run: 12, process: "b", graceMs: 1200 }, 1);
+  step.ring.promise!.vote = { candidate: "c", term: 1, attempt: 1 };
+  advance(step.at(1199));
+  expect(step.sent()).toEqual([]);
+  advance(step.at(1200));
+  expect(step.sent()).toMatchObject([{ to: "c", isVote: true }]);
 });

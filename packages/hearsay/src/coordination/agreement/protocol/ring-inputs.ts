@@ -4,7 +4,7 @@
  */
 import { assertNever, earlier, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { onArbiterAnswer } from "./arbiter/arbitration.ts";
+import { onArbiterAnswer } from "./group/arbiter-answers.ts";
 import { markAllRecordsChanged } from "./consensus/acceptor.ts";
 import { forgetContact, noteSender, setElectionTimer } from "./consensus/campaign-state.ts";
 import {
@@ -30,10 +30,10 @@ import {
   denyLeadership,
   endCandidacy,
   setLeft,
-  staggerOf,
   wakeRing,
 } from "./group/roles.ts";
-import { announceTo, askStatus } from "./group/status-messages.ts";
+import { staggerOf } from "./consensus/election-rank.ts";
+import { announceTo, askStatus, sendStatus } from "./group/status-messages.ts";
 import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
 import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./group/voter-state.ts";
 import type { RingCommand } from "./events.ts";
@@ -200,7 +200,8 @@ export function onExit(step: RingStep): void {
 export function advance(step: RingStep): void {
   const { ring } = step;
   if (ring.hasLeft) return;
-  reviewPromise(step);
+  const vote = reviewPromise(step);
+  if (vote !== undefined) sendStatus(step, vote.candidate, vote.attempt, true);
   watchHolder(step);
   sendSettings(step);
   if (ring.told.isClosing && hasNoVoteToGiveUp(ring)) {

@@ -58,7 +58,7 @@ export interface RingState
   readonly wallOrigin: number;
   /** Owner: `arbiter/`. */
   readonly arbitration: Arbitration;
-  /** Owner: `consensus/voter-state.ts`. Other files request a write with `persist`. */
+  /** Owner: `group/voter-state.ts`. Other files request a write with `persist`. */
   readonly disk: Disk;
   /** Messages in order. Each waits until the disk has `count` changes. */
   readonly outbox: {
@@ -81,7 +81,7 @@ export interface RingSettings {
   wanted: MemberSettings;
 }
 
-/** The node's part in the ring. Owner: `consensus/roles.ts`. */
+/** The node's part in the ring. Owner: `group/roles.ts`. */
 export interface RoleState {
   role: RingRole;
   /** Since when the node has had no leader. */

@@ -7,12 +7,8 @@ import type { LeaderRecord } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { consultArbiter, readLeaderRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
-import {
-  areTicksRecorded,
-  keepLeaderRecord,
-  listedVoters,
-  onArbiterAnswer,
-} from "./arbitration.ts";
+import { areTicksRecorded, keepLeaderRecord, listedVoters } from "./arbitration.ts";
+import { onArbiterAnswer } from "../group/arbiter-answers.ts";
 import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
 
 const OWN: LeaderRecord = {

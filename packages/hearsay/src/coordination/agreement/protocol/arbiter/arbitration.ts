@@ -11,13 +11,10 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import { enterTerm } from "../consensus/acceptor.ts";
-import { startLeadership } from "../group/leadership.ts";
-import { becomeLeaderless } from "../group/roles.ts";
 import type { ArbiterAnswer } from "../events.ts";
-import { confirmRound, isSilent } from "../grants/leases.ts";
+import { confirmRound } from "../grants/leases.ts";
+import { isSilent } from "../consensus/follower-quorums.ts";
 import { recordSharing } from "./tick-rows.ts";
-import { raiseTokenFloor } from "../grants/token-floor.ts";
 import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
 import type { LeaderRecord, LeaderState, RingStep } from "../ring-state.ts";
 import { callArbiter, contestRecord } from "./arbiter-calls.ts";
@@ -33,43 +30,63 @@ import {
   observeRecord,
   onArbiterFailure,
 } from "./record-watch.ts";
-import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
+import { recordTicks } from "./recorded-ticks.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
 
 /** Fencing tokens that one swap reserves. Far more than a ring grants in one heartbeat. */
-const RESERVED_TOKENS: number = 1 << 20;
+export const RESERVED_TOKENS: number = 1 << 20;
 
-export function onArbiterAnswer(step: RingStep, { id, record, hasFailed }: ArbiterAnswer): void {
-  const { ring, now, timing } = step;
+/** A swap has made this node the leader in the arbiter's record. */
+export interface TakeOver {
+  readonly type: "takeOver";
+  readonly leader: LeaderRecord;
+  /** The record that the swap has replaced, and since when this node knew that record. */
+  readonly before: LeaderRecord | undefined;
+  readonly seenAt: Instant;
+}
+
+/** Processes the answer to the call in flight. Returns the change of role that the answer requires, if any. */
+export function applyArbiterAnswer(
+  step: RingStep,
+  { id, record, hasFailed }: ArbiterAnswer,
+): TakeOver | { readonly type: "resign" } | undefined {
+  const { ring, now } = step;
   const { arbitration } = ring;
   const { call, leader: before, seenAt } = arbitration;
-  if (call === undefined || id !== arbitration.calls) return;
+  if (call === undefined || id !== arbitration.calls) return undefined;
   arbitration.call = undefined;
   if (hasFailed) onArbiterFailure(step);
   if (hasFailed || (call.isSwap && record === undefined)) {
     arbitration.inDoubt ??= call.leader;
-    return;
+    return undefined;
   }
   const { lead } = ring.role;
   if (lead !== undefined && record === undefined && mayRestoreRecord(step)) {
     arbitration.version = undefined;
-    return renew(step, lead);
+    renew(step, lead);
+    return undefined;
   }
   observeRecord(step, record);
   if (call.leader !== undefined) arbitration.wroteAt = call.at;
   if (lead !== undefined) {
     const isOwn = arbitration.leader?.run === ring.run && arbitration.leader.term === ring.term;
-    if (!isOwn || shouldConcede(step, lead)) return becomeLeaderless(step, timing.heartbeatMs);
+    if (!isOwn || shouldConcede(step, lead)) return { type: "resign" };
     // A failed swap may still reach the arbiter. Only a successful one rules that out.
-    if (call.leader === undefined) return renew(step, lead);
-    arbitration.inDoubt = undefined;
-    lead.ticks.recorded = lead.ticks.recording;
-    confirmRound(step, lead, call.leader.round);
+    if (call.leader === undefined) renew(step, lead);
+    else confirmSwap(step, lead, call.leader);
   } else if (!call.isSwap) tryTakeOver(step);
   else if (call.leader === undefined) arbitration.touchedAt = now;
   else if (call.leader.round === 0 && call.leader.term > ring.term) {
     arbitration.inDoubt = undefined;
-    completeTakeOver(step, call.leader, before, seenAt);
+    return { type: "takeOver", leader: call.leader, before, seenAt };
   }
+  return undefined;
+}
+
+function confirmSwap(step: RingStep, lead: LeaderState, { round }: LeaderRecord): void {
+  step.ring.arbitration.inDoubt = undefined;
+  lead.ticks.recorded = lead.ticks.recording;
+  confirmRound(step, lead, round);
 }
 
 /**
@@ -178,50 +195,5 @@ function tryTakeOver(step: RingStep): void {
     ceiling: floor + RESERVED_TOKENS,
     memory,
     ...recordSharing(step),
-  });
-}
-
-/** @param seenAt since when the record `before` was known */
-function completeTakeOver(
-  step: RingStep,
-  leader: LeaderRecord,
-  before: LeaderRecord | undefined,
-  seenAt: RingStep["now"],
-): void {
-  const { ring, now, timing } = step;
-  const { lastHeartbeat } = ring;
-  const isListed = before?.seats.includes(ring.voterId) === true && ring.ledger !== undefined;
-  const hasSeenLastRound =
-    lastHeartbeat.term === before?.term && lastHeartbeat.round >= before.round;
-  const graceMs = Math.max(ring.graceMs, timing.graceMs);
-  const leasesEndAt = hasSeenLastRound ? ring.leasesEndAt : later(seenAt, graceMs);
-  becomeLeaderless(step);
-  enterTerm(ring, leader.term);
-  raiseTokenFloor(ring, leader.ceiling - RESERVED_TOKENS);
-  if (isListed) return startLeadership(step, { leasesEndAt });
-  // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
-  const isLost = before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined);
-  // If the previous leader claimed rows too, the database has all ticks.
-  if (isLost && !(ring.claimsRows && before.sharedAt !== undefined)) {
-    step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
-  }
-  inheritRecord(step, before, seenAt);
-  // Greater tokens may have been granted since, so jobs and locks end. Ticks stay, so that they do
-  // not run again.
-  for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
-    if (ttlMs === 0) ring.ledger?.grants.delete(key);
-  const { voterId, run, told } = ring;
-  const own = {
-    name: step.self,
-    voterId,
-    run,
-    weight: told.weight,
-    settledWeight: 0,
-    isVoter: true,
-  };
-  startLeadership(step, {
-    leasesEndAt: now,
-    members: [own],
-    mayLackCommits: isLost || ring.ledger !== undefined,
   });
 }

@@ -9,8 +9,8 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { MAP_RING_PREFIX } from "../ledger.ts";
-import { isLongLeaderless } from "../group/roles.ts";
-import { isAnswering } from "../grants/leases.ts";
+import { isLongLeaderless } from "../consensus/election-rank.ts";
+import { isAnswering } from "../consensus/follower-quorums.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
 
 /** Covers a successor that yields to other candidates, touches the record, and waits for the leases. */

@@ -12,7 +12,7 @@
  * @module
  */
 import type { Ledger, LedgerChange } from "../ledger.ts";
-import { followerOf } from "../group/next-view.ts";
+import { followerOf } from "./follower-quorums.ts";
 import { isLeased, isQuorumOf } from "../quorums.ts";
 import type { LeaderState, Follower, RingStep } from "../ring-state.ts";
 

@@ -11,7 +11,7 @@ import { MAP_RING_PREFIX } from "../ledger.ts";
 import type { ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
-import { isSilent } from "./leases.ts";
+import { isSilent } from "../consensus/follower-quorums.ts";
 
 /** 60 probe intervals, within which a member with heavy packet loss declares itself degraded. */
 const HOLD_DOWN_HEARTBEATS = 120;

@@ -3,16 +3,13 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { expireLease, noteHeartbeat, renewOwnLease } from "./follower-leases.ts";
+import { countRound, leaseEndOf, scheduleExtraRound, sendHeartbeats } from "./leases.ts";
 import {
-  countRound,
   hasQuorum,
   isAnswering,
   isSilent,
-  leaseEndOf,
   meetsFixedQuorum,
-  scheduleExtraRound,
-  sendHeartbeats,
-} from "./leases.ts";
+} from "../consensus/follower-quorums.ts";
 import { addClaim } from "./own-claims.ts";
 
 const HEARTBEAT = {
@@ -52,12 +49,11 @@ test.for([
   expect(leaseEndOf(lead, 12)).toBe(7000);
 });
 
-test("a leader resigns after four heartbeats without a quorum", () => {
+test("a leader must resign after four heartbeats without a quorum", () => {
   const step = new LedRing();
-  for (const ms of [0, 500, 1000, 1500, 1999]) sendHeartbeats(step.at(ms), step.lead);
-  expect(step.ring.role.type).toBe("leader");
-  sendHeartbeats(step.at(2000), step.lead);
-  expect(step.ring.role.type).toBe("leaderless");
+  for (const ms of [0, 500, 1000, 1500, 1999])
+    expect(sendHeartbeats(step.at(ms), step.lead)).toBe("continue");
+  expect(sendHeartbeats(step.at(2000), step.lead)).toBe("resign");
 });
 
 test("a quorum counts only voters, in both views, and the oldest voter breaks a tie", () => {

@@ -9,11 +9,10 @@
  */
 import { earlier } from "../../../../core/kernel/index.ts";
 import { preferredMember } from "../../../../cluster/ownership/index.ts";
-import { meetsFixedQuorum, isAnswering } from "./leases.ts";
+import { meetsFixedQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
 import { isPlaceholder } from "../ledger.ts";
 import type { Grant, Ledger, ViewMember } from "../ledger.ts";
 import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
-import { followerOf } from "../group/next-view.ts";
 import { isLeased } from "../quorums.ts";
 import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";

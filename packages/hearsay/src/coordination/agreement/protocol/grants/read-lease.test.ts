@@ -37,11 +37,10 @@ test.for<[string, (step: LedRing) => unknown]>([
     { position: { ...step.ledger.position, term: 0 } },
   ])
     onLeaseHolderStatus(step, "b", step.status("b", more));
-  reviewPromise(step.at(1199));
-  expect([step.sent(), step.ring.disk.count, promiseDeadline(step.ring)]).toEqual([[], 1, 1200]);
+  expect(reviewPromise(step.at(1199))).toBeUndefined();
+  expect([step.ring.disk.count, promiseDeadline(step.ring)]).toEqual([1, 1200]);
   end(step);
-  reviewPromise(step);
-  expect(step.sent()).toMatchObject([{ to: "c", isVote: true }]);
+  expect(reviewPromise(step)).toEqual({ candidate: "c", term: 2, attempt: 1 });
 });
 
 test("a recovery of a map waits out the slowest read lease, unless all absent members have exited", () => {

@@ -13,15 +13,14 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { MAP_RING_PREFIX, viewsOf } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import { staggerOf } from "../group/roles.ts";
-import { sendStatus } from "../group/status-messages.ts";
+import { staggerOf } from "../consensus/election-rank.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
-import type { Election, RingFacts, RingState, RingStep } from "../ring-state.ts";
+import type { Election, RingFacts, RingState, RingStep, LeasePromise } from "../ring-state.ts";
 import { READ_HEARTBEATS } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
 import { endPromise } from "./follower-leases.ts";
-import { hasQuorum } from "./leases.ts";
+import { hasQuorum } from "../consensus/follower-quorums.ts";
 
 /** Whether this node is the leader and has a read lease. The quorum is counted again, because the view may have changed. */
 export function hasReadLease(view: RingFacts): boolean {
@@ -49,17 +48,19 @@ export function onLeaseHolderStatus(step: RingStep, from: string, status: RingSt
   if (status.leaderName !== from) promise.endsAt = step.now;
 }
 
-/** Ends a promise that binds no longer, and does what has waited for that. */
-export function reviewPromise(step: RingStep): void {
+/** Ends a promise that no longer binds. Returns the vote that the promise has held back, which the caller must send. */
+export function reviewPromise(step: RingStep): LeasePromise["vote"] {
   const { ring, cluster, now } = step;
   const { promise } = ring;
-  if (promise === undefined) return;
-  if (now < promise.endsAt && cluster.exitedAt(promise.holder.process) === undefined) return;
+  if (promise === undefined) return undefined;
+  if (now < promise.endsAt && cluster.exitedAt(promise.holder.process) === undefined)
+    return undefined;
   endPromise(ring);
   const { vote, isCampaignDue } = promise;
-  if (vote?.term === ring.term) sendStatus(step, vote.candidate, vote.attempt, true);
-  else if (isCampaignDue && ring.role.type === "leaderless")
+  if (vote?.term === ring.term) return vote;
+  if (isCampaignDue && ring.role.type === "leaderless")
     setElectionTimer(ring, later(now, staggerOf(step)));
+  return undefined;
 }
 
 export function promiseDeadline({ promise }: RingState): Instant {

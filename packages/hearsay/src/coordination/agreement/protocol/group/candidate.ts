@@ -40,15 +40,8 @@ import {
 } from "../consensus/campaign-state.ts";
 import { isAhead, viewsOf } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import {
-  abandonHistory,
-  becomeCandidate,
-  becomeLeaderless,
-  endCandidacy,
-  isLongLeaderless,
-  rankOf,
-  staggerOf,
-} from "./roles.ts";
+import { abandonHistory, becomeCandidate, becomeLeaderless, endCandidacy } from "./roles.ts";
+import { isLongLeaderless, rankOf, staggerOf } from "../consensus/election-rank.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 import { countVotes } from "../consensus/vote-count.ts";
 

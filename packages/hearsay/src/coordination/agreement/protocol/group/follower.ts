@@ -36,14 +36,8 @@ import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
 import type { LedgerChange } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import {
-  abandonHistory,
-  becomeFollower,
-  followSelf,
-  isLongLeaderless,
-  leaveRing,
-  setLeft,
-} from "./roles.ts";
+import { abandonHistory, becomeFollower, followSelf, leaveRing, setLeft } from "./roles.ts";
+import { isLongLeaderless } from "../consensus/election-rank.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
 
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
-import { onArbiterAnswer } from "../arbiter/arbitration.ts";
-import { isSilent } from "../grants/leases.ts";
+import { onArbiterAnswer } from "./arbiter-answers.ts";
+import { isSilent } from "../consensus/follower-quorums.ts";
 import { takenTick } from "../grants/tick-memory.ts";
 import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
@@ -435,4 +435,12 @@ test("no follower commits a change of the view by itself", () => {
   const step = new LedRing();
   close(step, "c");
   expect(step.sentTo("b")).toMatchObject([{ completesQuorum: undefined }]);
+});
+
+test("a leader resigns after four heartbeats without a quorum", () => {
+  const step = new LedRing();
+  for (const ms of [0, 500, 1000, 1500, 1999]) advanceLeader(step.at(ms), step.lead);
+  expect(step.ring.role.type).toBe("leader");
+  advanceLeader(step.at(2000), step.lead);
+  expect(step.ring.role.type).toBe("leaderless");
 });

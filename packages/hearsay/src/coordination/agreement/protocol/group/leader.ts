@@ -7,15 +7,14 @@ import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../claim-table.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
+import { countRound, scheduleExtraRound, sendHeartbeats } from "../grants/leases.ts";
 import {
-  countRound,
   hasQuorum,
   isAnswering,
   isSilent,
-  scheduleExtraRound,
-  sendHeartbeats,
   unlistedUntil,
-} from "../grants/leases.ts";
+  followerOf,
+} from "../consensus/follower-quorums.ts";
 import { nextGrants } from "../grants/next-grants.ts";
 import { forgetHolder } from "../grants/tick-memory.ts";
 import { oldMembersTokenBound } from "../grants/token-clock.ts";
@@ -38,7 +37,7 @@ import { transferLeadership } from "./leadership-transfer.ts";
 import { publish, witnessesOf } from "./leadership.ts";
 import { snapshotOf, viewsOf } from "../ledger.ts";
 import type { Grant, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
-import { followerOf, nextView, viewChange } from "./next-view.ts";
+import { nextView, viewChange } from "./next-view.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
 import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
@@ -107,8 +106,8 @@ export function dropFollower(step: RingStep, lead: LeaderState, name: string): v
 export function advanceLeader(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
   const ledger = ring.ledger as Ledger;
-  sendHeartbeats(step, lead);
-  if (ring.role.lead !== lead) return;
+  if (sendHeartbeats(step, lead) === "resign")
+    return becomeLeaderless(step, step.timing.heartbeatMs);
   if (lead.isDue && hasLostQuorum(step, ledger)) return becomeLeaderless(step);
   if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
   if (!ring.isCommitted) commit(step, lead, ledger);

@@ -6,7 +6,7 @@ import type { RingCase } from "../test/led-ring.ts";
 import { onVoteRequest } from "./candidate.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import type { QuorumRule } from "../quorums.ts";
-import { rankOf } from "./roles.ts";
+import { rankOf } from "../consensus/election-rank.ts";
 import { countVotes } from "../consensus/vote-count.ts";
 
 function degraded(names: string, rule: QuorumRule = "majority", members = "abc"): LedRing {

@@ -4,13 +4,12 @@
  * @module
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
-import { hasQuorum, isAnswering } from "../grants/leases.ts";
+import { hasQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
 import { sendTo } from "../ring-state.ts";
 import type { LeaderState, RingStep } from "../ring-state.ts";
 import { pauseTransfers } from "../consensus/campaign-state.ts";
 import { lacksStore } from "../consensus/checkpoints.ts";
 import type { Ledger, ViewMember } from "../ledger.ts";
-import { followerOf } from "./next-view.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "../consensus/vote-count.ts";

@@ -13,17 +13,18 @@
 import { earlier, later } from "../../../../core/kernel/index.ts";
 import { hasKeptBase } from "../consensus/checkpoints.ts";
 import { nextWeight } from "../grants/key-weights.ts";
+import { leaseEndOf } from "../grants/leases.ts";
 import {
   meetsFixedQuorum,
   isAnswering,
   isSilent,
-  leaseEndOf,
   unlistedUntil,
-} from "../grants/leases.ts";
+  followerOf,
+} from "../consensus/follower-quorums.ts";
 import { isPlaceholder, MAP_RING_PREFIX } from "../ledger.ts";
 import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import type { LeaderState, RingStep } from "../ring-state.ts";
 import { FEW_FOLLOWERS } from "../timing.ts";
 import { keepSilentVoters } from "./silent-voters.ts";
 
@@ -97,11 +98,6 @@ export function viewChange(
 /** The same object if nothing changes: only changed members are published. */
 function withVote(member: ViewMember, isVoter: boolean): ViewMember {
   return isVoter === member.isVoter ? member : { ...member, isVoter };
-}
-
-export function followerOf(lead: LeaderState, { name, run }: ViewMember): Follower | undefined {
-  const follower = lead.followers.get(name);
-  return follower?.run === run ? follower : undefined;
 }
 
 /** Whether a member may be removed, so that others take over its keys and grants. */

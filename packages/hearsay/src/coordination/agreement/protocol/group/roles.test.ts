@@ -3,7 +3,8 @@ import { sendHeartbeats } from "../grants/leases.ts";
 import { wantReadLease } from "../grants/read-lease.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { setRecord } from "../ledger.ts";
-import { abandonHistory, becomeLeaderless, leaveRing, staggerOf } from "./roles.ts";
+import { abandonHistory, becomeLeaderless, leaveRing } from "./roles.ts";
+import { staggerOf } from "../consensus/election-rank.ts";
 
 test("a node that leaves becomes another voter without leases, and stores its tokens and ticks", () => {
   const step = new LedRing();

@@ -1,5 +1,5 @@
 /**
- * The transitions between the roles of a node, and how long a node waits before it campaigns.
+ * The transitions between the roles of a node.
  *
  *     becomeCandidate    leaderless, candidate ──▶ candidate    a pre-vote or a vote starts
  *     endCandidacy       candidate ──▶ leaderless               the attempt fails, or yields to another candidate
@@ -11,7 +11,6 @@
  * @module
  */
 import { invariant, later, NEVER } from "../../../../core/kernel/index.ts";
-import { Rendezvous } from "../../../../cluster/ownership/index.ts";
 import { dropLeases } from "../grants/follower-leases.ts";
 import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
 import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
@@ -26,12 +25,7 @@ import { isPlaceholder, viewsOf } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import { sendStatus } from "./status-messages.ts";
 import { watchDegradedLeader } from "../consensus/unresponsive-members.ts";
-
-/**
- * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
- * would wait only a little longer.
- */
-const MAX_RANKS = 64;
+import { staggerOf } from "../consensus/election-rank.ts";
 
 export function becomeCandidate(state: RoleState, election: Election): void {
   invariant(seeksLeader(state), "a leader or follower steps down before it campaigns");
@@ -164,38 +158,4 @@ export function abandonHistory(step: RingStep, winner: string): void {
  */
 export function denyLeadership(step: RingStep, follower: string): void {
   if (!isLeased(step.ring.rule) && follower !== step.self) sendStatus(step, follower);
-}
-
-/** Whether it may give up its ledger for that of a younger ring: its own has had no leader for a whole lease. */
-export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
-  return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
-}
-
-/**
- * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
- * ring's name decides. A degraded node ranks behind all healthy candidates.
- */
-export function rankOf({ ring, cluster, self }: RingStep): number {
-  const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
-  if (ring.ledger === undefined) {
-    const all = [self, ...cluster.participants]
-      .filter(isHealthy)
-      .map((name) => ({ name, weight: 1 }));
-    const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
-    return rank === -1 ? MAX_RANKS : rank;
-  }
-  const line = ring.ledger.members.filter(
-    ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
-  );
-  const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
-  return rank === -1 ? line.length : rank;
-}
-
-/**
- * The wait before a campaign. Each further slot has twice as many ranks, so the wait grows with log
- * n.
- */
-export function staggerOf(step: RingStep): number {
-  const slots = 32 - Math.clz32(rankOf(step));
-  return slots === 0 ? 0 : (slots + step.rng.below(1024) / 1024) * step.timing.staggerMs;
 }

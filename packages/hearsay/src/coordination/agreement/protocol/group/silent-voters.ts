@@ -9,7 +9,7 @@
  * @see docs/protocols/agreement.md#silent-voters
  * @module
  */
-import { isAnswering } from "../grants/leases.ts";
+import { isAnswering } from "../consensus/follower-quorums.ts";
 import { isLongUnlisted } from "../recovery/discovery-check.ts";
 import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
 import { placeholderOf } from "../ledger.ts";

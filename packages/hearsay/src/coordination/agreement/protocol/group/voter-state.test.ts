@@ -12,16 +12,14 @@ import { recordVote, storeChange } from "../consensus/acceptor.ts";
 import { applyChange, NO_POSITION, placeholderOf } from "../ledger.ts";
 import { leaveRing } from "./roles.ts";
 import { sendStatus } from "./status-messages.ts";
+import { onSaved, restoreVoter, saveVoter } from "./voter-state.ts";
 import {
   needsOtherVoters,
-  onSaved,
-  restoreVoter,
-  saveVoter,
   storedRingOf,
   voterFileOf,
   votesObsoleteAtMs,
   withSuccessors,
-} from "./voter-state.ts";
+} from "../consensus/vote-file.ts";
 
 const HOLDER = { run: 12, process: "b", graceMs: 1200 };
 const SUCCESSORS = { term: 3, names: ["d"] };

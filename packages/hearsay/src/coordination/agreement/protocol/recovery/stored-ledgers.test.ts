@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { takeChange } from "../group/follower.ts";
 import { NO_POSITION } from "../ledger.ts";
-import { needsOtherVoters, storedRingOf, voterFileOf } from "../group/voter-state.ts";
+import { needsOtherVoters, storedRingOf, voterFileOf } from "../consensus/vote-file.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { storedCopyOf } from "./kept-ledgers.ts";
 import { storedLedgerOf, storedStatus, withRecords } from "./stored-ledgers.ts";

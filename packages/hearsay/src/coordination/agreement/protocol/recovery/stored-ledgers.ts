@@ -14,7 +14,7 @@ import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../ledger.ts
 import type { LedgerPosition } from "../ledger.ts";
 import type { RingState } from "../ring-state.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { decodeVoterState } from "../group/voter-state.ts";
+import { decodeVoterState } from "../consensus/vote-file.ts";
 import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
 export interface StoredLedger {

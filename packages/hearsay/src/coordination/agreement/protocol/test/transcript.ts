@@ -21,7 +21,7 @@ import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
 import { AgreementProtocol } from "../agreement.ts";
 import type { LedgerPosition } from "../ledger.ts";
-import { decodeVoterState } from "../group/voter-state.ts";
+import { decodeVoterState } from "../consensus/vote-file.ts";
 import type { AgreementCommand, AgreementEvent } from "../events.ts";
 import type { RingState } from "../ring-state.ts";
 import type { AgreementMessage } from "../wire.ts";

@@ -1,0 +1,47 @@
+/**
+ * The order in which the nodes of a ring campaign, and how long each node waits.
+ * @module
+ */
+import { later } from "../../../../core/kernel/index.ts";
+import { Rendezvous } from "../../../../cluster/ownership/index.ts";
+import type { RingStep } from "../ring-state.ts";
+
+/**
+ * Ranks among the nodes that may bootstrap a ring. Further nodes share the last rank, because they
+ * would wait only a little longer.
+ */
+const MAX_RANKS = 64;
+
+/** Whether the ring has had no leader for a whole lease. The node may then give up its ledger for that of a younger ring. */
+export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
+  return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
+}
+
+/**
+ * The node's rank among the candidates: the oldest voter first. Without a view, the hash of the
+ * ring's name decides. A degraded node ranks behind all healthy candidates.
+ */
+export function rankOf({ ring, cluster, self }: RingStep): number {
+  const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
+  if (ring.ledger === undefined) {
+    const all = [self, ...cluster.participants]
+      .filter(isHealthy)
+      .map((name) => ({ name, weight: 1 }));
+    const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
+    return rank === -1 ? MAX_RANKS : rank;
+  }
+  const line = ring.ledger.members.filter(
+    ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
+  );
+  const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);
+  return rank === -1 ? line.length : rank;
+}
+
+/**
+ * The wait before a campaign. Each further slot has twice as many ranks, so the wait grows with log
+ * n.
+ */
+export function staggerOf(step: RingStep): number {
+  const slots = 32 - Math.clz32(rankOf(step));
+  return slots === 0 ? 0 : (slots + step.rng.below(1024) / 1024) * step.timing.staggerMs;
+}
