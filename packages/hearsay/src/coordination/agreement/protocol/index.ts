@@ -10,7 +10,7 @@
  *     grants/                  leases, and the jobs, locks and ticks that depend on them
  *     recovery/                when a ring may start, or continue without a quorum; start at `recovery.ts`
  *     consensus/               the rules of votes, commits and checkpoints, and the vote file
- *     ring-state               what a node keeps of a ring, and which file owns each part
+ *     ring-state, leader-state what a node and a leader keep, and which file owns each part
  *     cluster-state            what a node knows of the cluster's members
  *     events, wire             the commands and events, and the messages
  *     ledger, quorums          the replicated state, and the quorum policies

@@ -21,6 +21,7 @@ import {
   dropFollower,
   onFollowerMessage,
   onOutsiderStatus,
+  queueWrite,
 } from "./group/leader.ts";
 import { winElection } from "./group/leadership.ts";
 import { NO_POSITION } from "./ledger.ts";
@@ -38,13 +39,15 @@ import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
 import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./group/voter-state.ts";
 import type { RingCommand } from "./events.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
-import { promiseDeadline, reviewPromise, wantReadLease } from "./grants/read-lease.ts";
+import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
+import { wantReadLease } from "./grants/leases.ts";
 import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
 import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
 import { noteLedgerOf } from "./recovery/later-ledger.ts";
 import { mayKeepLedger } from "./ring-state.ts";
 import type { Election, RingSettings, RingState, RingStep } from "./ring-state.ts";
 import type { Notice, RingMessage, MemberSettings } from "./wire.ts";
+import { markDue } from "./consensus/leader-schedule.ts";
 
 export function deadlineOf(ring: RingState): Instant {
   const { campaignAt, leaseUntil = NEVER } = ring;
@@ -66,13 +69,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "record":
       if (ring.role.lead === undefined)
         return step.notify({ type: "recorded", id: command.id, isCommitted: false });
-      ring.role.lead.writes.push({
-        id: command.id,
-        records: command.records,
-        epoch: command.epoch,
-      });
-      ring.role.lead.isDue = true;
-      return;
+      return queueWrite(ring.role.lead, command);
     case "read":
       return wantReadLease(step);
     case "arbitrated":
@@ -162,7 +159,7 @@ export function onNotice(step: RingStep, { leaderName, term }: Notice): void {
 export function onMemberUp(step: RingStep, name: string): void {
   const { lead } = step.ring.role;
   if (lead === undefined) return reconsider(step);
-  lead.isDue = true;
+  markDue(lead);
   if (step.cluster.participates(name) && !lead.followers.has(name)) announceTo(step, [name]);
 }
 
@@ -181,7 +178,7 @@ export function onMemberLost(step: RingStep, name: string): void {
 export function onDegradedChanged(step: RingStep): void {
   const { lead } = step.ring.role;
   if (lead === undefined) watchDegradedLeader(step);
-  else lead.isDue = true;
+  else markDue(lead);
 }
 
 /** A process has certainly exited. Membership may not have declared its member dead yet. */
@@ -194,7 +191,7 @@ export function onExit(step: RingStep): void {
     if (ring.role.lead?.followers.get(name)?.run === run) dropFollower(step, ring.role.lead, name);
   }
   if (ring.role.lead === undefined) retrySoon(step);
-  else ring.role.lead.isDue = true;
+  else markDue(ring.role.lead);
 }
 
 export function advance(step: RingStep): void {

@@ -5,24 +5,23 @@
  * @module
  */
 import { NEVER } from "../../../core/kernel/index.ts";
-import type { Address, Deadlines, Instant, Rng } from "../../../core/kernel/index.ts";
+import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
 import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
-import type {
-  Grant,
-  Ledger,
-  LedgerChange,
-  LedgerEpoch,
-  LedgerPosition,
-  LedgerRecord,
-  ViewMember,
-} from "./ledger.ts";
+import type { Grant, Ledger, LedgerPosition, ViewMember } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClaimTable } from "./claim-table.ts";
 import type { AgreementTiming } from "./timing.ts";
-import type { KeyClaim, LeaseHolder, RingMessage, RingStatus } from "./wire.ts";
-import type { RingSuccessors, MemberSettings, Witnesses } from "./wire.ts";
+import type {
+  KeyClaim,
+  LeaseHolder,
+  RingMessage,
+  RingStatus,
+  RingSuccessors,
+  MemberSettings,
+} from "./wire.ts";
+import type { LeaderState } from "./leader-state.ts";
 
 /** Why discovery's list forbids a bootstrap or a recovery. */
 export type ListObstacle =
@@ -230,127 +229,6 @@ export interface Election {
   readonly answers: Map<string, RingStatus>;
   /** After a loss of voters: when any read lease has ended. */
   winsAt?: Instant;
-}
-
-/** A claim as the leader keeps it. */
-export interface QueuedClaim extends KeyClaim {
-  /** See `ReportedClaim.failsIfFull`. */
-  readonly failsIfFull: boolean | undefined;
-  /** With `isTry`: the round that the lock's holder must answer, and until when. */
-  check?: { readonly round: number; readonly endsAt: Instant };
-  readonly since: Instant;
-  token: number;
-}
-
-/** A stamp of a follower, and when the leader got it. */
-interface Stamp {
-  readonly stamp: number;
-  readonly at: Instant;
-}
-
-export interface Follower {
-  readonly name: string;
-  readonly voterId: number;
-  readonly run: number;
-  settings: MemberSettings;
-  /** The latest version and round of this term that it has answered. */
-  version: number;
-  round: number;
-  missedHeartbeats: number;
-  /** The last version that it commits by itself. See `early-commit.ts`. */
-  earlyVersion?: number;
-  latest: Stamp;
-  /** Becomes a lease when a quorum has answered that round. */
-  offer: (Stamp & { readonly round: number }) | undefined;
-  /** The stamp of a lease that the next heartbeat brings. */
-  granted: number | undefined;
-  /** When the leader sent the latest heartbeat for which this follower has made a promise. */
-  readStamp: number;
-  readonly claims: ClaimTable<QueuedClaim>;
-}
-
-export interface LeaderState {
-  readonly electedAt: Instant;
-  readonly followers: Map<string, Follower>;
-  /** Members of the view that have said that they do not have the ring open. */
-  readonly closed: Set<string>;
-  /** The first change of this term, which followers that register can use in place of a snapshot. */
-  opening: LedgerChange | undefined;
-  /** The latest committed version; 0 before the first of this term. */
-  committedVersion: number;
-  /** Whether the ledger may need a change. */
-  isDue: boolean;
-  isPriorCommitSent: boolean;
-  /**
-   * Under `all`, the earliest time of a planned transfer of leadership. While it is set, a map
-   * answers no calls, and records the updates that it has answered without a commit.
-   */
-  resignsAt: Instant | undefined;
-  /** When the leader next checks its timeouts. */
-  reviewAt: Instant;
-  witnesses: Witnesses;
-  /** Whether a follower may have a claim with `isTry` that is not granted. */
-  hasTries: boolean;
-  /**
-   * Before the last member leaves: the members that were asked whether they have just opened the
-   * ring.
-   */
-  finalPoll: { readonly pending: Set<string>; readonly endsAt: Instant } | undefined;
-  /** It admits no member before this. */
-  admitsAt: Instant;
-  /** It grants no job or lock before this: a lost commit may have granted it to another member. */
-  readonly grantsAt: Instant;
-  /** New tokens must exceed this. */
-  floor: number;
-  /** The last token that a follower has brought from the other side of a split brain. */
-  strangersFloor: number;
-  /** By run, the version in which its weight changed. */
-  readonly reweighedIn: Map<number, number>;
-  /** By run, its latest eviction for silence, while that is recent. */
-  readonly evictions: Map<number, { readonly until: Instant; readonly isRepeated: boolean }>;
-  /** By key, when a tick may be forgotten. */
-  readonly ticksEndAt: Deadlines<string>;
-  /** The keys of all grants other than taken ticks. See `grant-index.ts`. */
-  readonly openGrants: Set<string>;
-  readonly ticks: {
-    /** Ticks of other ledgers that followers have brought. */
-    offered: Grant[];
-    /** Members outside the ring that have it open, and get its ticks when it ends. */
-    readonly heirs: Set<string>;
-    /** Versions: the last that granted a tick, that of the swap in flight, and that of the arbiter's record. */
-    granted: number;
-    recording: number;
-    recorded: number;
-  };
-  /** Commands `record` that wait, and the ids of those in the publication in flight. */
-  writes: {
-    readonly id: number;
-    readonly records: readonly LedgerRecord[];
-    readonly epoch: LedgerEpoch | undefined;
-  }[];
-  writing: number[];
-  readonly checkpoint: {
-    series: string;
-    number: number;
-    /** Records that leave the ledger when all members have kept the next checkpoint; `undefined` if none is named. */
-    covered: Set<string> | undefined;
-    dueAt: Instant;
-  };
-
-  round: number;
-  confirmedRound: number;
-  leasedRound: number;
-  heartbeats: number;
-  unconfirmedHeartbeats: number;
-  heartbeatAt: Instant;
-  /** An extra round, for a follower without a lease. */
-  extraRoundAt: Instant;
-  /** Heartbeats that still renew the read lease, and about when the promises for it end. */
-  readHeartbeats: number;
-  promisesEndAt: Instant;
-  /** When all leases of earlier terms have ended; and by run, those of this term. */
-  readonly inheritedEndAt: Instant;
-  readonly leasesEndAt: Map<number, Instant>;
 }
 
 /** What a leader keeps at an arbiter. The record is stored as JSON, so its field names cannot change. */

@@ -139,7 +139,7 @@ test("a swap confirms only the round and the ticks from before its start", () =>
   lead.round = 2;
   keepLeaderRecord(step, lead);
   lead.round = 3;
-  lead.ticks.granted = 2;
+  lead.lastTickVersion = 2;
   Object.assign(step.ledger.position, { version: 2 });
   answer(step, proposalOf(step));
   expect([lead.confirmedRound, areTicksRecorded(lead)]).toEqual([2, false]);
@@ -276,7 +276,7 @@ test("each change of the record restarts the wait for a takeover", () => {
 
 test.for<RingCase>([
   ["a silent voter", (step) => step.silence("c")],
-  ["a new tick", ({ lead }) => (lead.ticks.granted = 2)],
+  ["a new tick", ({ lead }) => (lead.lastTickVersion = 2)],
 ])("%s causes one swap without a new round", ([, arrange]) => {
   const step = leader();
   step.events.length = 0;

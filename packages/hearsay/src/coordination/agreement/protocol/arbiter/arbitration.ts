@@ -16,7 +16,8 @@ import { confirmRound } from "../grants/leases.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
 import { recordSharing } from "./tick-rows.ts";
 import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
-import type { LeaderRecord, LeaderState, RingStep } from "../ring-state.ts";
+import type { LeaderRecord, RingStep } from "../ring-state.ts";
+import type { LeaderState, Owning, RecordProgress } from "../leader-state.ts";
 import { callArbiter, contestRecord } from "./arbiter-calls.ts";
 import {
   hasJustConceded,
@@ -85,7 +86,7 @@ export function applyArbiterAnswer(
 
 function confirmSwap(step: RingStep, lead: LeaderState, { round }: LeaderRecord): void {
   step.ring.arbitration.inDoubt = undefined;
-  lead.ticks.recorded = lead.ticks.recording;
+  (lead as Owning<RecordProgress>).recordedVersion = lead.recordingVersion;
   confirmRound(step, lead, round);
 }
 
@@ -103,8 +104,8 @@ export function keepLeaderRecord(step: RingStep, lead: LeaderState): void {
   if (leader.round < lead.round || !isSame || !areTicksRecorded(lead)) renew(step, lead);
 }
 
-export function areTicksRecorded({ ticks }: LeaderState): boolean {
-  return ticks.recorded >= ticks.granted;
+export function areTicksRecorded(lead: LeaderState): boolean {
+  return lead.recordedVersion >= lead.lastTickVersion;
 }
 
 /** The voters whose answers a commit needs: all that the record lists, or may list by now. */
@@ -122,7 +123,7 @@ function renew(step: RingStep, lead: LeaderState): void {
   const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
   const own = { term: ring.term, coordinator: step.self, run: ring.run };
   const memory = recordTicks(step, voterIds.length);
-  lead.ticks.recording = ledgerPositionOf(ring).version;
+  (lead as Owning<RecordProgress>).recordingVersion = ledgerPositionOf(ring).version;
   callArbiter(step, {
     ...own,
     round: Math.max(1, lead.round),

@@ -11,7 +11,8 @@ import { later } from "../../../../core/kernel/index.ts";
 import { MAP_RING_PREFIX } from "../ledger.ts";
 import { isLongLeaderless } from "../consensus/election-rank.ts";
 import { isAnswering } from "../consensus/follower-quorums.ts";
-import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState } from "../leader-state.ts";
 
 /** Covers a successor that yields to other candidates, touches the record, and waits for the leases. */
 const SUCCESSOR_GRACE_PERIODS = 4;

@@ -14,7 +14,8 @@ import { later } from "../../../../core/kernel/index.ts";
 import { isPlaceholder } from "../ledger.ts";
 import type { Checkpoints, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
 import { exceeds } from "../limits.ts";
-import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Owning, CheckpointState } from "../leader-state.ts";
 import type { MemberSettings } from "../wire.ts";
 
 /** The key of the record that has the checkpoints. */
@@ -58,7 +59,7 @@ export function nextRecords(
   view: readonly ViewMember[],
   writes: readonly LedgerRecord[],
 ): readonly LedgerRecord[] {
-  const { checkpoint } = lead;
+  const { checkpoint } = lead as Owning<CheckpointState>;
   const { base, next } = checkpointsOf(ledger);
   const records: LedgerRecord[] = [];
   if (checkpoint.covered !== undefined) {

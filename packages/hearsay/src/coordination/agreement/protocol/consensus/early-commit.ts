@@ -14,7 +14,8 @@
 import type { Ledger, LedgerChange } from "../ledger.ts";
 import { followerOf } from "./follower-quorums.ts";
 import { isLeased, isQuorumOf } from "../quorums.ts";
-import type { LeaderState, Follower, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Follower } from "../leader-state.ts";
 
 /** How long a change waits for a follower that its commit does not need. A paused next holder delays the ring's other locks by this time. */
 export const BYSTANDER_DELAY_MS = 5;

@@ -3,7 +3,8 @@
  * @module
  */
 import type { ViewMember } from "../ledger.ts";
-import type { Follower, LeaderState, RingStep, RingFacts } from "../ring-state.ts";
+import type { RingStep, RingFacts } from "../ring-state.ts";
+import type { Follower, LeaderState } from "../leader-state.ts";
 import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { viewsOf } from "../ledger.ts";

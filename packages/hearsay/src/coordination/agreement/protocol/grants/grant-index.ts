@@ -5,8 +5,10 @@
 import { later } from "../../../../core/kernel/index.ts";
 import type { Grant, Ledger, LedgerChange } from "../ledger.ts";
 import { MAX_TICKS } from "../limits.ts";
-import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Owning, GrantIndex } from "../leader-state.ts";
 import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
+import type { Instant } from "../../../../core/kernel/index.ts";
 
 /**
  * Indexes the ledger of a new leader. Each tick starts a full period again, which needs no trust in
@@ -20,16 +22,23 @@ export function indexLedger(step: RingStep, lead: LeaderState, { grants }: Ledge
 }
 
 export function indexChange(step: RingStep, lead: LeaderState, change: LedgerChange): void {
-  for (const key of change.released) lead.openGrants.delete(key);
+  const { openGrants } = lead as Owning<GrantIndex>;
+  for (const key of change.released) openGrants.delete(key);
   for (const grant of change.grants) index(step, lead, grant, 0);
+}
+
+/** Removes a tick that may be forgotten from the index, and returns its key; `undefined` if there is none. */
+export function takeExpiredTick(lead: LeaderState, now: Instant): string | undefined {
+  return (lead as Owning<GrantIndex>).ticksEndAt.takeDue(now);
 }
 
 function index({ now }: RingStep, lead: LeaderState, grant: Grant, ageMs: number): void {
   const { key, ttlMs, isTaken } = grant;
+  const { openGrants, ticksEndAt } = lead as Owning<GrantIndex>;
   if (isTaken) {
-    lead.openGrants.delete(key);
-    lead.ticksEndAt.set(key, later(now, TICK_MEMORY_FACTOR * ttlMs - ageMs));
-  } else lead.openGrants.add(key);
+    openGrants.delete(key);
+    ticksEndAt.set(key, later(now, TICK_MEMORY_FACTOR * ttlMs - ageMs));
+  } else openGrants.add(key);
 }
 
 /** A lower bound of a tick's age, given that wall clocks differ by less than its `ttlMs`. */

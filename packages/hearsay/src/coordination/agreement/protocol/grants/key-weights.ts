@@ -10,7 +10,8 @@ import type { ClusterState } from "../cluster-state.ts";
 import { MAP_RING_PREFIX } from "../ledger.ts";
 import type { ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { Follower, LeaderState, Owning, EvictionHistory } from "../leader-state.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
 
 /** 60 probe intervals, within which a member with heavy packet loss declares itself degraded. */
@@ -44,7 +45,7 @@ export function noteEvictions(
   removed: readonly number[],
 ): void {
   const { cluster, now, timing } = step;
-  const { evictions } = lead;
+  const { evictions } = lead as Owning<EvictionHistory>;
   if (removed.length === 0) return;
   for (const [run, { until }] of evictions) if (until <= now) evictions.delete(run);
   if (!cluster.isDegradationEnabled) return;

@@ -12,29 +12,32 @@ import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { isLeased } from "../quorums.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
-import { FEW_FOLLOWERS, SILENT_HEARTBEATS } from "../timing.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { Follower, LeaderState, Owning, HeartbeatState } from "../leader-state.ts";
+import { FEW_FOLLOWERS, SILENT_HEARTBEATS, READ_HEARTBEATS } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";
 import { hasQuorum, meetsFixedQuorum } from "../consensus/follower-quorums.ts";
+import { markDue } from "../consensus/leader-schedule.ts";
 
 /** Sends a round if one is due. A leader whose rounds get no quorum must resign, so that its followers are free to vote. */
 export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | "resign" {
   const { now, timing } = step;
+  const state = lead as Owning<HeartbeatState>;
   if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return "continue";
   if (now >= lead.heartbeatAt) {
-    if (lead.unconfirmedHeartbeats++ > SILENT_HEARTBEATS) return "resign";
-    lead.heartbeatAt = later(now, timing.heartbeatMs);
-    lead.heartbeats++;
-    if (lead.readHeartbeats > 0) lead.readHeartbeats--;
-    lead.isDue = true;
+    if (state.unconfirmedHeartbeats++ > SILENT_HEARTBEATS) return "resign";
+    state.heartbeatAt = later(now, timing.heartbeatMs);
+    state.heartbeats++;
+    if (lead.readHeartbeats > 0) state.readHeartbeats--;
+    markDue(lead);
     for (const follower of lead.followers.values()) {
       const { name, settings } = follower;
       if (follower.missedHeartbeats++ > 0 && settings.process)
         step.inquire(name, settings.process.id);
     }
   }
-  lead.extraRoundAt = NEVER;
-  const round = ++lead.round;
+  state.extraRoundAt = NEVER;
+  const round = ++state.round;
   for (const follower of lead.followers.values()) {
     follower.offer ??= { ...follower.latest, round };
     sendHeartbeat(step, lead, follower);
@@ -47,7 +50,12 @@ export function scheduleExtraRound(step: RingStep, lead: LeaderState, follower: 
   if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
   // Each round costs a message to every follower, so many followers share one.
   const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
-  lead.extraRoundAt = earlier(lead.extraRoundAt, later(step.now, waitMs));
+  sendRoundBy(lead, later(step.now, waitMs));
+}
+
+/** The next round starts at this time, or earlier. */
+export function sendRoundBy(lead: LeaderState, at: Instant): void {
+  (lead as Owning<HeartbeatState>).extraRoundAt = earlier(lead.extraRoundAt, at);
 }
 
 /** A follower has answered this round. */
@@ -58,17 +66,18 @@ export function countRound(step: RingStep, lead: LeaderState, round: number): vo
 
 /** No later leader had been elected when this round began. */
 export function confirmRound(step: RingStep, lead: LeaderState, round: number): void {
-  if (round > lead.confirmedRound) lead.unconfirmedHeartbeats = 0;
-  lead.confirmedRound = Math.max(lead.confirmedRound, round);
+  const state = lead as Owning<HeartbeatState>;
+  if (round > lead.confirmedRound) state.unconfirmedHeartbeats = 0;
+  state.confirmedRound = Math.max(lead.confirmedRound, round);
   if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
-  lead.leasedRound = Math.max(lead.leasedRound, round);
+  state.leasedRound = Math.max(lead.leasedRound, round);
   for (const follower of lead.followers.values()) {
     const { offer } = follower;
     if (offer === undefined || offer.round > round) continue;
     const isUrgent = isLeaseShort(step, lead, follower);
     follower.offer = undefined;
     follower.granted = offer.stamp;
-    lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
+    state.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
     if (isUrgent && follower.missedHeartbeats <= 1) sendHeartbeat(step, lead, follower);
   }
 }
@@ -76,6 +85,11 @@ export function confirmRound(step: RingStep, lead: LeaderState, round: number): 
 /** When the lease of a run has surely ended. */
 export function leaseEndOf(lead: LeaderState, run: number): Instant {
   return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
+}
+
+export function forgetEndedLeases(lead: LeaderState, now: Instant): void {
+  const { leasesEndAt } = lead as Owning<HeartbeatState>;
+  for (const [run, endsAt] of leasesEndAt) if (endsAt <= now) leasesEndAt.delete(run);
 }
 
 function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Follower): boolean {
@@ -87,7 +101,7 @@ function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefin
   const { ring, cluster, now, timing } = step;
   if (lead.readHeartbeats === 0 || ring.rule === "arbiter") return undefined;
   const graceMs = Math.ceil(timing.readGraceMs);
-  lead.promisesEndAt = later(now, graceMs);
+  (lead as Owning<HeartbeatState>).promisesEndAt = later(now, graceMs);
   return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };
 }
 
@@ -100,4 +114,13 @@ function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): v
   const own = { stamp: follower.granted, read: requestLease(step, lead) };
   sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
   follower.granted = undefined;
+}
+
+/** As the leader: a read has come, so the next heartbeats ask for promises (`read-lease.ts`). */
+export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
+  const { lead } = role;
+  if (lead === undefined || !isLeased(rule)) return;
+  const state = lead as Owning<HeartbeatState>;
+  if (lead.readHeartbeats === 0 && rule !== "arbiter") state.extraRoundAt = now;
+  state.readHeartbeats = READ_HEARTBEATS;
 }

@@ -54,7 +54,7 @@ test("a tick is not granted after its ttlMs, from before the ring's memory, or i
   step.claim("b", "tick:x");
   expect(changesOf(step.at(999))["tick:x"]).toMatchObject({ run: 12, grantedAtMs: 999 });
   expect(changesOf(step.at(1000))).toEqual({});
-  step.lead.ticks.offered.push(takenTick("tick:x", 1000));
+  step.lead.offeredTicks = [takenTick("tick:x", 1000)];
   expect(changesOf(step.at(1))["tick:x"]).toMatchObject({ run: 0, isTaken: true });
   step.ring.memory.since = step.now;
   expect(changesOf(step)).toEqual({});

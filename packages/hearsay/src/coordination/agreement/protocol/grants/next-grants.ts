@@ -7,18 +7,27 @@
  *
  * @module
  */
-import { earlier } from "../../../../core/kernel/index.ts";
 import { preferredMember } from "../../../../cluster/ownership/index.ts";
 import { meetsFixedQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
 import { isPlaceholder } from "../ledger.ts";
 import type { Grant, Ledger, ViewMember } from "../ledger.ts";
 import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
 import { isLeased } from "../quorums.ts";
-import type { Follower, LeaderState, QueuedClaim, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type {
+  Follower,
+  LeaderState,
+  QueuedClaim,
+  Owning,
+  GrantConstraints,
+} from "../leader-state.ts";
 import { awaitsStandbys } from "../consensus/standby-voters.ts";
 import { mayBeDegraded } from "./key-weights.ts";
 import { lowestToken } from "./token-clock.ts";
 import { sendRefusal } from "./try-claims.ts";
+import { reviewBy } from "../consensus/leader-schedule.ts";
+import { takeExpiredTick } from "./grant-index.ts";
+import type { RingRegistration } from "../wire.ts";
 
 interface Claimant {
   readonly follower: Follower;
@@ -31,6 +40,19 @@ export interface GrantChanges {
   lastToken: number;
 }
 
+/** New tokens must exceed `floor`. */
+export function raiseLeaderFloor(lead: LeaderState, floor: number): void {
+  (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, floor);
+}
+
+/** Takes over the tokens and ticks that a new follower knows from other ledgers. */
+export function inheritRegistration(lead: LeaderState, registration: RingRegistration): void {
+  const state = lead as Owning<GrantConstraints>;
+  raiseLeaderFloor(lead, registration.floor);
+  state.offeredTicks = lead.offeredTicks.concat(registration.ticks).slice(-MAX_GRANTS);
+  state.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
+}
+
 export function nextGrants(
   step: RingStep,
   lead: LeaderState,
@@ -41,7 +63,7 @@ export function nextGrants(
     changes: new Map(),
     lastToken: Math.max(ledger.lastToken, lead.floor),
   };
-  if (ledger.grants.size + lead.ticks.offered.length === 0 && !hasClaims(lead)) return next;
+  if (ledger.grants.size + lead.offeredTicks.length === 0 && !hasClaims(lead)) return next;
   const runs = new Set<number>();
   for (const { run } of view) runs.add(run);
   const followers = new Map<number, Follower>();
@@ -64,7 +86,7 @@ export function nextGrants(
     if (resolved !== undefined || !mayGrant) continue;
     const isTick = key.startsWith("tick:");
     if (step.now < lead.grantsAt && !isTick) {
-      lead.reviewAt = earlier(lead.reviewAt, lead.grantsAt);
+      reviewBy(lead, lead.grantsAt);
       continue;
     }
     if (before === undefined && size >= (isTick ? MAX_TICKS : MAX_GRANTS)) {
@@ -89,16 +111,17 @@ export function nextGrants(
  * Adds the ticks that followers have brought from other ledgers, and returns their number. Ticks
  * that do not fit stay offered, so they get any later room before a claim does.
  */
-function addOfferedTicks({ ticks }: LeaderState, { grants }: Ledger, next: GrantChanges): number {
+function addOfferedTicks(lead: LeaderState, { grants }: Ledger, next: GrantChanges): number {
   let [added, visited] = [0, 0];
-  for (const tick of ticks.offered) {
+  for (const tick of lead.offeredTicks) {
     if (grants.size + added >= MAX_TICKS) break;
     visited++;
     if (grants.has(tick.key) || next.changes.has(tick.key)) continue;
     next.changes.set(tick.key, tick);
     added++;
   }
-  ticks.offered.splice(0, visited);
+  if (visited > 0)
+    (lead as Owning<GrantConstraints>).offeredTicks = lead.offeredTicks.slice(visited);
   return added;
 }
 
@@ -106,7 +129,7 @@ function addOfferedTicks({ ticks }: LeaderState, { grants }: Ledger, next: Grant
 function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
   for (const { follower, claim } of queue) {
     if (claim.failsIfFull === true) sendRefusal(step, follower, claim);
-    else lead.reviewAt = earlier(lead.reviewAt, lead.ticksEndAt.next);
+    else reviewBy(lead, lead.ticksEndAt.next);
   }
 }
 
@@ -244,6 +267,5 @@ function nextToken(step: RingStep, last: number): number | undefined {
 }
 
 function forgetExpiredTicks({ now }: RingStep, lead: LeaderState, next: GrantChanges): void {
-  for (let key; (key = lead.ticksEndAt.takeDue(now)) !== undefined;)
-    next.changes.set(key, undefined);
+  for (let key; (key = takeExpiredTick(lead, now)) !== undefined;) next.changes.set(key, undefined);
 }

@@ -17,7 +17,6 @@ import { staggerOf } from "../consensus/election-rank.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import type { Election, RingFacts, RingState, RingStep, LeasePromise } from "../ring-state.ts";
-import { READ_HEARTBEATS } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
 import { endPromise } from "./follower-leases.ts";
 import { hasQuorum } from "../consensus/follower-quorums.ts";
@@ -31,14 +30,6 @@ export function hasReadLease(view: RingFacts): boolean {
   // No candidate takes over within `silenceMs` of a write to the arbiter.
   if (ring.rule === "arbiter") return isFresh(ring.arbitration.wroteAt);
   return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
-}
-
-/** As the leader: a read has come, so the next heartbeats ask for promises. */
-export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
-  const { lead } = role;
-  if (lead === undefined || !isLeased(rule)) return;
-  if (lead.readHeartbeats === 0 && rule !== "arbiter") lead.extraRoundAt = now;
-  lead.readHeartbeats = READ_HEARTBEATS;
 }
 
 /** A leader resigns for good, and has a ledger of its term only after its election. */

@@ -5,10 +5,18 @@
  * claim only after the holder has answered a later round, which it does behind any earlier release.
  * @module
  */
-import { earlier, later } from "../../../../core/kernel/index.ts";
+import { later } from "../../../../core/kernel/index.ts";
 import type { Grant, Ledger } from "../ledger.ts";
 import { sendTo } from "../ring-state.ts";
-import type { LeaderState, Follower, QueuedClaim, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Follower, QueuedClaim, Owning, TryState } from "../leader-state.ts";
+import { reviewBy } from "../consensus/leader-schedule.ts";
+import { sendRoundBy } from "./leases.ts";
+
+/** A claim with `isTry` waits for a grant or a refusal. */
+export function noteTry(lead: LeaderState): void {
+  (lead as Owning<TryState>).hasTries = true;
+}
 
 /** @param changes the grants that the next publication changes */
 export function refuseTries(
@@ -18,13 +26,13 @@ export function refuseTries(
   changes: ReadonlyMap<string, Grant | undefined>,
 ): void {
   if (!lead.hasTries) return;
-  lead.hasTries = false;
+  (lead as Owning<TryState>).hasTries = false;
   for (const follower of lead.followers.values()) {
     for (const claim of follower.claims.active()) {
       const grant = grants.get(claim.key);
       if (!claim.isTry || (grant?.run === follower.run && grant.claim === claim.id)) continue;
       if (grant === undefined || changes.has(claim.key) || !isHeld(step, lead, grant, claim)) {
-        lead.hasTries = true;
+        noteTry(lead);
       } else sendRefusal(step, follower, claim);
     }
   }
@@ -35,12 +43,12 @@ function isHeld(step: RingStep, lead: LeaderState, grant: Grant, claim: QueuedCl
   const { now, timing } = step;
   if (claim.check === undefined) {
     claim.check = { round: lead.round + 1, endsAt: later(now, timing.heartbeatMs) };
-    lead.extraRoundAt = earlier(lead.extraRoundAt, now);
+    sendRoundBy(lead, now);
   }
   const { round, endsAt } = claim.check;
   const holder = [...lead.followers.values()].find(({ run }) => run === grant.run);
   if ((holder?.round ?? 0) >= round || now >= endsAt) return true;
-  lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  reviewBy(lead, endsAt);
   return false;
 }
 

@@ -159,7 +159,7 @@ test.for([
 test.for<RingCase>([
   ["nothing", () => {}],
   ["a lease", ({ ring }) => (ring.leaseUntil = undefined)],
-  ["a recorded tick", ({ lead }) => (lead.ticks.granted = 2)],
+  ["a recorded tick", ({ lead }) => (lead.lastTickVersion = 2)],
   ["a listed voter", ({ lead }) => lead.followers.delete("c")],
 ])("with an arbiter, a write commits only if it lacks nothing: it lacks %s", ([lack, arrange]) => {
   const step = new LedRing("arbiter");
@@ -195,7 +195,7 @@ test("registrations add their ticks, and never lower a token floor", () => {
   expect(step.lead).toMatchObject({
     floor: 300,
     strangersFloor: 200,
-    ticks: { offered: ticks },
+    offeredTicks: ticks,
     isDue: true,
     extraRoundAt: 0,
     closed: new Set(),

@@ -3,11 +3,16 @@
  * quorum has accepted it. Requests that arrive meanwhile are batched into the next change.
  * @module
  */
-import { assertNever, earlier, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
+import { assertNever, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import { areTicksRecorded, keepLeaderRecord, listedVoters } from "../arbiter/arbitration.ts";
 import { ClaimTable } from "../claim-table.ts";
 import { noteEvictions } from "../grants/key-weights.ts";
-import { countRound, scheduleExtraRound, sendHeartbeats } from "../grants/leases.ts";
+import {
+  countRound,
+  scheduleExtraRound,
+  sendHeartbeats,
+  forgetEndedLeases,
+} from "../grants/leases.ts";
 import {
   hasQuorum,
   isAnswering,
@@ -15,14 +20,21 @@ import {
   unlistedUntil,
   followerOf,
 } from "../consensus/follower-quorums.ts";
-import { nextGrants } from "../grants/next-grants.ts";
+import { nextGrants, inheritRegistration, raiseLeaderFloor } from "../grants/next-grants.ts";
 import { forgetHolder } from "../grants/tick-memory.ts";
 import { oldMembersTokenBound } from "../grants/token-clock.ts";
-import { refuseTries } from "../grants/try-claims.ts";
-import { MAX_GRANTS } from "../limits.ts";
+import { refuseTries, noteTry } from "../grants/try-claims.ts";
 import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-ledgers.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type {
+  Follower,
+  LeaderState,
+  Owning,
+  LeaderRoster,
+  QueuedWrite,
+  WriteQueue,
+} from "../leader-state.ts";
 import type {
   Accepted,
   RingRegistration,
@@ -34,14 +46,15 @@ import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, nextRecords } from "../consensus/checkpoints.ts";
 import { takeCommit } from "./follower.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
-import { publish, witnessesOf } from "./leadership.ts";
+import { publish, renewWitnesses, noteCommit, notePriorCommit } from "./leadership.ts";
 import { snapshotOf, viewsOf } from "../ledger.ts";
 import type { Grant, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
-import { nextView, viewChange } from "./next-view.ts";
+import { nextView, viewChange, forgetWeightChanges } from "./next-view.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
-import { announceTo, announceToAll, askStatus } from "./status-messages.ts";
+import { announceTo, askStatus } from "./status-messages.ts";
 import { votersOf } from "../consensus/vote-count.ts";
+import { clearDue, markDue, reviewBy, setReviewTimer } from "../consensus/leader-schedule.ts";
 
 export function onFollowerMessage(
   step: RingStep,
@@ -67,7 +80,13 @@ export function onFollowerMessage(
     default:
       assertNever(message);
   }
-  lead.isDue = true;
+  markDue(lead);
+}
+
+/** The records join the next publication. */
+export function queueWrite(lead: LeaderState, { id, records, epoch }: QueuedWrite): void {
+  (lead as Owning<WriteQueue>).writes.push({ id, records, epoch });
+  markDue(lead);
 }
 
 /** The answer of a member that does not follow this leader. */
@@ -78,13 +97,14 @@ export function onOutsiderStatus(
   status: RingStatus,
 ): void {
   const { ring } = step;
-  lead.isDue = true;
-  if (status.rule !== "" && lead.finalPoll !== undefined) lead.ticks.heirs.add(from);
+  const roster = lead as Owning<LeaderRoster>;
+  markDue(lead);
+  if (status.rule !== "" && lead.finalPoll !== undefined) roster.heirs.add(from);
   if (status.rule !== String(ring.rule) || !status.settings.isEligible)
-    lead.finalPoll?.pending.delete(from);
+    roster.finalPoll?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
     dropFollower(step, lead, from);
-    if (ring.ledger?.members.some(({ name }) => name === from) === true) lead.closed.add(from);
+    if (ring.ledger?.members.some(({ name }) => name === from) === true) roster.closed.add(from);
   } else if (status.term <= ring.term) {
     if (status.attempt === 0 && status.leaderName === "") announceTo(step, [from]);
   } else if (status.leaderName !== "" && status.leaderName !== step.self) becomeLeaderless(step);
@@ -96,9 +116,9 @@ export function onOutsiderStatus(
 
 /** The follower's session has ended, so messages to it may be lost. It must register again. */
 export function dropFollower(step: RingStep, lead: LeaderState, name: string): void {
-  lead.isDue = true;
-  if (!lead.followers.delete(name)) return;
-  lead.reviewAt = earlier(lead.reviewAt, later(step.now, step.timing.staggerMs));
+  markDue(lead);
+  if (!(lead as Owning<LeaderRoster>).followers.delete(name)) return;
+  reviewBy(lead, later(step.now, step.timing.staggerMs));
   step.relink(name);
 }
 
@@ -132,7 +152,8 @@ function registerFollower(
   registration: RingRegistration,
 ): void {
   const { ring, now } = step;
-  const { voterId, run, settings, id, floor, stamp } = registration;
+  const roster = lead as Owning<LeaderRoster>;
+  const { voterId, run, settings, id, stamp } = registration;
   const ledger = ring.ledger as Ledger;
   const { version } = ledger.position;
   const isLate = ledger.members.length === 0 && id !== 0;
@@ -152,13 +173,11 @@ function registerFollower(
     claims: new ClaimTable(),
   };
   for (const claim of registration.claims) queueClaim(step, lead, follower, claim);
-  lead.followers.set(name, follower);
-  lead.finalPoll?.pending.delete(name);
-  lead.closed.delete(name);
-  lead.floor = Math.max(lead.floor, floor);
-  lead.ticks.offered = lead.ticks.offered.concat(registration.ticks).slice(-MAX_GRANTS);
-  lead.strangersFloor = Math.max(lead.strangersFloor, registration.strangersFloor);
-  lead.isDue = true;
+  roster.followers.set(name, follower);
+  roster.finalPoll?.pending.delete(name);
+  roster.closed.delete(name);
+  inheritRegistration(lead, registration);
+  markDue(lead);
   step.relink(name);
   if (follower.version === 0) {
     const { opening } = lead;
@@ -177,7 +196,7 @@ function queueClaim(
 ): void {
   const since = later(now, -waitedMs);
   claims.put({ id, key, ttlMs, replaces, rebalances, token, isTry, failsIfFull, since });
-  lead.hasTries ||= isTry === true;
+  if (isTry === true) noteTry(lead);
 }
 
 function onAccepted(
@@ -190,7 +209,7 @@ function onAccepted(
   const seeksSuccessor = !step.ring.told.isEligible || step.cluster.isDegraded(step.self);
   const isAwaited = lead.reweighedIn.size > 0 || seeksSuccessor;
   const wasSilent = !isAnswering(follower);
-  if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) lead.isDue = true;
+  if (wasSilent || lead.hasTries || (isAwaited && version > follower.version)) markDue(lead);
   follower.version = Math.max(follower.version, version);
   follower.round = Math.max(follower.round, Math.min(round, lead.round));
   follower.missedHeartbeats = 0;
@@ -216,13 +235,12 @@ function commit(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     // votes of the previous view.
     const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
     if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [ledger.prior ?? ledger.members])) return;
-    lead.isPriorCommitSent = true;
+    notePriorCommit(lead);
   } else {
-    lead.committedVersion = version;
-    lead.opening = undefined;
-    lead.isDue = true;
+    noteCommit(lead, version);
+    markDue(lead);
     takeCommit(step);
-    for (const id of lead.writing.splice(0))
+    for (const id of (lead as Owning<WriteQueue>).writing.splice(0))
       step.notify({ type: "recorded", id, isCommitted: true });
   }
   const waiting: string[] = [];
@@ -271,7 +289,7 @@ function isWithAllListed(
 function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   const { ring, cluster, self } = step;
   if (ledger.members.length === 0) return announceRingEnd(step, lead);
-  lead.isDue = false;
+  clearDue(lead);
   for (const { name, run, voterId, settings } of lead.followers.values()) {
     if (!settings.isClosing || name === self || ledger.members.some((member) => member.run === run))
       continue;
@@ -288,24 +306,25 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     if (lead.heartbeats > 1) return;
   }
   const view = nextView(step, lead, ledger);
-  if (view.length > 0) lead.finalPoll = undefined;
+  if (view.length > 0) (lead as Owning<LeaderRoster>).finalPoll = undefined;
   else if (awaitsSuccessor(step, lead, ledger)) return;
   else
     for (const follower of lead.followers.values())
       if (mayBootstrapAgain(step, ledger, follower)) dropFollower(step, lead, follower.name);
   const { members, removed } = viewChange(ledger.members, view);
-  lead.floor = Math.max(lead.floor, oldMembersTokenBound(step, ledger));
+  raiseLeaderFloor(lead, oldMembersTokenBound(step, ledger));
   const { changes, lastToken } = nextGrants(step, lead, ledger, view);
   refuseTries(step, lead, ledger, changes);
   const elders = cluster.oldMembers;
-  const writes = lead.writes.splice(0);
+  const queue = lead as Owning<WriteQueue>;
+  const writes = queue.writes.splice(0);
   const written: LedgerRecord[] = [];
   for (const write of writes) for (const record of write.records) written.push(record);
   const records = nextRecords(step, lead, ledger, view, written);
   const isSame =
     members.length + removed.length + changes.size + writes.length + records.length === 0;
   if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
-  for (const run of removed) lead.reweighedIn.delete(run);
+  forgetWeightChanges(lead, removed);
   noteEvictions(step, lead, ledger.members, removed);
   const grants: Grant[] = [];
   const released: string[] = [];
@@ -313,7 +332,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
     if (grant === undefined) released.push(key);
     else grants.push(grant);
   }
-  lead.writing = writes.map(({ id }) => id);
+  queue.writing = writes.map(({ id }) => id);
   publish(step, lead, {
     members,
     removed,
@@ -326,18 +345,6 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
   });
 }
 
-function renewWitnesses(step: RingStep, lead: LeaderState): void {
-  const witnesses = witnessesOf(step);
-  const known = lead.witnesses;
-  const isSame = (field: "witnesses" | "processes"): boolean =>
-    witnesses[field].length === known[field].length &&
-    witnesses[field].every((value, i) => value === known[field][i]);
-  if (isSame("witnesses") && isSame("processes") && witnesses.wantsVoters === known.wantsVoters)
-    return;
-  lead.witnesses = witnesses;
-  announceToAll(step, new Set());
-}
-
 /** Asks members that have not registered whether they still have the ring open. */
 function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): void {
   const { ring, cluster, now, timing } = step;
@@ -345,18 +352,17 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
   const names = absent.map(({ name }) => name).filter((name) => cluster.participates(name));
   for (const { name, process } of absent) if (process !== undefined) step.inquire(name, process.id);
   const isFirst = lead.reviewAt === lead.electedAt;
-  lead.isDue = true;
-  lead.reviewAt =
-    names.length === 0
-      ? NEVER
-      : later(now, isFirst ? timing.staggerMs * 4 : 2 * timing.heartbeatMs);
+  markDue(lead);
+  const pauseMs = isFirst ? timing.staggerMs * 4 : 2 * timing.heartbeatMs;
+  setReviewTimer(lead, names.length === 0 ? NEVER : later(now, pauseMs));
   const until = unlistedUntil(lead, timing);
   if (!isLeased(ring.rule) && !ring.isCommitted && now < until) {
-    lead.reviewAt = earlier(lead.reviewAt, until);
+    reviewBy(lead, until);
   }
-  for (const [run, endsAt] of lead.leasesEndAt) if (endsAt <= now) lead.leasesEndAt.delete(run);
+  forgetEndedLeases(lead, now);
+  const roster = lead as Owning<LeaderRoster>;
   for (const name of lead.closed)
-    if (members.every((one) => one.name !== name)) lead.closed.delete(name);
+    if (members.every((one) => one.name !== name)) roster.closed.delete(name);
   if (isFirst) return;
   askStatus(step, names);
 }
@@ -370,21 +376,22 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
 function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }: Ledger): boolean {
   const { cluster, now, timing } = step;
   if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
-  if (lead.finalPoll === undefined) {
+  const roster = lead as Owning<LeaderRoster>;
+  if (roster.finalPoll === undefined) {
     const asked = cluster.participants.filter((name) => !lead.followers.has(name));
     askStatus(step, asked);
-    lead.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.heartbeatMs) };
+    roster.finalPoll = { pending: new Set(asked), endsAt: later(now, timing.heartbeatMs) };
   }
-  const { pending } = lead.finalPoll;
+  const { pending } = roster.finalPoll;
   const isOutlived = [...lead.followers.values()].some((one) => outlivesRing(step, one));
-  const endsAt = later(lead.finalPoll.endsAt, isOutlived ? timing.leaseMs : 0);
+  const endsAt = later(roster.finalPoll.endsAt, isOutlived ? timing.leaseMs : 0);
   const isOpen = (name: string): boolean => !lead.followers.has(name) && !cluster.isGone(name);
   // A replica that was opened again is not eligible until it has copied the compacted records.
   const hasCandidate = [...lead.followers.values()].some(
     ({ settings }) => settings.isEligible || (!settings.isClosing && records.has(CHECKPOINTS_KEY)),
   );
   if (now >= endsAt || !(hasCandidate || [...pending].some(isOpen))) return false;
-  lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  reviewBy(lead, endsAt);
   return true;
 }
 

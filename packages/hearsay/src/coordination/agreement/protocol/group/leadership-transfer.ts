@@ -3,16 +3,18 @@
  * The successor must still win an election, so a transfer at the wrong time costs only a delay.
  * @module
  */
-import { earlier, later } from "../../../../core/kernel/index.ts";
+import { later } from "../../../../core/kernel/index.ts";
 import { hasQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
 import { sendTo } from "../ring-state.ts";
-import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Owning, TransferState } from "../leader-state.ts";
 import { pauseTransfers } from "../consensus/campaign-state.ts";
 import { lacksStore } from "../consensus/checkpoints.ts";
 import type { Ledger, ViewMember } from "../ledger.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "../consensus/vote-count.ts";
+import { reviewBy } from "../consensus/leader-schedule.ts";
 
 /** Transfers leadership if that is due and possible, and returns whether it did. The ledger must be committed. */
 export function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
@@ -35,22 +37,23 @@ function transferAsUnfit(step: RingStep, lead: LeaderState, ledger: Ledger): boo
 /** The node stays a member, so its grants and its lease continue under the successor. */
 function transferAsDegraded(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
   const { ring, cluster, now, timing } = step;
+  const state = lead as Owning<TransferState>;
   const successor = cluster.isDegraded(step.self)
     ? healthySuccessor(step, lead, ledger)
     : undefined;
   if (successor === undefined) {
-    lead.resignsAt = undefined;
+    state.resignsAt = undefined;
     return false;
   }
   const dueAt = lead.resignsAt ?? ring.transfersPausedUntil ?? now;
   if (now < dueAt) {
-    lead.reviewAt = earlier(lead.reviewAt, dueAt);
+    reviewBy(lead, dueAt);
     return false;
   }
   if (!isLeased(ring.rule) && lead.resignsAt === undefined) {
     // Any later input follows the records that this event triggers.
-    lead.resignsAt = later(now, 1);
-    lead.reviewAt = earlier(lead.reviewAt, lead.resignsAt);
+    state.resignsAt = later(now, 1);
+    reviewBy(lead, state.resignsAt);
     step.notify({ type: "ringChanged" });
     return false;
   }

@@ -3,7 +3,7 @@ import { areTicksRecorded } from "../arbiter/arbitration.ts";
 import { takenTick, ticksOf } from "../grants/tick-memory.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import { DRAWS_PER_MS } from "../ring-state.ts";
-import type { LeaderState } from "../ring-state.ts";
+import type { LeaderState } from "../leader-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";

@@ -11,7 +11,8 @@ import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
-import type { Election, Follower, LeaderState, RingStep } from "../ring-state.ts";
+import type { Election, RingStep } from "../ring-state.ts";
+import type { Follower, LeaderState, Owning, PublicationState } from "../leader-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { StoredCopy, Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "../consensus/checkpoints.ts";
@@ -153,10 +154,11 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const { members, predecessor } = start;
   const near = new Set(ring.role.election?.asked);
   const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
+  const state = lead as Owning<PublicationState>;
   becomeLeader(ring, lead);
   const ledger = ring.ledger ?? emptyLedger();
   // An earlier leader may have crashed before the arbiter had its last ticks.
-  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) lead.ticks.granted = 1;
+  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
   const elders = cluster.oldMembers;
   if (members === undefined) {
     const { lastToken, prior } = ledger;
@@ -196,7 +198,7 @@ export function startLeadership(step: RingStep, start: TermStart): void {
     });
   }
   indexLedger(step, lead, ledger);
-  lead.witnesses = witnessesOf(step);
+  state.witnesses = witnessesOf(step);
   for (const { name } of ledger.members) near.add(name);
   announceTo(step, [step.self]);
   announceToAll(step, near);
@@ -227,6 +229,7 @@ export function publish(
   prior?: readonly ViewMember[],
 ): void {
   const { ring } = step;
+  const state = lead as Owning<PublicationState>;
   invariant(ring.role.lead === lead, "only the leader publishes");
   invariant(ring.isCommitted || lead.committedVersion === 0, "one change is in flight at a time");
   const { historyId, version, id: baseId } = ledgerPositionOf(ring);
@@ -235,10 +238,10 @@ export function publish(
   const isContended = passesLock(ring.ledger, change);
   takeChange(step, change);
   indexChange(step, lead, change);
-  lead.isPriorCommitSent = false;
+  state.isPriorCommitSent = false;
   if (edit.grants.some(({ ttlMs, isTaken }) => ttlMs > 0 && !isTaken))
-    lead.ticks.granted = position.version;
-  if (lead.committedVersion === 0) lead.opening = change;
+    state.lastTickVersion = position.version;
+  if (lead.committedVersion === 0) state.opening = change;
   const commitsEarly = earlyCommitTest(step, lead, change);
   const early: Follower[] = [];
   const others: string[] = [];
@@ -252,6 +255,18 @@ export function publish(
   const names = early.map(({ name }) => name);
   sendToEach(step, names, { type: "publish", change, completesQuorum: true }, bystanders);
   sendToEach(step, others, { type: "publish", change, completesQuorum: undefined });
+}
+
+/** A quorum has accepted this version. */
+export function noteCommit(lead: LeaderState, version: number): void {
+  const state = lead as Owning<PublicationState>;
+  state.committedVersion = version;
+  state.opening = undefined;
+}
+
+/** The followers are told that a quorum of the previous view has accepted the change in flight. */
+export function notePriorCommit(lead: LeaderState): void {
+  (lead as Owning<PublicationState>).isPriorCommitSent = true;
 }
 
 /** The voters that announcements name, so that a ring with quorums is not bootstrapped twice. */
@@ -293,7 +308,11 @@ function newLead(
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
     openGrants: new Set(),
-    ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
+    offeredTicks: [],
+    heirs: new Set(),
+    lastTickVersion: 0,
+    recordingVersion: 0,
+    recordedVersion: 0,
     writes: [],
     writing: [],
     checkpoint: { series: "", number: 0, covered: undefined, dueAt: now },
@@ -312,4 +331,17 @@ function newLead(
     inheritedEndAt,
     leasesEndAt: new Map(),
   };
+}
+
+/** Announces the leader again if its witnesses have changed. */
+export function renewWitnesses(step: RingStep, lead: LeaderState): void {
+  const witnesses = witnessesOf(step);
+  const known = lead.witnesses;
+  const isSame = (field: "witnesses" | "processes"): boolean =>
+    witnesses[field].length === known[field].length &&
+    witnesses[field].every((value, i) => value === known[field][i]);
+  if (isSame("witnesses") && isSame("processes") && witnesses.wantsVoters === known.wantsVoters)
+    return;
+  (lead as Owning<PublicationState>).witnesses = witnesses;
+  announceToAll(step, new Set());
 }

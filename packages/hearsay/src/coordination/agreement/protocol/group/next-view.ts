@@ -10,7 +10,7 @@
  *
  * @module
  */
-import { earlier, later } from "../../../../core/kernel/index.ts";
+import { later } from "../../../../core/kernel/index.ts";
 import { hasKeptBase } from "../consensus/checkpoints.ts";
 import { nextWeight } from "../grants/key-weights.ts";
 import { leaseEndOf } from "../grants/leases.ts";
@@ -24,9 +24,11 @@ import {
 import { isPlaceholder, MAP_RING_PREFIX } from "../ledger.ts";
 import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
-import type { LeaderState, RingStep } from "../ring-state.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { LeaderState, Owning, ViewProgress } from "../leader-state.ts";
 import { FEW_FOLLOWERS } from "../timing.ts";
 import { keepSilentVoters } from "./silent-voters.ts";
+import { reviewBy } from "../consensus/leader-schedule.ts";
 
 /** Returns `ledger.members` itself in steady state, so that locks and updates compare no views. */
 export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): readonly ViewMember[] {
@@ -118,7 +120,7 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
     if (cluster.living.has(name)) return false;
     endsAt = unlistedUntil(lead, timing);
   }
-  if (now < endsAt) lead.reviewAt = earlier(lead.reviewAt, endsAt);
+  if (now < endsAt) reviewBy(lead, endsAt);
   return now >= endsAt;
 }
 
@@ -132,15 +134,21 @@ function reweigh(
 ): ViewMember {
   const { run, weight, settledWeight } = member;
   if (weight !== settledWeight) {
-    const changedIn = lead.reweighedIn.get(run) ?? ledger.position.version;
-    lead.reweighedIn.set(run, changedIn);
+    const { reweighedIn } = lead as Owning<ViewProgress>;
+    const changedIn = reweighedIn.get(run) ?? ledger.position.version;
+    reweighedIn.set(run, changedIn);
     if (settledVersion < changedIn) return member;
-    lead.reweighedIn.delete(run);
+    reweighedIn.delete(run);
     return { ...member, settledWeight: weight };
   }
   const follower = followerOf(lead, member);
   const requested = follower === undefined ? weight : nextWeight(step, lead, follower, weight);
   return requested === weight || !(requested >= 0) ? member : { ...member, weight: requested };
+}
+
+/** Call it before publishing a view without the runs in `removed`. */
+export function forgetWeightChanges(lead: LeaderState, removed: readonly number[]): void {
+  for (const run of removed) (lead as Owning<ViewProgress>).reweighedIn.delete(run);
 }
 
 function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMember[]): void {
@@ -160,7 +168,7 @@ function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMemb
     // Two processes with copies of one disk must not vote twice.
     if (holder !== undefined && followerOf(lead, holder) !== undefined) continue;
     if (now < lead.admitsAt) {
-      lead.reviewAt = earlier(lead.reviewAt, lead.admitsAt);
+      reviewBy(lead, lead.admitsAt);
       return;
     }
     if (holder !== undefined) view[former] = { ...holder, isVoter: false };
@@ -170,5 +178,5 @@ function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMemb
   }
   // Each publication goes to every follower. With an arbiter it can commit at once, and then each newcomer would get its own.
   if (view.length > before && lead.followers.size > FEW_FOLLOWERS)
-    lead.admitsAt = later(now, timing.staggerMs);
+    (lead as Owning<ViewProgress>).admitsAt = later(now, timing.staggerMs);
 }

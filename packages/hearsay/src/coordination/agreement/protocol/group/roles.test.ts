@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { sendHeartbeats } from "../grants/leases.ts";
-import { wantReadLease } from "../grants/read-lease.ts";
+import { sendHeartbeats, wantReadLease } from "../grants/leases.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { setRecord } from "../ledger.ts";
 import { abandonHistory, becomeLeaderless, leaveRing } from "./roles.ts";

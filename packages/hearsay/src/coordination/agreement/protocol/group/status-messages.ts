@@ -100,7 +100,7 @@ export function announceTo(step: RingStep, names: Iterable<string>, isOver = fal
   const head = { type: "announce", rule, historyId, ...witnesses, isOver, lastToken } as const;
   const ticks = isOver ? ticksOf(ring.ledger) : [];
   const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
-  const { followers, ticks: { heirs } = {} } = ring.role.lead ?? {};
+  const { followers, heirs } = ring.role.lead ?? {};
   for (const name of names) {
     const isHeir = ticks.length === 0 || heirs?.has(name) === true || followers?.has(name) === true;
     sendTo(step, name, isHeir ? { ...head, memoryMs, ticks } : { ...head, memoryMs: 0, ticks: [] });

@@ -9,7 +9,8 @@
  */
 import { viewsOf } from "../ledger.ts";
 import type { Ledger } from "../ledger.ts";
-import type { Follower, RingState, RingStep } from "../ring-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import type { Follower } from "../leader-state.ts";
 import type { RingSuccessors, StoredCopy } from "../wire.ts";
 
 type RunningFollower = Pick<Follower, "name" | "run" | "settings">;

@@ -19,14 +19,8 @@ import type { QuorumRule } from "../quorums.ts";
 import type { RingEvent } from "../events.ts";
 import { ClaimTable } from "../claim-table.ts";
 import { newRingState } from "../ring-state.ts";
-import type {
-  Election,
-  Follower,
-  LeaderState,
-  QueuedClaim,
-  RingState,
-  RingStep,
-} from "../ring-state.ts";
+import type { Election, RingState, RingStep } from "../ring-state.ts";
+import type { Follower, QueuedClaim, LeaderParts } from "../leader-state.ts";
 import { timingOf } from "../timing.ts";
 import type { AgreementTiming } from "../timing.ts";
 import type { RingAnnouncement, RingStatus } from "../wire.ts";
@@ -55,7 +49,7 @@ export class LedRing implements RingStep {
     names: this.degraded,
     isEnabled: true,
   });
-  readonly lead: Writable<LeaderState> = newLead();
+  readonly lead: Writable<LeaderParts> = newLead();
   readonly ledger: Ledger = emptyLedger();
   readonly ring: Writable<RingState>;
   readonly events: RingEvent[] = [];
@@ -328,7 +322,7 @@ function ttlOf(key: string): number {
   return key.startsWith("tick:") ? 1000 : 0;
 }
 
-function newLead(): LeaderState {
+function newLead(): LeaderParts {
   return {
     electedAt: START,
     followers: new Map(),
@@ -347,7 +341,11 @@ function newLead(): LeaderState {
     evictions: new Map(),
     ticksEndAt: new Deadlines(),
     openGrants: new Set(),
-    ticks: { offered: [], heirs: new Set(), granted: 0, recording: 0, recorded: 0 },
+    offeredTicks: [],
+    heirs: new Set(),
+    lastTickVersion: 0,
+    recordingVersion: 0,
+    recordedVersion: 0,
     writes: [],
     writing: [],
     checkpoint: { series: "", number: 0, covered: undefined, dueAt: START },
