@@ -3,7 +3,7 @@
  * @module
  */
 import type { AgreementCommand, AgreementEvent, RingState } from "../protocol/index.ts";
-import { listed, MAP_RING_PREFIX, needsNoStandby, withSuccessors } from "../protocol/index.ts";
+import { listed, ringKindOf, needsNoStandby, withSuccessors } from "../protocol/index.ts";
 import { HearsayError, LazyMap, Waiters } from "../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../../gossip/swim/index.ts";
@@ -229,8 +229,8 @@ export class Groups implements Subsystem {
 
   /** The rings whose ticks end with their last member. */
   get withTicksInMemory(): string[] {
-    const inMemory = this.#inView.filter(({ name, options }) => {
-      return options.rule !== "arbiter" && !name.startsWith(MAP_RING_PREFIX);
+    const inMemory = this.#inView.filter(({ state, options }) => {
+      return options.rule !== "arbiter" && state?.kind === "program";
     });
     return inMemory
       .filter(({ state }) => [...(state?.ledger?.grants.values() ?? [])].some((one) => one.isTaken))
@@ -294,7 +294,7 @@ export class Groups implements Subsystem {
     this.command({ type: "readingVotes", isReading: true });
     this.#files.readAll(
       (ring, bytes) => {
-        if (ring.startsWith(MAP_RING_PREFIX)) this.command({ type: "stored", ring, bytes });
+        if (ringKindOf(ring) === "map") this.command({ type: "stored", ring, bytes });
         this.#obsolete?.consider(ring);
       },
       () => this.command({ type: "readingVotes", isReading: false }),

@@ -4,7 +4,7 @@
  * @module
  */
 import { later, MINUTE_MS } from "../../../core/kernel/index.ts";
-import { MAP_RING_PREFIX, votesObsoleteAtMs } from "../protocol/index.ts";
+import { ringKindOf, votesObsoleteAtMs } from "../protocol/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { VoterFiles } from "./voter-file.ts";
 
@@ -29,7 +29,7 @@ export class ObsoleteVotes {
 
   /** Call it for each file that the node finds at its start, and for each ring that it leaves. */
   consider(ring: string): void {
-    if (this.#isOver || ring.startsWith(MAP_RING_PREFIX)) return;
+    if (this.#isOver || ringKindOf(ring) === "map") return;
     this.#candidates.add(ring);
     this.#schedule();
   }

@@ -27,7 +27,7 @@ export type {
   RingCommand,
 } from "./events.ts";
 export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./ledger.ts";
-export { isPlaceholder, MAP_RING_PREFIX } from "./ledger.ts";
+export { isPlaceholder, MAP_RING_PREFIX, ringKindOf } from "./ledger.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_TICKS } from "./limits.ts";
 export { minMembers } from "./quorums.ts";
 export type { QuorumRule } from "./quorums.ts";

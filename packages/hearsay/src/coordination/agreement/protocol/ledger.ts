@@ -153,6 +153,14 @@ export interface LedgerChange {
 /** The name of a map's ring is this prefix and the name of its store. */
 export const MAP_RING_PREFIX = "hearsay.maps/";
 
+/** The ring of a map orders its updates. The ring of a program grants keys, jobs, locks and ticks. */
+export type RingKind = "map" | "program";
+
+/** For a ring that is not open. An open ring has `RingState.kind`. */
+export function ringKindOf(name: string): RingKind {
+  return name.startsWith(MAP_RING_PREFIX) ? "map" : "program";
+}
+
 export const NO_POSITION: LedgerPosition = { historyId: 0, term: 0, version: 0, id: 0 };
 
 export function emptyLedger(): Ledger {

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../core/kernel/index.ts";
 import { markRecordsReported } from "./consensus/acceptor.ts";
 import { campaign } from "./group/candidate.ts";
-import { MAP_RING_PREFIX, setRecord } from "./ledger.ts";
+import { setRecord } from "./ledger.ts";
 import { onSaveFailed } from "./group/voter-state.ts";
 import { addClaim, sendSettings } from "./grants/own-claims.ts";
 import {
@@ -59,13 +59,14 @@ test.for(["status", "canvass"] as const)(
 
 test("a ring that is opened again while it closes stays open, and reports all records", () => {
   const step = new LedRing();
+  step.ring.kind = "map";
   setRecord(step.ledger, SAMPLE_RECORD);
   markRecordsReported(step.ring);
   const options = { dropsUnlisted: true, takesStandbys: true, claimsRows: true };
   onRingCommand(step, { type: "close", ring: "r" });
   onRingCommand(step, {
     type: "open",
-    ring: MAP_RING_PREFIX,
+    ring: "r",
     rule: "majority",
     isEligible: true,
     weight: 2,

@@ -83,7 +83,7 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "discard":
       return setKeepsLedger(ring, false);
     case "open":
-      setKeepsLedger(ring, mayKeepLedger(command));
+      setKeepsLedger(ring, mayKeepLedger(ring.kind, command.hasDisk));
       if (!command.isDormant) wakeRing(step, 0);
       settings.dropsUnlisted = command.dropsUnlisted === true;
       settings.takesStandbys = command.takesStandbys === true;

@@ -7,8 +7,8 @@
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
-import { MAP_RING_PREFIX, NO_POSITION } from "./ledger.ts";
-import type { Grant, Ledger, LedgerPosition, ViewMember } from "./ledger.ts";
+import { NO_POSITION, ringKindOf } from "./ledger.ts";
+import type { Grant, Ledger, LedgerPosition, ViewMember, RingKind } from "./ledger.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClaimTable } from "./claim-table.ts";
@@ -51,6 +51,7 @@ export interface RingState
     Readonly<TokenFloors>,
     Readonly<InheritedTicks> {
   readonly name: string;
+  readonly kind: RingKind;
   readonly rule: QuorumRule;
   readonly run: number;
   /** The wall clock when the monotonic one was 0. */
@@ -372,12 +373,13 @@ export function drawTimed({ ring, now, rng }: RingStep): number {
 }
 
 /** Only the rings of maps have data that an outdated node could serve. */
-export function mayKeepLedger({ hasDisk, ring }: OpenRingCommand): boolean {
-  return hasDisk && ring.startsWith(MAP_RING_PREFIX);
+export function mayKeepLedger(kind: RingKind, hasDisk: boolean): boolean {
+  return hasDisk && kind === "map";
 }
 
 export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): RingState {
   const { ring: name, rule, isEligible, weight, isDormant, claimsRows = false } = command;
+  const kind = ringKindOf(name);
   const settings = { isEligible, weight, isClosing: false, ...(claimsRows && { claimsRows }) };
   const nothingRead = { version: undefined, leader: undefined, seenAt: now, handedOver: 0 };
   const never = -Infinity as Instant;
@@ -385,6 +387,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
   const noCall = { calls: 0, call: undefined, inDoubt: undefined, pausedUntil: now };
   return {
     name,
+    kind,
     rule,
     run: drawId(rng),
     wallOrigin: command.wallMs - now,
@@ -440,7 +443,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     disk: {
       isUsed: command.hasDisk,
       isFailing: false,
-      keepsLedger: mayKeepLedger(command),
+      keepsLedger: mayKeepLedger(kind, command.hasDisk),
       count: 0,
       asked: 0,
       saved: 0,

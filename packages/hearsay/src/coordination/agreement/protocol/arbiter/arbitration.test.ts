@@ -368,7 +368,7 @@ test.for<RingCase>([
   ["it is degraded too", (step) => step.degraded.add("a")],
   ["its lease may still last", (step) => step.at(5999)],
   ["the record is not renewed", (step) => [read(step.at(5000), OF_LONE_B), step.at(6000)]],
-  ["the ring is a map's", (step) => Object.assign(step.ring, { name: "hearsay.maps/m" })],
+  ["the ring is a map's", (step) => Object.assign(step.ring, { kind: "map" })],
 ])("a candidate does not contest if %s", ([, arrange]) => {
   expect(contests(arrange)).toBe(false);
 });

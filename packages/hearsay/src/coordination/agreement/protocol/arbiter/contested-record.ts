@@ -8,7 +8,6 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import { MAP_RING_PREFIX } from "../ledger.ts";
 import { isLongLeaderless } from "../consensus/election-rank.ts";
 import { isAnswering } from "../consensus/follower-quorums.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -18,8 +17,8 @@ import type { LeaderState } from "../leader-state.ts";
 const SUCCESSOR_GRACE_PERIODS = 4;
 
 /** Whether an unlisted member can take over without losing data. A record has no updates of a map, and may lack ticks. */
-export function isRecordSufficient({ ring: { name, arbitration } }: RingStep): boolean {
-  return !name.startsWith(MAP_RING_PREFIX) && arbitration.leader?.memory?.memoryMs !== undefined;
+export function isRecordSufficient({ ring: { kind, arbitration } }: RingStep): boolean {
+  return kind !== "map" && arbitration.leader?.memory?.memoryMs !== undefined;
 }
 
 /** For an unlisted candidate that has just read the record. */

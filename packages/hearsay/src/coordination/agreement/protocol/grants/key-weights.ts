@@ -7,7 +7,6 @@
 import { later } from "../../../../core/kernel/index.ts";
 import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { MAP_RING_PREFIX } from "../ledger.ts";
 import type { ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -27,7 +26,7 @@ export function nextWeight(
   const { ring, cluster } = step;
   if (!mayBeDegraded(cluster, name) && !isHeldDown(step, lead, run)) return weight;
   // These rings assign no keys by their view.
-  if (!isLeased(ring.rule) || ring.name.startsWith(MAP_RING_PREFIX)) return weight;
+  if (!isLeased(ring.rule) || ring.kind === "map") return weight;
   // A doubt only withholds keys, and takes none away.
   return cluster.isDegraded(name) || current < weight ? weight * DEGRADED_SHARE : weight;
 }

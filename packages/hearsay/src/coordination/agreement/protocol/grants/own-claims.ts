@@ -8,7 +8,6 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, hasKeptBase } from "../consensus/checkpoints.ts";
-import { MAP_RING_PREFIX } from "../ledger.ts";
 import type { MemberProcess } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import type { ClaimEnd } from "../events.ts";
@@ -105,8 +104,8 @@ export function sendSettings(step: RingStep): void {
  * A map's ring grants nothing under a lease, so a replica that is opened again need not wait for its
  * removal, during which the ring could end. Its new store must have the compacted records.
  */
-function mayCancelRetirement({ name, rule, wanted, ledger }: RingState): boolean {
-  if (!name.startsWith(MAP_RING_PREFIX) || !isLeased(rule)) return false;
+function mayCancelRetirement({ kind, rule, wanted, ledger }: RingState): boolean {
+  if (kind !== "map" || !isLeased(rule)) return false;
   if (ledger === undefined || !wanted.isEligible || wanted.isClosing) return false;
   return wanted.kept === undefined
     ? !ledger.records.has(CHECKPOINTS_KEY)

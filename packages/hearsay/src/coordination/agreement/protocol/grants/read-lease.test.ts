@@ -45,7 +45,7 @@ test.for<[string, (step: LedRing) => unknown]>([
 
 test("a recovery of a map waits out the slowest read lease, unless all absent members have exited", () => {
   const step = new LedRing();
-  Object.assign(step.ring, { name: "hearsay.maps/m", graceMs: 12_000 });
+  Object.assign(step.ring, { kind: "map", graceMs: 12_000 });
   const election = { term: 0, answers: new Map([["a", step.status("a")]]) } as Election;
   const waits = (ms: number) =>
     awaitsLostLease(step.at(ms), election, { loss: undefined } as never);

@@ -11,7 +11,7 @@
 import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
-import { MAP_RING_PREFIX, viewsOf } from "../ledger.ts";
+import { viewsOf } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import { staggerOf } from "../consensus/election-rank.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
@@ -68,7 +68,7 @@ export function awaitsLostLease(
   result: ElectionResult,
 ): boolean {
   const { ring, cluster, now, timing } = step;
-  if (!("loss" in result) || !ring.name.startsWith(MAP_RING_PREFIX)) return false;
+  if (!("loss" in result) || ring.kind !== "map") return false;
   const runs = new Set(Array.from(supportersOf(step, election).values(), ({ run }) => run));
   const mayRead =
     ring.ledger === undefined

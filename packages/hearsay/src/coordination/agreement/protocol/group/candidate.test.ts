@@ -16,7 +16,7 @@ import type { RingStatus, VoteRequest } from "../wire.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaign, campaignNow, countAnswers, onStatus, onVoteRequest } from "./candidate.ts";
 import { onAnnounce } from "./follower.ts";
-import { MAP_RING_PREFIX, NO_POSITION } from "../ledger.ts";
+import { NO_POSITION } from "../ledger.ts";
 
 const HOLDER = { run: 13, process: "c", graceMs: 1200 };
 
@@ -166,7 +166,7 @@ test.for([
   "the recovery of a map at %i ms takes term %i, and waits out the read lease",
   ([ms, term]) => {
     const step = new LedRing().leaderless();
-    Object.assign(step.ring, { failures: 1, name: MAP_RING_PREFIX });
+    Object.assign(step.ring, { failures: 1, kind: "map" });
     for (const name of "bc") {
       step.down(name);
       step.cluster.dismiss(name, step.now);

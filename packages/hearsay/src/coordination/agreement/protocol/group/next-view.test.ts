@@ -3,7 +3,7 @@ import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { isPlaceholder, MAP_RING_PREFIX, placeholderOf, setRecord } from "../ledger.ts";
+import { isPlaceholder, placeholderOf, setRecord } from "../ledger.ts";
 import type { ViewMember } from "../ledger.ts";
 import { nextView } from "./next-view.ts";
 
@@ -78,14 +78,14 @@ test("a process on the disk of an absent member takes over that member's vote", 
 });
 
 test.for([
-  [MAP_RING_PREFIX, true, true],
-  [MAP_RING_PREFIX, false, false],
-  ["r", true, false],
+  ["map", true, true],
+  ["map", false, false],
+  ["program", true, false],
 ] as const)(
   "only the closing leader of a map evicts before a lease ends: %s, closing %s",
-  ([name, isClosing, evicts]) => {
+  ([kind, isClosing, evicts]) => {
     const step = new LedRing("majority", "abcd");
-    Object.assign(step.ring, { name, told: { ...step.ring.told, isClosing } });
+    Object.assign(step.ring, { kind, told: { ...step.ring.told, isClosing } });
     step.lead.inheritedEndAt = NEVER;
     step.silence("d");
     expect(nextView(step, step.lead, step.ledger)).toHaveLength(evicts ? 3 : 4);

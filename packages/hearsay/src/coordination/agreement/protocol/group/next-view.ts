@@ -21,7 +21,7 @@ import {
   unlistedUntil,
   followerOf,
 } from "../consensus/follower-quorums.ts";
-import { isPlaceholder, MAP_RING_PREFIX } from "../ledger.ts";
+import { isPlaceholder } from "../ledger.ts";
 import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
 import { isLeased } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -110,7 +110,7 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
   let endsAt = leaseEndOf(lead, run);
   if (isLeased(ring.rule)) {
     // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to end.
-    const isUrgent = ring.told.isClosing && ring.name.startsWith(MAP_RING_PREFIX);
+    const isUrgent = ring.told.isClosing && ring.kind === "map";
     const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.living.has(name));
     if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
     if (isUrgent) return true;

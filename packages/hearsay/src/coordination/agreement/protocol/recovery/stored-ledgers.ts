@@ -10,7 +10,7 @@
  * @module
  */
 import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
-import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../ledger.ts";
+import { applyChange, emptyLedger, isAhead, ringKindOf } from "../ledger.ts";
 import type { LedgerPosition } from "../ledger.ts";
 import type { RingState } from "../ring-state.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
@@ -42,7 +42,7 @@ export function unreadStatus(
   { ring, rule, position }: VoteRequest,
   closed: RingStatus,
 ): RingStatus | undefined {
-  if (!ring.startsWith(MAP_RING_PREFIX) || rule === "all" || rule === "arbiter") return closed;
+  if (ringKindOf(ring) !== "map" || rule === "all" || rule === "arbiter") return closed;
   return position.historyId === 0 ? undefined : { ...closed, isStarting: true };
 }
 
