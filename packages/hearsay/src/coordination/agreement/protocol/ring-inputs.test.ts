@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { NEVER } from "../../../core/kernel/index.ts";
 import { markRecordsReported } from "./consensus/acceptor.ts";
-import { campaign } from "./consensus/candidate.ts";
-import { MAP_RING_PREFIX, setRecord } from "./consensus/ledger.ts";
-import { onSaveFailed } from "./consensus/voter-state.ts";
+import { campaign } from "./group/candidate.ts";
+import { setRecord } from "./ledger.ts";
+import { onSaveFailed } from "./group/voter-state.ts";
 import { addClaim, sendSettings } from "./grants/own-claims.ts";
 import {
   advance,
@@ -15,6 +15,7 @@ import {
   onRingMessage,
 } from "./ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
+import { makePromise } from "./grants/follower-leases.ts";
 
 test.for(["campaignAt", "leaseUntil", "reviewAt", "heartbeatAt", "extraRoundAt"])(
   "a ring's deadline includes %s",
@@ -58,13 +59,14 @@ test.for(["status", "canvass"] as const)(
 
 test("a ring that is opened again while it closes stays open, and reports all records", () => {
   const step = new LedRing();
+  step.ring.kind = "map";
   setRecord(step.ledger, SAMPLE_RECORD);
   markRecordsReported(step.ring);
   const options = { dropsUnlisted: true, takesStandbys: true, claimsRows: true };
   onRingCommand(step, { type: "close", ring: "r" });
   onRingCommand(step, {
     type: "open",
-    ring: MAP_RING_PREFIX,
+    ring: "r",
     rule: "majority",
     isEligible: true,
     weight: 2,
@@ -146,4 +148,15 @@ test("an exit repeats a failed election at once", () => {
   Object.assign(step.ring, { failures: 1, campaignAt: 1000 });
   onExit(step);
   expect(step.ring.campaignAt).toBe(1);
+});
+
+test("a voter sends the vote that a promise has held back when the promise ends", () => {
+  const step = new LedRing().leaderless();
+  step.ring.campaignAt = NEVER;
+  makePromise(step, { run: 12, process: "b", graceMs: 1200 }, 1);
+  step.ring.promise!.vote = { candidate: "c", term: 1, attempt: 1 };
+  advance(step.at(1199));
+  expect(step.sent()).toEqual([]);
+  advance(step.at(1200));
+  expect(step.sent()).toMatchObject([{ to: "c", isVote: true }]);
 });

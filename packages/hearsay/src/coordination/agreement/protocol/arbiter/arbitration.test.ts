@@ -1,18 +1,14 @@
 import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { campaignNow, onStatus } from "../consensus/candidate.ts";
+import { campaignNow, onStatus } from "../group/candidate.ts";
 import { countRound } from "../grants/leases.ts";
 import { ticksOf } from "../grants/tick-memory.ts";
 import type { LeaderRecord } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { consultArbiter, readLeaderRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
-import {
-  areTicksRecorded,
-  keepLeaderRecord,
-  listedVoters,
-  onArbiterAnswer,
-} from "./arbitration.ts";
+import { areTicksRecorded, keepLeaderRecord, listedVoters } from "./arbitration.ts";
+import { onArbiterAnswer } from "../group/arbiter-answers.ts";
 import { inheritRecord, recordTicks } from "./recorded-ticks.ts";
 
 const OWN: LeaderRecord = {
@@ -143,7 +139,7 @@ test("a swap confirms only the round and the ticks from before its start", () =>
   lead.round = 2;
   keepLeaderRecord(step, lead);
   lead.round = 3;
-  lead.ticks.granted = 2;
+  lead.lastTickVersion = 2;
   Object.assign(step.ledger.position, { version: 2 });
   answer(step, proposalOf(step));
   expect([lead.confirmedRound, areTicksRecorded(lead)]).toEqual([2, false]);
@@ -280,7 +276,7 @@ test("each change of the record restarts the wait for a takeover", () => {
 
 test.for<RingCase>([
   ["a silent voter", (step) => step.silence("c")],
-  ["a new tick", ({ lead }) => (lead.ticks.granted = 2)],
+  ["a new tick", ({ lead }) => (lead.lastTickVersion = 2)],
 ])("%s causes one swap without a new round", ([, arrange]) => {
   const step = leader();
   step.events.length = 0;
@@ -372,7 +368,7 @@ test.for<RingCase>([
   ["it is degraded too", (step) => step.degraded.add("a")],
   ["its lease may still last", (step) => step.at(5999)],
   ["the record is not renewed", (step) => [read(step.at(5000), OF_LONE_B), step.at(6000)]],
-  ["the ring is a map's", (step) => Object.assign(step.ring, { name: "hearsay.maps/m" })],
+  ["the ring is a map's", (step) => Object.assign(step.ring, { kind: "map" })],
 ])("a candidate does not contest if %s", ([, arrange]) => {
   expect(contests(arrange)).toBe(false);
 });

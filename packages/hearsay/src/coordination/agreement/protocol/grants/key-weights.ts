@@ -7,11 +7,11 @@
 import { later } from "../../../../core/kernel/index.ts";
 import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import { MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
-import { isLeased } from "../consensus/quorums.ts";
-import type { Follower, LeaderState, RingStep } from "../ring-state.ts";
-import { isSilent } from "./leases.ts";
+import type { ViewMember } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { Follower, LeaderState, Owning, EvictionHistory } from "../leader-state.ts";
+import { isSilent } from "../consensus/follower-quorums.ts";
 
 /** 60 probe intervals, within which a member with heavy packet loss declares itself degraded. */
 const HOLD_DOWN_HEARTBEATS = 120;
@@ -26,7 +26,7 @@ export function nextWeight(
   const { ring, cluster } = step;
   if (!mayBeDegraded(cluster, name) && !isHeldDown(step, lead, run)) return weight;
   // These rings assign no keys by their view.
-  if (!isLeased(ring.rule) || ring.name.startsWith(MAP_RING_PREFIX)) return weight;
+  if (!isLeased(ring.rule) || ring.kind === "map") return weight;
   // A doubt only withholds keys, and takes none away.
   return cluster.isDegraded(name) || current < weight ? weight * DEGRADED_SHARE : weight;
 }
@@ -44,7 +44,7 @@ export function noteEvictions(
   removed: readonly number[],
 ): void {
   const { cluster, now, timing } = step;
-  const { evictions } = lead;
+  const { evictions } = lead as Owning<EvictionHistory>;
   if (removed.length === 0) return;
   for (const [run, { until }] of evictions) if (until <= now) evictions.delete(run);
   if (!cluster.isDegradationEnabled) return;

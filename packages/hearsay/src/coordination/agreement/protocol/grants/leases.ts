@@ -10,39 +10,39 @@
  */
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { viewsOf } from "../consensus/ledger.ts";
-import type { ViewMember } from "../consensus/ledger.ts";
-import { isLeased, isQuorumOf, minMembers } from "../consensus/quorums.ts";
+import { isLeased } from "../quorums.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
-import type { Follower, LeaderState, RingStep, RingFacts } from "../ring-state.ts";
-import { becomeLeaderless } from "../consensus/roles.ts";
-import { FEW_FOLLOWERS, SILENT_HEARTBEATS } from "../timing.ts";
-import type { AgreementTiming } from "../timing.ts";
+import type { RingStep } from "../ring-state.ts";
+import type { Follower, LeaderState, Owning, HeartbeatState } from "../leader-state.ts";
+import { FEW_FOLLOWERS, SILENT_HEARTBEATS, READ_HEARTBEATS } from "../timing.ts";
 import type { LeaseRequest } from "../wire.ts";
+import { hasQuorum, meetsFixedQuorum } from "../consensus/follower-quorums.ts";
+import { markDue } from "../consensus/leader-schedule.ts";
 
-/** Sends a round if one is due. A leader whose rounds get no quorum resigns, so that its followers are free to vote. */
-export function sendHeartbeats(step: RingStep, lead: LeaderState): void {
+/** Sends a round if one is due. A leader whose rounds get no quorum must resign, so that its followers are free to vote. */
+export function sendHeartbeats(step: RingStep, lead: LeaderState): "continue" | "resign" {
   const { now, timing } = step;
-  if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return;
+  const state = lead as Owning<HeartbeatState>;
+  if (now < earlier(lead.heartbeatAt, lead.extraRoundAt)) return "continue";
   if (now >= lead.heartbeatAt) {
-    if (lead.unconfirmedHeartbeats++ > SILENT_HEARTBEATS)
-      return becomeLeaderless(step, timing.heartbeatMs);
-    lead.heartbeatAt = later(now, timing.heartbeatMs);
-    lead.heartbeats++;
-    if (lead.readHeartbeats > 0) lead.readHeartbeats--;
-    lead.isDue = true;
+    if (state.unconfirmedHeartbeats++ > SILENT_HEARTBEATS) return "resign";
+    state.heartbeatAt = later(now, timing.heartbeatMs);
+    state.heartbeats++;
+    if (lead.readHeartbeats > 0) state.readHeartbeats--;
+    markDue(lead);
     for (const follower of lead.followers.values()) {
       const { name, settings } = follower;
       if (follower.missedHeartbeats++ > 0 && settings.process)
         step.inquire(name, settings.process.id);
     }
   }
-  lead.extraRoundAt = NEVER;
-  const round = ++lead.round;
+  state.extraRoundAt = NEVER;
+  const round = ++state.round;
   for (const follower of lead.followers.values()) {
     follower.offer ??= { ...follower.latest, round };
     sendHeartbeat(step, lead, follower);
   }
+  return "continue";
 }
 
 /** Schedules an extra round if a follower's lease could end before the next regular one. */
@@ -50,7 +50,12 @@ export function scheduleExtraRound(step: RingStep, lead: LeaderState, follower: 
   if (!isLeased(step.ring.rule) || !isLeaseShort(step, lead, follower)) return;
   // Each round costs a message to every follower, so many followers share one.
   const waitMs = lead.followers.size > FEW_FOLLOWERS ? step.timing.staggerMs : 0;
-  lead.extraRoundAt = earlier(lead.extraRoundAt, later(step.now, waitMs));
+  sendRoundBy(lead, later(step.now, waitMs));
+}
+
+/** The next round starts at this time, or earlier. */
+export function sendRoundBy(lead: LeaderState, at: Instant): void {
+  (lead as Owning<HeartbeatState>).extraRoundAt = earlier(lead.extraRoundAt, at);
 }
 
 /** A follower has answered this round. */
@@ -61,88 +66,30 @@ export function countRound(step: RingStep, lead: LeaderState, round: number): vo
 
 /** No later leader had been elected when this round began. */
 export function confirmRound(step: RingStep, lead: LeaderState, round: number): void {
-  if (round > lead.confirmedRound) lead.unconfirmedHeartbeats = 0;
-  lead.confirmedRound = Math.max(lead.confirmedRound, round);
+  const state = lead as Owning<HeartbeatState>;
+  if (round > lead.confirmedRound) state.unconfirmedHeartbeats = 0;
+  state.confirmedRound = Math.max(lead.confirmedRound, round);
   if (!meetsFixedQuorum(step, lead, (follower) => follower.round >= round)) return;
-  lead.leasedRound = Math.max(lead.leasedRound, round);
+  state.leasedRound = Math.max(lead.leasedRound, round);
   for (const follower of lead.followers.values()) {
     const { offer } = follower;
     if (offer === undefined || offer.round > round) continue;
     const isUrgent = isLeaseShort(step, lead, follower);
     follower.offer = undefined;
     follower.granted = offer.stamp;
-    lead.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
+    state.leasesEndAt.set(follower.run, later(offer.at, step.timing.graceMs));
     if (isUrgent && follower.missedHeartbeats <= 1) sendHeartbeat(step, lead, follower);
   }
-}
-
-/** Whether the followers that pass a test are a quorum of each view that may be in force. */
-export function hasQuorum(
-  { ring: { ledger, rule }, cluster, now, timing }: RingFacts,
-  lead: LeaderState,
-  passes: (follower: Follower) => boolean,
-  views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
-): boolean {
-  const voterIds = new Set<number>();
-  for (const follower of lead.followers.values())
-    if (passes(follower)) voterIds.add(follower.voterId);
-  // Without leases, each side is its own quorum.
-  const isHere = ({ name, voterId }: ViewMember): boolean => {
-    const follower = lead.followers.get(name);
-    if (follower !== undefined) return follower.voterId === voterId;
-    if (cluster.isGone(name) || lead.closed.has(name)) return false;
-    return cluster.living.has(name) || now < unlistedUntil(lead, timing);
-  };
-  return views.every((view) => {
-    let count = 0;
-    let all = 0;
-    let hasOldest = false;
-    for (const member of view) {
-      if (!member.isVoter || !(isLeased(rule) || isHere(member))) continue;
-      all++;
-      if (!voterIds.has(member.voterId)) continue;
-      count++;
-      hasOldest ||= all === 1;
-    }
-    return isQuorumOf(rule, count, all, hasOldest);
-  });
-}
-
-/** Without a policy, a member that membership does not list counts until then. It may have died before this node joined. */
-export function unlistedUntil({ electedAt }: LeaderState, timing: AgreementTiming): Instant {
-  return later(electedAt, timing.graceMs);
-}
-
-/** Whether at least the fixed quorum of members passes a test. True under the other policies. */
-export function meetsFixedQuorum(
-  { ring }: RingStep,
-  lead: LeaderState,
-  passes: (follower: Follower) => boolean,
-): boolean {
-  const min = minMembers(ring.rule);
-  if (min === 0) return true;
-  return (
-    [...lead.followers.values()].filter((one) => one.settings.isEligible && passes(one)).length >=
-    min
-  );
-}
-
-export function isAnswering({ missedHeartbeats }: Follower): boolean {
-  return missedHeartbeats <= SILENT_HEARTBEATS;
-}
-
-/** Whether a member has stopped answering. One that has not registered gets as much time as any other. */
-export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewMember): boolean {
-  const { name, run } = member;
-  if (cluster.hasExited(member)) return true;
-  const follower = lead.followers.get(name);
-  if (follower !== undefined) return follower.run !== run || !isAnswering(follower);
-  return cluster.isGone(name) || lead.closed.has(name) || lead.heartbeats > SILENT_HEARTBEATS;
 }
 
 /** When the lease of a run has surely ended. */
 export function leaseEndOf(lead: LeaderState, run: number): Instant {
   return Math.max(lead.inheritedEndAt, lead.leasesEndAt.get(run) ?? -Infinity) as Instant;
+}
+
+export function forgetEndedLeases(lead: LeaderState, now: Instant): void {
+  const { leasesEndAt } = lead as Owning<HeartbeatState>;
+  for (const [run, endsAt] of leasesEndAt) if (endsAt <= now) leasesEndAt.delete(run);
 }
 
 function isLeaseShort({ now, timing }: RingStep, lead: LeaderState, { run }: Follower): boolean {
@@ -154,7 +101,7 @@ function requestLease(step: RingStep, lead: LeaderState): LeaseRequest | undefin
   const { ring, cluster, now, timing } = step;
   if (lead.readHeartbeats === 0 || ring.rule === "arbiter") return undefined;
   const graceMs = Math.ceil(timing.readGraceMs);
-  lead.promisesEndAt = later(now, graceMs);
+  (lead as Owning<HeartbeatState>).promisesEndAt = later(now, graceMs);
   return { stamp: now, holder: { run: ring.run, process: cluster.process, graceMs } };
 }
 
@@ -167,4 +114,13 @@ function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): v
   const own = { stamp: follower.granted, read: requestLease(step, lead) };
   sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
   follower.granted = undefined;
+}
+
+/** As the leader: a read has come, so the next heartbeats ask for promises (`read-lease.ts`). */
+export function wantReadLease({ ring: { role, rule }, now }: RingStep): void {
+  const { lead } = role;
+  if (lead === undefined || !isLeased(rule)) return;
+  const state = lead as Owning<HeartbeatState>;
+  if (lead.readHeartbeats === 0 && rule !== "arbiter") state.extraRoundAt = now;
+  state.readHeartbeats = READ_HEARTBEATS;
 }

@@ -10,11 +10,11 @@
  * @module
  */
 import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
-import { applyChange, emptyLedger, isAhead, MAP_RING_PREFIX } from "../consensus/ledger.ts";
-import type { LedgerPosition } from "../consensus/ledger.ts";
+import { applyChange, emptyLedger, isAhead, ringKindOf } from "../ledger.ts";
+import type { LedgerPosition } from "../ledger.ts";
 import type { RingState } from "../ring-state.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { decodeVoterState } from "../consensus/voter-state.ts";
+import { decodeVoterState } from "../consensus/vote-file.ts";
 import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
 export interface StoredLedger {
@@ -42,7 +42,7 @@ export function unreadStatus(
   { ring, rule, position }: VoteRequest,
   closed: RingStatus,
 ): RingStatus | undefined {
-  if (!ring.startsWith(MAP_RING_PREFIX) || rule === "all" || rule === "arbiter") return closed;
+  if (ringKindOf(ring) !== "map" || rule === "all" || rule === "arbiter") return closed;
   return position.historyId === 0 ? undefined : { ...closed, isStarting: true };
 }
 

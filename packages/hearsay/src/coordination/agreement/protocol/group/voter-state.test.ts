@@ -8,20 +8,18 @@ import { DRAWS_PER_MS } from "../ring-state.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { recordVote, storeChange } from "./acceptor.ts";
-import { applyChange, NO_POSITION, placeholderOf } from "./ledger.ts";
+import { recordVote, storeChange } from "../consensus/acceptor.ts";
+import { applyChange, NO_POSITION, placeholderOf } from "../ledger.ts";
 import { leaveRing } from "./roles.ts";
 import { sendStatus } from "./status-messages.ts";
+import { onSaved, restoreVoter, saveVoter } from "./voter-state.ts";
 import {
   needsOtherVoters,
-  onSaved,
-  restoreVoter,
-  saveVoter,
   storedRingOf,
   voterFileOf,
   votesObsoleteAtMs,
   withSuccessors,
-} from "./voter-state.ts";
+} from "../consensus/vote-file.ts";
 
 const HOLDER = { run: 12, process: "b", graceMs: 1200 };
 const SUCCESSORS = { term: 3, names: ["d"] };

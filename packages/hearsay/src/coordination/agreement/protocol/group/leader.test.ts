@@ -2,16 +2,16 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { UNKNOWN_LEADER } from "../arbiter/arbiter-calls.ts";
-import { onArbiterAnswer } from "../arbiter/arbitration.ts";
-import { isSilent } from "../grants/leases.ts";
+import { onArbiterAnswer } from "./arbiter-answers.ts";
+import { isSilent } from "../consensus/follower-quorums.ts";
 import { takenTick } from "../grants/tick-memory.ts";
 import { onRingCommand, onRingMessage } from "../ring-inputs.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { Accepted, RingRegistration } from "../wire.ts";
-import { CHECKPOINTS_KEY } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { advanceLeader, dropFollower, onFollowerMessage } from "./leader.ts";
-import { setRecord } from "./ledger.ts";
+import { setRecord } from "../ledger.ts";
 import { becomeLeaderless } from "./roles.ts";
 
 const HEAD = { ring: "r", term: 1 };
@@ -159,7 +159,7 @@ test.for([
 test.for<RingCase>([
   ["nothing", () => {}],
   ["a lease", ({ ring }) => (ring.leaseUntil = undefined)],
-  ["a recorded tick", ({ lead }) => (lead.ticks.granted = 2)],
+  ["a recorded tick", ({ lead }) => (lead.lastTickVersion = 2)],
   ["a listed voter", ({ lead }) => lead.followers.delete("c")],
 ])("with an arbiter, a write commits only if it lacks nothing: it lacks %s", ([lack, arrange]) => {
   const step = new LedRing("arbiter");
@@ -195,7 +195,7 @@ test("registrations add their ticks, and never lower a token floor", () => {
   expect(step.lead).toMatchObject({
     floor: 300,
     strangersFloor: 200,
-    ticks: { offered: ticks },
+    offeredTicks: ticks,
     isDue: true,
     extraRoundAt: 0,
     closed: new Set(),
@@ -435,4 +435,12 @@ test("no follower commits a change of the view by itself", () => {
   const step = new LedRing();
   close(step, "c");
   expect(step.sentTo("b")).toMatchObject([{ completesQuorum: undefined }]);
+});
+
+test("a leader resigns after four heartbeats without a quorum", () => {
+  const step = new LedRing();
+  for (const ms of [0, 500, 1000, 1500, 1999]) advanceLeader(step.at(ms), step.lead);
+  expect(step.ring.role.type).toBe("leader");
+  advanceLeader(step.at(2000), step.lead);
+  expect(step.ring.role.type).toBe("leaderless");
 });

@@ -3,13 +3,13 @@ import { areTicksRecorded } from "../arbiter/arbitration.ts";
 import { takenTick, ticksOf } from "../grants/tick-memory.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import { DRAWS_PER_MS } from "../ring-state.ts";
-import type { LeaderState } from "../ring-state.ts";
+import type { LeaderState } from "../leader-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
-import { CHECKPOINTS_KEY, checkpointsOf } from "./checkpoints.ts";
+import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
 import { publish, winElection, witnessesOf } from "./leadership.ts";
-import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "./ledger.ts";
+import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "../ledger.ts";
 
 const LOST = { type: "recovered", loss: { cause: "restarted", names: ["b", "c"] } } as const;
 const EPOCH = { id: 7, adopts: "all" } as const;

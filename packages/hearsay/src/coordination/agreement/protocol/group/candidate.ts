@@ -29,7 +29,7 @@ import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
 import { ledgerPositionOf, sendTo } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
 import type { RingStatus, VoteRequest } from "../wire.ts";
-import { recordVote } from "./acceptor.ts";
+import { recordVote } from "../consensus/acceptor.ts";
 import {
   countAttempt,
   countFailedAttempt,
@@ -37,20 +37,13 @@ import {
   noteCampaign,
   noteTerm,
   setElectionTimer,
-} from "./campaign-state.ts";
-import { isAhead, viewsOf } from "./ledger.ts";
-import { isLeased } from "./quorums.ts";
-import {
-  abandonHistory,
-  becomeCandidate,
-  becomeLeaderless,
-  endCandidacy,
-  isLongLeaderless,
-  rankOf,
-  staggerOf,
-} from "./roles.ts";
+} from "../consensus/campaign-state.ts";
+import { isAhead, viewsOf } from "../ledger.ts";
+import { isLeased } from "../quorums.ts";
+import { abandonHistory, becomeCandidate, becomeLeaderless, endCandidacy } from "./roles.ts";
+import { isLongLeaderless, rankOf, staggerOf } from "../consensus/election-rank.ts";
 import { announceTo, sendStatus } from "./status-messages.ts";
-import { countVotes } from "./vote-count.ts";
+import { countVotes } from "../consensus/vote-count.ts";
 
 /** Members that a node asks for the leader. One may be down. */
 const FIRST_CONTACTS = 2;

@@ -1,0 +1,78 @@
+/**
+ * When a voter writes its vote file, and how a restarted process restores its state from that file.
+ * @module
+ */
+import { NEVER } from "../../../../core/kernel/index.ts";
+import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
+import { keepTicks, restoreTicks } from "../grants/tick-memory.ts";
+import { raiseTokenFloor, restoreTokenFloor } from "../grants/token-floor.ts";
+import { noteRecordTime } from "../recovery/later-ledger.ts";
+import { persist } from "../ring-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import { discardLedger, restoreAcceptor } from "../consensus/acceptor.ts";
+import { setElectionTimer } from "../consensus/campaign-state.ts";
+import { becomeLeaderless } from "./roles.ts";
+import { voterFileOf, decodeVoterState } from "../consensus/vote-file.ts";
+
+/** Asks for a write, if something has changed and none is in flight. */
+export function saveVoter({ ring, now, notify }: RingStep): void {
+  const { disk } = ring;
+  if (disk.asked === disk.count || disk.saved < disk.asked) return;
+  disk.asked = disk.count;
+  disk.askedAt = now;
+  notify({ type: "ringSave", count: disk.count, bytes: voterFileOf(ring) });
+}
+
+export function onSaved({ ring, now }: RingStep, count: number): void {
+  const { disk } = ring;
+  disk.saved = Math.max(disk.saved, Math.min(count, disk.asked));
+  if (disk.saved === disk.asked) disk.askedAt = NEVER;
+  if (!disk.isFailing) return;
+  disk.isFailing = false;
+  setElectionTimer(ring, now);
+}
+
+export function setKeepsLedger({ disk }: RingState, keepsLedger: boolean): void {
+  disk.keepsLedger = keepsLedger;
+}
+
+/** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
+export function onSaveFailed(step: RingStep): void {
+  const { ring } = step;
+  if (ring.disk.isFailing) return;
+  ring.disk.isFailing = true;
+  ring.outbox.length = 0;
+  becomeLeaderless(step);
+  step.notify({ type: "ringChanged" });
+}
+
+/** No write has succeeded yet, so no vote of this process has left it, and it can still become the earlier voter. */
+export function restoreLate(step: RingStep, bytes: Uint8Array): void {
+  const { ring } = step;
+  onSaveFailed(step);
+  discardLedger(ring);
+  restoreVoter(step, bytes);
+  persist(ring);
+  onSaved(step, ring.disk.asked);
+}
+
+/** Restores the state of an earlier process. If that had another policy, only its tokens and ticks count. */
+export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
+  const { ring } = step;
+  const state = decodeVoterState(bytes);
+  if (state?.ring !== ring.name) return;
+  restoreTokenFloor(ring, state.floor);
+  restoreTicks(step, state.ticks);
+  if (state.rule !== String(ring.rule)) {
+    raiseTokenFloor(ring, state.ledger?.lastToken ?? 0);
+    keepTicks(step, state.ledger?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
+    return;
+  }
+  restoreAcceptor(ring, state);
+  noteRecordTime(ring, state.recordedAtMs);
+  if (state.ledger === undefined) return;
+  // Answered heartbeats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
+  extendLeaseBound(step);
+  if (state.promisedTo !== undefined)
+    makePromise(step, state.promisedTo, state.ledger.position.term);
+}
