@@ -80,7 +80,10 @@ type Command<T> = Extract<AntiEntropyCommand, { readonly type: T }>;
 
 /** Options of `AntiEntropy`. */
 export interface AntiEntropyOptions {
-  /** The name of this node, from which it chooses the peers for large changes. @default it chooses them by `epoch` */
+  /**
+   * The name of this node, which determines the peers that receive its large changes.
+   * @default `epoch` is used instead
+   */
   readonly name?: string;
   /** The table of peers, which all protocols of a node share. */
   readonly peers: Peers;
@@ -92,11 +95,15 @@ export interface AntiEntropyOptions {
   readonly epoch: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<AntiEntropyConfig>;
-  /** Further channels that this node announces, for what its comparisons and stores read. @default none */
+  /**
+   * Additional channels that this node announces, for the formats that its comparisons and stores
+   * can read.
+   * @default none
+   */
   readonly capabilities?: readonly Channel[];
   /** Lists the replicas of each store. @default each member may hold any store @internal */
   readonly directory?: DirectoryView | undefined;
-  /** How far wall clocks may differ, in ms. @default no limit @internal */
+  /** The maximum difference between wall clocks, in milliseconds. @default no limit @internal */
   readonly maxDriftMs?: number;
 }
 /**
@@ -185,7 +192,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return earlier(earlier(usual, handOvers), earlier(this.tendAt, this.throttled.deadline));
   }
 
-  /** Names of the stores of this node. */
+  /** The names of the stores that are open on this node. */
   get stores(): readonly string[] {
     return this.hosted.names;
   }
@@ -211,7 +218,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     return this.#replicas.of(store).map((peer) => this.#peers.nameOf(peer));
   }
 
-  /** Whether there is such a member. @internal */
+  /** Whether the directory lists another member as a replica of the store. @internal */
   isListed(store: string): boolean {
     return this.#replicas.of(store).length > 0;
   }
@@ -606,7 +613,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
   }
 }
 
-/** Reports an error of the caller as `storeRefused`. Nothing has changed then. */
+/**
+ * Runs a command, and reports a `HearsayError` as `storeRefused`. A refused command changes
+ * nothing.
+ */
 function attempt(
   { id, store }: Command<"open" | "mutate" | "reconcile">,
   context: InputContext,

@@ -1,13 +1,12 @@
 /**
- * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and
- * stores of your own.
+ * Comparison by digest and delta: per-origin version vectors, contexts of CRDTs, and custom stores.
  *
  *     digest ──▶                 what the sender has seen
  *     ◀── delta, digest          what the sender lacks; a digest, if the sender has more
  *     delta ──▶                  in parts: after each but the last, the receiver sends a new digest
  *
- * A digest that does not fit a packet is not sent at first, but a checksum of it: as long as two
- * agree, that is all.
+ * If a digest does not fit in a packet, its checksum is sent first. Equal checksums end the
+ * comparison.
  *
  *     message   [gives, wants, sum high, sum low, digest or nil, delta or nil, more]
  *
@@ -23,12 +22,12 @@ import { MAX_BYTES } from "./wire.ts";
 interface DigestMessage {
   readonly gives: boolean;
   readonly wants: boolean;
-  /** Fingerprint of a digest that is left out. */
+  /** The checksum that is sent in place of a large digest. */
   readonly high: number;
   readonly low: number;
   readonly digest: Uint8Array | undefined;
   readonly delta: Uint8Array | undefined;
-  /** Whether there is more than this delta. */
+  /** Whether further parts of the delta follow. */
   readonly more: boolean;
 }
 
@@ -94,7 +93,7 @@ export class ByDigest implements Comparison {
   }
 }
 
-/** The same turn with less room. */
+/** A copy of `turn` with a lower size limit. */
 function limited(turn: StoreTurn, maxBytes: number): StoreTurn {
   const { now, wallMs, rng, packetBytes } = turn;
   return {

@@ -1,13 +1,14 @@
 /**
- * Sends changes to single peers, and tracks which sessions are full or connected. In a machine
+ * Sends changes to individual peers, and tracks which sessions are full or connected. In a machine
  * without a directory, it also spreads changes as rumors:
  *
  *     fits a packet ───────────────────────────▶ datagrams, to peers chosen at random
  *     larger, one of many, or waits for copies ─▶ sessions, to the partners of this node
  *
- * The partners stay the same while the members do, so that a change finds its connections open. The
- * first partner is the next member on a ring of hashed names, so every member is the partner of
- * another one. The others have a different order at each node, so a change needs few hops.
+ * A node's _partners_ change only when the membership changes, so their connections are usually
+ * open. The first partner is the next member on a ring of hashed names, so every member is the
+ * partner of some node. Each node orders its other partners differently, so a change needs few
+ * hops.
  * @module
  */
 import { HASHER, LazyMap, LazySet, NO_PEER, Sfc32 } from "../../core/kernel/index.ts";
@@ -42,7 +43,7 @@ export class ChangeSender {
     this.#parts = parts;
   }
 
-  /** How many unlisted members get a change at once. */
+  /** The number of unlisted members to which a change is pushed immediately. */
   get fanout(): number {
     const { config, unlisted } = this.#parts;
     return config.newsFanout === Infinity ? unlisted.size : config.newsFanout;
@@ -64,7 +65,7 @@ export class ChangeSender {
     return this.order;
   }
 
-  /** The members may have changed. */
+  /** Recomputes the partners on their next use, because the membership may have changed. */
   renewPartners(): void {
     this.orderedAmong = -1;
   }
@@ -91,7 +92,7 @@ export class ChangeSender {
     return told;
   }
 
-  /** Posts an offer. Returns false if there is no room for it now. */
+  /** Sends an offer in the peer's session. Returns false if the session is full. */
   offer(offer: Offer, peer: PeerId, isOneOfMany: boolean, context: InputContext): boolean {
     if (!this.post(offer, peer, context)) return false;
     if (!isOneOfMany) this.sendDatagramToo(offer, peer, context);
@@ -104,7 +105,7 @@ export class ChangeSender {
     if (!isConnected && this.#fitsPacket(offer)) this.#parts.throttled.send(offer, peer, effects);
   }
 
-  /** Returns false if there is no room for the change now. */
+  /** Sends a change in the peer's session. Returns false if the session is full. */
   post(change: News | Offer | Change, peer: PeerId, { effects }: InputContext): boolean {
     if (this.full.has(peer)) effects.drop("peerFull");
     else if (change.type !== "change") return this.#parts.throttled.post(change, peer, effects);

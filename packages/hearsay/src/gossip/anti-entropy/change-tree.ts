@@ -4,10 +4,11 @@
  *     writer ──▶ replica ──▶ the replicas of its part of the ring
  *        └─────▶ gateway ──▶ the replicas of another zone
  *
- * Nothing waits for an answer. A replica that has failed before passes nothing on, and comparisons repair what a fault has cost.
+ * Delivery is not acknowledged. A replica that has been unreliable is not used as a relay, and
+ * anti-entropy rounds repair lost changes.
  *
- * While a program awaits one write after the other, the changes for replicas that need not confirm
- * them are held back and joined. The program then waits for one system call instead of one for each
+ * While a program awaits a sequence of writes, the changes for replicas that need not confirm them
+ * are delayed and batched. The program then waits for one system call instead of one for each
  * replica, and the other replicas merge one delta for many changes.
  *
  *     to the replica that confirms   │ │ │ │ │ │ │ │ │ │ │ │
@@ -85,8 +86,8 @@ export class ChangeTree {
   }
 
   /**
-   * Sends a change of this node. Those in other zones are the first that are asked to confirm it. Returns the receivers, each with
-   * whether it was asked.
+   * Sends a local change. Replicas in other zones are asked first to confirm it. Returns the
+   * receivers, and whether each was asked to confirm.
    */
   start(
     store: string,
@@ -115,7 +116,7 @@ export class ChangeTree {
     return told;
   }
 
-  /** Sends the changes that were held. */
+  /** Sends the batched changes. */
   release(context: InputContext): void {
     if (this.deadline === NEVER) return;
     this.deadline = NEVER;
@@ -126,7 +127,7 @@ export class ChangeTree {
     }
   }
 
-  /** Passes a change on to the replicas within its reach. */
+  /** Forwards a change to the replicas in the part of the ring that `reach` names. */
   relay({ store, delta, reach }: Change, context: InputContext): void {
     if (reach !== 0) this.#post(store, delta, this.#branches(store, reach, context), context);
   }
@@ -163,7 +164,7 @@ export class ChangeTree {
     if (!this.unreliable.has(peer)) this.unreliable.set(peer, now);
   }
 
-  /** A peer has sent a message, or is gone. */
+  /** Clears the mark of `markUnreliable`, because the peer has sent a message or is gone. */
   forget(peer: PeerId): void {
     this.unreliable.delete(peer);
   }

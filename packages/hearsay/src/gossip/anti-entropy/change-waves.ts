@@ -1,12 +1,14 @@
 /**
- * Changes that wait for all replicas: a change goes down the multicast tree, and a count of its copies comes back.
+ * Changes that wait for all replicas, sent by acknowledged multicast: a change goes down the
+ * multicast tree, and an acknowledgement with the number of copies comes back.
  *
- *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
- *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
+ *     wait for the replica list ──▶ multicast ──── ack ────┬─ all replicas are counted ──────────────▶ done
+ *                                                          └─ some are new or missing ─▶ multicast ─▶ done
  *
- * The echo names the silent replicas. If the second echo still counts too few, or a relay of 0.3 has left out those names, this node
- * sends to each replica itself. A
- * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
+ * The acknowledgement names the unresponsive replicas. If the second acknowledgement still counts
+ * too few, or a relay of 0.3 has left out those names, this node sends to each replica itself. A
+ * replica that this node does not know by then is still joining, and gets the change in its first
+ * comparison.
  *
  * A machine without a directory has no tree. It offers the change to every member, and waits for
  * those that answer.
@@ -22,7 +24,7 @@ import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
 import { bytesOf, MAX_SILENT_NAMES } from "./wire.ts";
 
-/** What has become of a change at the replicas of a part of the tree. */
+/** The outcome of a change at the replicas in one subtree. */
 type Reached = Pick<ChangeEcho, "holders" | "refusals" | "answers" | "silent">;
 
 interface Payload {
@@ -32,7 +34,7 @@ interface Payload {
 
 interface OwnWave extends Payload {
   readonly ticket: number;
-  /** The replicas at the start of the first wave; `undefined` from the second one on. */
+  /** The replicas at the start of the first multicast; `undefined` from the second multicast on. */
   first: readonly PeerId[] | undefined;
   isDirect: boolean;
 }
@@ -103,7 +105,10 @@ export class ChangeWaves {
     return earlier(this.waves.deadline, (oldest as UnlistedWait).until);
   }
 
-  /** A change of this node waits for all replicas. Its delta is asked for again if its wave cannot begin now. */
+  /**
+   * Sends a local change that waits for all replicas. If the multicast must wait, the delta is read
+   * from the store again later.
+   */
   start(store: string, delta: Uint8Array, ticket: number, context: InputContext): void {
     if (!this.queues.has(store) && this.#mayBegin(store)) {
       return this.#begin({ store, delta }, ticket, context);
@@ -111,7 +116,7 @@ export class ChangeWaves {
     this.queues.set(store, (this.queues.get(store) ?? new Set<number>()).add(ticket));
   }
 
-  /** Begins the waves that have waited for the replicas to be known, or for room. */
+  /** Starts the multicasts that have waited for the replica list or for the byte limit. */
   resume(context: InputContext): void {
     if (this.queues.size === 0) return;
     for (const [store, tickets] of this.queues) {
@@ -128,7 +133,10 @@ export class ChangeWaves {
     }
   }
 
-  /** Passes a wave on. `take` merges its change here, and returns whether the store has refused it. */
+  /**
+   * Forwards a multicast. `take` merges its change on this node, and returns whether the store has
+   * refused the change.
+   */
   onWave(
     { store, delta, reach, id }: ChangeWave,
     peer: PeerId,

@@ -1,5 +1,7 @@
 /**
- * The changes of all stores, on their way out and in.
+ * Pushes changes to other replicas as soon as they are made, and merges received changes. This is
+ * Demers's direct mail; anti-entropy rounds repair what it loses. A _ticket_ is the id of a change
+ * whose writer waits for a confirmation, and an _offer_ is a `news` message with a ticket.
  *
  *     change ──▶ relayed within its reach ──▶ merge          between listed replicas: `ChangeTree`, `ChangeWaves`
  *     news ────▶ merge ──▶ relayed, if it was new            without a directory: `ChangeSender`
@@ -69,7 +71,7 @@ export class Changes {
     this.waves.closed(store);
   }
 
-  /** The replicas of some stores may be known now. */
+  /** Resumes the changes that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     for (const store of this.tree.early.keys()) this.sendEarly(store, context);
     this.offers.settled(context);
@@ -88,7 +90,9 @@ export class Changes {
     if (isUrgent || this.#searches.knowsReplicas(store)) this.tree.resend(store, context);
   }
 
-  /** Sends a change of this node, to at least as many peers as it wants copies. Returns the number of peers. */
+  /**
+   * Sends a local change to at least as many peers as it needs copies. Returns the number of peers.
+   */
   start(
     store: string,
     delta: Uint8Array,
@@ -153,7 +157,10 @@ export class Changes {
     this.sender.gossip(news, this.sender.fanout, from, false, context);
   }
 
-  /** Handles an offer like news, and answers it. An offer in a datagram is never declined, because it is only a shortcut. */
+  /**
+   * Handles an offer like a `news` message, and answers it. An offer in a datagram is never
+   * declined, because it only duplicates the offer in the session.
+   */
   onOffer(offer: Offer, from: PeerId, isPosted: boolean, context: InputContext): void {
     const { store } = offer;
     const { stores, throttled } = this.#parts;
@@ -204,7 +211,7 @@ export class Changes {
     this.waves.onUnlisted(store, peer, undefined, context);
   }
 
-  /** A member has opened or closed a store, or has joined or left with it. */
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
   onListedReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
     if (!isOpen) return this.offers.lost(store, peer, "declined", context);
     this.tree.forget(peer);
@@ -242,7 +249,10 @@ export class Changes {
     }
   }
 
-  /** A new round. No signal says that a member has become suspect or has recovered. */
+  /**
+   * Refreshes the partners in each round, because no signal reports that a member has become
+   * suspect or has recovered.
+   */
   renew(): void {
     this.sender.renewPartners();
   }

@@ -1,9 +1,11 @@
 /**
- * The cluster time, by which all maps of a node stamp writes, expire values and forget tombstones.
+ * The cluster time, which all maps of a node use to timestamp writes, expire values and remove
+ * tombstones.
  *
  * 1. The time is the node's wall clock. If that clock jumps, the time continues on the monotonic clock.
  * 2. If most wall clocks agree on a time, that time is right.
- * 3. Without such a majority, the time that has run longer is right, because the data was written by it.
+ * 3. Without such a majority, the time that has run longer is right, because the data has its
+ * timestamps.
  *
  * Two times _agree_ if they differ by at most `maxDriftMs`. An _origin_ is what a clock showed when this node's monotonic clock was 0.
  * @see docs/protocols/maps.md#clocks
@@ -18,14 +20,14 @@ const MAX_CLOCKS = 1024;
 const CLOCK_MEMORY_MS = HOUR_MS;
 /** Two cluster times whose ages differ by less than this count as equally old, because messages take time. */
 const SAME_AGE_MS = 1000;
-/** Far beyond this year, and within what a stamp can hold. */
+/** The latest supported time: far in the future, and within the range of a timestamp. */
 export const LAST_WALL_MS = 4_000_000_000_000;
 
-/** What a message says about the clocks of its sender. */
+/** The state of a sender's clocks, as included in a message. */
 export interface ClockReading {
   /** The cluster time, in ms since 1970. Nodes up to 0.4.1 send their wall clock, and no other field. */
   readonly wallMs: number;
-  /** How long the cluster time has run without a step, on any node. */
+  /** Milliseconds for which the cluster time has run without a jump, on any node. */
   readonly ageMs?: number | undefined;
   /** The wall clock, if it is not the cluster time. */
   readonly ownMs?: number | undefined;
@@ -46,7 +48,7 @@ export function clockReadingOf({ time, wallMs, now }: TurnClocks): ClockReading 
   return time?.show(wallMs, now) ?? { wallMs: wholeMs(wallMs) };
 }
 
-/** Rounds and limits a time to what messages and stamps can hold. */
+/** Rounds and clamps a time to the range of messages and timestamps. */
 export function wholeMs(ms: number): number {
   return Math.min(Math.max(0, Math.floor(ms)), LAST_WALL_MS);
 }
@@ -80,7 +82,7 @@ export class ClusterTime {
     return (this.origin = origin);
   }
 
-  /** Returns the fields for a message. */
+  /** Returns the clock fields for an outgoing message. */
   show(wallMs: number, now: Instant): ClockReading {
     this.advance(wallMs, now);
     const clusterMs = this.read(wallMs, now);
@@ -88,7 +90,11 @@ export class ClusterTime {
     return { wallMs: wholeMs(clusterMs), ageMs: wholeMs(now - this.startedAt), ownMs };
   }
 
-  /** @param isNewcomer whether this node waits for a first copy, which replaces rule 3 if the sender shows no age */
+  /**
+   * Records a clock reading from another node.
+   * @param isNewcomer whether this node waits for its first copy, which replaces rule 3 if the
+   * sender reports no age
+   */
   heard(node: string, shown: ClockReading, wallMs: number, now: Instant, isNewcomer = false): void {
     const [wall, ours, theirs] = [wallMs - now, this.advance(wallMs, now), shown.wallMs - now];
     const startedAt = now - (shown.ageMs ?? 0);

@@ -77,11 +77,11 @@ export interface AntiEntropyConfig {
 }
 
 /**
- * A node compares with one peer a round (Demers et al. 1987), so a second bounds the idle traffic.
- * The fanout is that of memberlist, and eight hops reach thousands. A message holds four of the
- * largest values, and a packet fits IPv6's least MTU of 1,280. A node merges 256 rows in a few
- * milliseconds, and one comparison copies at least four million. The other limits bound what one peer can
- * make this node do.
+ * The options of anti-entropy, with their defaults. A node compares with one peer per round (Demers
+ * et al. 1987), so the interval bounds the idle traffic. The fanout is memberlist's, and eight hops
+ * reach thousands of nodes. A message holds four of the largest values, and a packet fits IPv6's
+ * minimum MTU of 1,280. A node merges 256 rows in a few milliseconds, and one comparison copies at
+ * least four million. The other limits bound the work that one peer can cause.
  */
 export const ANTI_ENTROPY_OPTIONS: OptionTable<AntiEntropyConfig> = optionTable<AntiEntropyConfig>(
   {

@@ -1,7 +1,8 @@
 /**
- * Two comparisons that talk to each other without a network: for tests, experiments, and stores in one process.
+ * Runs a comparison between two stores without a network, for tests, experiments, and stores in one
+ * process.
  *
- *     begin ──▶ answer ──▶ answer ──▶ … until one has nothing to say
+ *     begin ──▶ answer ──▶ answer ──▶ … until one side returns no answer
  *
  * @module
  */
@@ -33,7 +34,7 @@ export interface ConversationOptions {
 
 /**
  * Runs a whole comparison, which `from` begins. Returns the number of messages.
- * @throws DecodeError when one does not understand the other
+ * @throws DecodeError if one side cannot decode the other side's message
  */
 export function converse(from: Comparison, to: Comparison, options: ConversationOptions): number {
   // It only ends a comparison that would never end.
@@ -51,7 +52,7 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
   return steps;
 }
 
-/** A turn outside of any machine: events of the store for the application are dropped. */
+/** Creates a `StoreTurn` for use outside a machine. The store's events are discarded. */
 export function turnOf(options: ConversationOptions): StoreTurn {
   // The defaults of `maxWordsBytes` and `packetBytes` of anti-entropy.
   const { rng, wallMs, maxBytes = 262_144, packetBytes = 1200, drop = () => {} } = options;

@@ -13,7 +13,7 @@ export function writeField<T>(field: Field<T>, value: T, slab?: Slab): Uint8Arra
   return writer.bytes;
 }
 
-/** The same after a byte with its type. */
+/** Like `writeField`, but prefixes the encoded value with the type byte `tag`. */
 export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Array {
   const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
   writer.uint8(tag);
@@ -21,7 +21,7 @@ export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Arr
   return writer.bytes;
 }
 
-/** @throws DecodeError */
+/** Decodes a value of `field`. @throws DecodeError */
 export function readField<T>(field: Field<T>, bytes: Uint8Array): T {
   return field.read(new Reader(bytes));
 }

@@ -1,29 +1,31 @@
 /**
- * A Merkle tree over positions.
+ * A Merkle tree over key hashes, whose nodes are sums so that they can be updated incrementally.
  *
- *     depth 0                      Σ all                          a node is the sum of what lies below it, modulo 2³²
- *     depth 1            Σ 0…            Σ 1…                     in each of two lanes: what comes or goes is added
+ *     depth 0                      Σ all                          a node holds two 32-bit sums of the fingerprints below it;
+ *     depth 1            Σ 0…            Σ 1…                     adding or removing an item updates the sums
  *     depth 2        Σ 00…  Σ 01…    Σ 10…  Σ 11…                 along one path
  *       ⋮
  *     leaf       chain of slots whose positions begin with its bits
  *
- * A position is 32 bits, the hash of a key. The tree deepens as it fills, to `maxDepth`, so that a leaf has four slots at most on
- * average. The sum of a node does not depend on the depth, so trees of different size can be compared. The sum of
- * any range of positions costs two paths, and so ranges of equal counts are found here, too.
+ * A _position_ is the 32-bit hash of a key, and a _slot_ is the index of an item in its store. The
+ * tree deepens as it fills, to `maxDepth`, so that a leaf has four slots at most on average. The
+ * sum of a node does not depend on the depth, so trees of different size can be compared. Summing
+ * any range of positions reads two paths, so the tree can also split a range into parts with equal
+ * item counts.
  *
  * The lowest levels form _branches_. A change skips the inner nodes of its branch, which would miss the cache, and the next read of
  * that branch sums them again.
  * @module
  */
 
-/** How many there are in a range, and the sum of their fingerprints. */
+/** The number of items in a range, and the sum of their fingerprints. */
 export interface Sum {
   readonly count: number;
   readonly high: number;
   readonly low: number;
 }
 
-/** The first number that is no position. */
+/** The number of positions, which is one more than the highest position. */
 export const POSITIONS = 0x1_0000_0000;
 
 /** With `FIRST_CAPACITY`: an empty tree has room for 64 items, and a leaf is quick to scan. */
@@ -33,7 +35,7 @@ const SLOTS_PER_LEAF = 4;
 const BRANCH_LEVELS = 10;
 /** Deepening takes about 10 ms at this size, and twice as long for each further level. So it then adds two levels at once. */
 const MANY_ITEMS = 1 << 17;
-/** In the place of a slot, where there is none. */
+/** The value that stands for "no slot". */
 export const NO_SLOT = -1;
 const FIRST_CAPACITY = 64;
 /** Slots are in pages, because copying a million of them would block the event loop. */
@@ -69,7 +71,7 @@ export class FingerprintTree {
     return this.levels;
   }
 
-  /** Positions that share a leaf. */
+  /** The number of positions that share a leaf. */
   get leafWidth(): number {
     return POSITIONS / (1 << this.levels);
   }
@@ -101,7 +103,11 @@ export class FingerprintTree {
     return this.#field(slot, LOW);
   }
 
-  /** @internal Deepens the tree for many items before they come, because that is quick while it has few. */
+  /**
+   * Deepens the tree before many items are added, because deepening is fast while the tree is
+   * small.
+   * @internal
+   */
   reserve(items: number): void {
     if (items >= MANY_ITEMS) this.#deepen(32 - Math.clz32((items - 1) / SLOTS_PER_LEAF));
   }
@@ -156,7 +162,7 @@ export class FingerprintTree {
     this.#climb(leaf, -1, -this.highOf(slot), -this.lowOf(slot));
   }
 
-  /** An item has another fingerprint now, at the same position. */
+  /** Changes the fingerprint of an item, which keeps its position. */
   change(slot: number, high: number, low: number): void {
     const leaf = this.#leafOf(this.positionOf(slot));
     this.#climb(leaf, 0, high - this.highOf(slot), low - this.lowOf(slot));
@@ -174,7 +180,7 @@ export class FingerprintTree {
     return this.#field(slot, LINK) - LINK_OFFSET;
   }
 
-  /** Of the positions in `[from, to)`. */
+  /** The sum of the items at positions in `[from, to)`. */
   sum(from: number, to: number): Sum {
     if (from <= 0 && to >= POSITIONS) return this.total;
     const sum = { count: 0, high: 0, low: 0 };
@@ -198,7 +204,7 @@ export class FingerprintTree {
     return slots;
   }
 
-  /** Visits the same slots. */
+  /** Calls `visit` for each slot at a position in `[from, to)`. */
   each(from: number, to: number, visit: (slot: number) => void): void {
     if (from >= to) return;
     const last = this.#leafOf(to - 1);
@@ -210,12 +216,15 @@ export class FingerprintTree {
     }
   }
 
-  /** Where the leaf ends that holds a position: ranges that are cut there are read without looking at anything twice. */
+  /**
+   * The end of the leaf that contains a position. Ranges that are split there can be read without
+   * scanning a leaf twice.
+   */
   leafEnd(position: number): number {
     return ((position >>> (32 - this.levels)) + 1) * this.leafWidth;
   }
 
-  /** The position of the slot that has `rank` others before it, counted from the least position of all. */
+  /** The position of the item that has `rank` items before it, in ascending order of position. */
   positionOfRank(rank: number): number {
     let node = 1;
     let left = rank;
@@ -236,7 +245,7 @@ export class FingerprintTree {
     return positions[left] ?? POSITIONS;
   }
 
-  /** How many positions are less. */
+  /** The number of items at lower positions. */
   rankOf(position: number): number {
     return this.sum(0, position).count;
   }

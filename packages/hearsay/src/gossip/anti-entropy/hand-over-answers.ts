@@ -6,8 +6,9 @@
  *     has no room ─────────────────────▶ full
  *     otherwise ───────────────────────▶ comparing ── pulls the sender's contents ──▶ complete
  *
- * The pull begins after the question, so it covers all that the sender had then. A replica that is making its first copy answers
- * `searching` in place of `comparing`, because the sender may find a faster successor.
+ * The pull begins after the request arrives, so it covers everything that the sender had when it
+ * sent the request. A replica that is making its first copy answers `searching` in place of
+ * `comparing`, because the sender may find a faster successor.
  * @see hand-overs.ts
  * @module
  */
@@ -21,9 +22,9 @@ import type { AntiEntropyParts } from "./parts.ts";
 interface Asker {
   readonly question: HandOver;
   readonly name: string;
-  /** When it has certainly stopped waiting. */
+  /** The time by which the requester has certainly stopped waiting. */
   readonly until: Instant;
-  /** The latest answer to it. */
+  /** The latest answer that was sent to the requester. */
   state: HandOverAnswer["state"] | undefined;
   hasPulled: boolean;
 }
@@ -74,7 +75,7 @@ export class HandOverAnswers {
     else notifyApplication(context, { type: "storeUnknown", store });
   }
 
-  /** The store has changed. Tells the askers what is new for them. */
+  /** Sends a new answer to each requester whose state has changed with the store. */
   review(store: string, context: InputContext): void {
     for (const [peer, asker] of this.#currentAskers(store)) {
       const state = this.#stateFor(asker, context);

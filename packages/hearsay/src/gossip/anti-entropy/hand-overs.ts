@@ -1,22 +1,28 @@
 /**
- * The hand-over of a closing store: it finds a successor, which is a replica that stays and has everything that this store has.
+ * Hand-over: before a store closes, it finds a _successor_, which is a replica that stays open and
+ * has all of the store's contents.
  *
  *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
  *                           ├─ comparing ─▶ complete ────────▶ done
  *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
  *                           └─ refused, full or silent ──────▶ further replicas
  *
- * The question goes out in waves, each to three times as many replicas as were asked before. A replica's first answer is its echo, and
- * the next wave starts when every replica has echoed or is silent. No replica relays the wave, because nodes of 0.3 cannot.
+ * The request is sent in acknowledged multicasts, each to three times as many replicas as were
+ * asked before. A replica's first answer is its acknowledgement, and the next multicast starts when
+ * every replica has answered or timed out. No replica relays the request, because nodes of 0.3
+ * cannot.
  *
- * The question follows this node's changes in the same session, so the usual hand-over takes one round trip. A closing store refuses,
- * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
- * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
+ * The request follows this node's changes in the same session, so the usual hand-over takes one
+ * round trip. A closing store refuses, and a successor hands over in turn when it closes. So the
+ * contents move until they reach a node that stays, however many nodes close at once. If all
+ * replicas refuse, the cluster is shutting down, and no failure is reported.
  *
- * A store asks only when it has read and merged its snapshot. Otherwise a replica would take a part for the whole.
+ * A store asks only when it has read and merged its snapshot. Otherwise a replica would mistake a
+ * partial copy for a complete copy.
  *
- * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
- * members, which name a replica that they know. Until the directory is complete, any member is asked.
+ * A replica may not be listed here yet. So members that have just joined are asked too, and a store
+ * that lists no replica asks the newest members, which name a replica that they know. Until the
+ * directory is complete, any member is asked.
  * @see hand-over-answers.ts
  * @module
  */
@@ -51,7 +57,7 @@ type Answer = HandOverAnswer["state"] | "waiting";
 
 interface HandOverState {
   readonly ticket: number;
-  /** The version of the store's custody that the question covers. */
+  /** The version of the store's unreplicated writes that the request covers. */
   version: number;
   readonly since: Instant;
   /** When the wait ends if no replica is copying, and if one is. */
@@ -59,11 +65,11 @@ interface HandOverState {
   copyingUntil: Instant;
   /** When further replicas are asked although one is comparing. */
   stalledAt: Instant;
-  /** Whether the question waits for the store's snapshot. */
+  /** Whether the request waits for the store's snapshot. */
   isDeferred: boolean;
-  /** Whether a wave is in flight. */
+  /** Whether a multicast is in flight. */
   isAsking: boolean;
-  /** The id in its wave of each replica that was asked. */
+  /** For each replica that was asked, the id that its acknowledgement must have. */
   readonly echoes: Map<PeerId, number>;
   /** The commands that wait. */
   readonly ids: number[];
@@ -81,7 +87,10 @@ interface Question {
   readonly replicas: readonly PeerId[];
 }
 
-/** The longest wait for a wave. Five waves reach 256 replicas within the 250 ms of `stop`. */
+/**
+ * The longest wait for one multicast. Five multicasts reach 256 replicas within the 250 ms of
+ * `stop`.
+ */
 const WAVE_MS = 50;
 /**
  * Replicas that a closing replica asks whether they already have its contents: the partner of its
@@ -153,13 +162,13 @@ export class HandOvers {
     else this.#run(store, state, OUTAGE_MS, OUTAGE_MS, context);
   }
 
-  /** The replicas of some stores may be known now. */
+  /** Resumes the hand-overs that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     for (const store of this.states.keys())
       if (this.#isRunning(store)) this.#advance(store, context);
   }
 
-  /** Ends the hand-over of a store that is closed, or that stays after all. */
+  /** Ends the hand-over of a store that has closed, or whose closing was cancelled. */
   review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
@@ -182,7 +191,7 @@ export class HandOvers {
     state.named ||= member;
   }
 
-  /** A member has opened or closed a store, or has come or gone with it. */
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
   onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }

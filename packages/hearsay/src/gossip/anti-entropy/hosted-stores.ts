@@ -57,7 +57,7 @@ export class HostedStores {
     return this.rows.get(store);
   }
 
-  /** @throws HearsayError `ERR_OPTION` if there is none */
+  /** Returns an open store. @throws HearsayError `ERR_OPTION` if no store has this name */
   find(store: string): StoreRow {
     const row = this.rows.get(store);
     if (row === undefined) throw optionError("store", "the name of an open store", store);
@@ -65,8 +65,8 @@ export class HostedStores {
   }
 
   /**
-   * Makes the store, if there is none of this name.
-   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, and what the maker throws
+   * Creates the store, unless a store with this name is open.
+   * @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, and any error of `make`
    */
   open({ store, kind, options }: StoreSpec): void {
     if (this.rows.has(store)) return;

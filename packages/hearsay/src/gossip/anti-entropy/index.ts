@@ -1,5 +1,5 @@
 /**
- * Anti-entropy: replicas find out what differs, and come to the same.
+ * Anti-entropy: replicas compare their contents and exchange the differences until they converge.
  * @see docs/protocols/anti-entropy.md
  * @module
  */

@@ -14,7 +14,7 @@ export interface InputContext {
   readonly effects: SessionEffects<AntiEntropyMessage> & RouteEffects;
 }
 
-/** Runs a store or a comparison on bytes of the network. Bytes that it cannot read are counted. */
+/** Runs `act`, which decodes bytes from the network. A `DecodeError` is counted as a drop. */
 export function guarded<T>({ effects }: InputContext, act: () => T): T | undefined {
   try {
     return act();

@@ -28,7 +28,7 @@ export class ListedReplicas {
     return this.#directory !== undefined;
   }
 
-  /** Whether the directory has the names of all members. Right after a join, it has not. */
+  /** Whether the directory has the store names of all members. It is false right after a join. */
   get isComplete(): boolean {
     const directory = this.#directory;
     return directory === undefined || (directory.isComplete && directory.unheard.length === 0);
@@ -79,7 +79,10 @@ export class ListedReplicas {
     return this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
-  /** Whether this node has a directory and the peer has stores without one, as in 0.1 and 0.2. */
+  /**
+   * Whether the peer is too old to be a replica: this node has a directory, and the peer (0.1 or
+   * 0.2) has stores but no directory.
+   */
   isTooOld(peer: PeerId): boolean {
     if (this.#directory === undefined || this.lists(peer)) return false;
     return this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL);
@@ -109,7 +112,7 @@ export class ListedReplicas {
     (effects as DirectoryEffects).signalDirectory({ type: "declare", kind: "store", name, isOpen });
   }
 
-  /** Asks the directory for the names of all members. */
+  /** Asks the directory to fetch the store names of all members. */
   wake({ effects }: InputContext): void {
     if (this.#directory !== undefined)
       (effects as DirectoryEffects).signalDirectory({ type: "wake" });

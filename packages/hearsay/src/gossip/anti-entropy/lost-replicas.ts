@@ -24,7 +24,7 @@ export class LostReplicas {
     this.failedAt = now;
   }
 
-  /** A member has opened or closed a store, or has come or gone with it. */
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
   onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
     this.absent.get(store)?.delete(name);
     if (isOpen) this.stores.delete(store);

@@ -1,25 +1,25 @@
 /**
- * The messages of anti-entropy. Their bytes are in `wire.ts`.
+ * The messages of anti-entropy. Their encoding is in `wire.ts`.
  * @module
  */
 import type { Message } from "../../core/kernel/index.ts";
 import type { ClockReading } from "./cluster-time.ts";
 
-/** One store's part of a message of comparisons. */
+/** One store's part of a `Talk` message. */
 export interface TalkPart {
   readonly store: string;
-  /** Messages before this one in the comparison. */
+  /** The number of earlier messages in this comparison. */
   readonly step: number;
   readonly words: Uint8Array | undefined;
 }
 
-/** A message of the comparisons between two nodes. */
+/** A message that carries one step of a comparison, for one or more stores. */
 export interface Talk extends Message {
   readonly type: "talk";
   readonly parts: readonly TalkPart[];
 }
 
-/** A new write, which each node passes on once. */
+/** An update that spreads as a rumor: each node forwards it once. */
 export interface News extends Message {
   readonly type: "news";
   readonly store: string;
@@ -27,7 +27,7 @@ export interface News extends Message {
   readonly delta: Uint8Array | undefined;
 }
 
-/** News that waits for copies. */
+/** An update whose writer waits for replicas to confirm it. */
 export interface Offer extends Message {
   readonly type: "offer";
   readonly store: string;
@@ -36,72 +36,84 @@ export interface Offer extends Message {
   readonly ticket: number;
 }
 
-/** The answer to an offer: the replica has the write. */
+/** The positive answer to an offer: the replica has the write. */
 export interface Confirmed extends Message {
   readonly type: "confirmed";
   readonly store: string;
   readonly ticket: number;
-  /** Empty in answer to a `change`: the session names the sender. */
+  /**
+   * The name of the replica. Empty in an answer to `change`, because the session identifies the
+   * sender.
+   */
   readonly holder: string;
 }
 
-/** The other answer to an offer: the sender must find its copy elsewhere. */
+/** The negative answer to an offer: the writer must ask another replica. */
 export interface Declined extends Message {
   readonly type: "declined";
   readonly store: string;
   readonly ticket: number;
-  /** Whether the receiver has the write, but is about to end or to close the store. */
+  /** Whether the replica has the write, but is about to shut down or to close the store. */
   readonly isEnding: boolean;
 }
 
-/** A write on its way along the tree of the replicas. */
+/** A write that is forwarded along the multicast tree of the replicas. */
 export interface Change extends Message {
   readonly type: "change";
   readonly store: string;
   readonly delta: Uint8Array | undefined;
-  /** The part of the ring for which the receiver passes it on. */
+  /** The part of the ring to which the receiver forwards the write. */
   readonly reach: number;
-  /** 0 if the receiver is not to confirm it. */
+  /** The id for the confirmation, or 0 if no confirmation is requested. */
   readonly ticket: number;
 }
 
-/** A write that waits for all replicas. */
+/** An acknowledged multicast of a write that waits for all replicas. */
 export interface ChangeWave extends Message {
   readonly type: "changeWave";
   readonly store: string;
   readonly delta: Uint8Array | undefined;
   readonly reach: number;
-  /** Names it in the echo; 0 if none is wanted. */
+  /** The id for the acknowledgement, or 0 if no acknowledgement is requested. */
   readonly id: number;
 }
 
-/** The replicas within the reach of a wave have answered. */
+/** The acknowledgement of a `ChangeWave`, for all replicas in the sender's subtree. */
 export interface ChangeEcho extends Message {
   readonly type: "changeEcho";
   readonly id: number;
-  /** How many there were, with those that were passed over. */
+  /** The number of replicas in the subtree, including unresponsive replicas. */
   readonly holders: number;
-  /** How many of them have refused the write. */
+  /** The number of replicas that have refused the write. */
   readonly refusals: number;
-  /** How many of them have answered, with the refusals. Nodes of 0.3 send neither this nor `silent`. */
+  /**
+   * The number of replicas that have answered, including refusals. Nodes of 0.3 send neither this
+   * field nor `silent`.
+   */
   readonly answers: number;
-  /** The names of those that were passed over. */
+  /** The names of the replicas that were skipped because they did not respond. */
   readonly silent: readonly string[];
 }
 
-/** A node that has opened a store asks whether the receiver has its contents. */
+/**
+ * A sync request: a node that has opened a store asks whether the receiver has the store's
+ * contents.
+ */
 export interface Seek extends Message {
   readonly type: "seek";
   /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
   readonly clock?: ClockReading | undefined;
   readonly store: string;
-  /** All replicas search, and the receiver has seen the most writes: it is to end its search. */
+  /**
+   * Tells the receiver to end its search, because no replica is complete and the receiver has seen
+   * the most writes.
+   */
   readonly isChosen: boolean;
   /** With `isChosen`: the `SearchGap` with which the search ends, or empty. Added in 0.4. */
   readonly gap: string;
 }
 
-/** The answer to `seek`. It is sent again when the state changes. */
+/** A sync response, which answers `seek`. It is sent again when the sender's state changes. */
 export interface Sought extends Message {
   readonly type: "sought";
   /** @internal Lets a replica check its clock before it loads a snapshot. Nodes up to 0.4.1 send none. */
@@ -109,7 +121,10 @@ export interface Sought extends Message {
   readonly store: string;
   /** `opening`: the sender has not read its snapshot, or does not know its members. */
   readonly state: "opening" | "searching" | "complete" | "closed";
-  /** Its rows, and while it searches, the writes that its snapshot has seen. */
+  /**
+   * The number of rows at the sender. While the sender searches, it includes the other writes that
+   * its snapshot has seen.
+   */
   readonly rows: number;
   /** With `complete`: the `SearchGap` of the sender, or empty. Added in 0.4. */
   readonly gap: string;
@@ -124,11 +139,11 @@ export interface Summary extends Message {
   readonly ageMs?: number | undefined;
   /** @internal */
   readonly ownMs?: number | undefined;
-  /** Two lanes for each bucket of names. */
+  /** Two 32-bit sums for each bucket of store names. */
   readonly sums: readonly number[];
 }
 
-/** A store that ends asks a replica to be its successor. */
+/** A closing store's request that a replica become its successor. */
 export interface HandOver extends Message {
   readonly type: "handOver";
   readonly store: string;

@@ -1,13 +1,15 @@
 /**
- * Changes that wait for a number of copies, and which peers are asked for them next: listed
- * replicas, those of other zones first; or, without a directory, any member.
+ * Offers: changes whose writer waits until a number of replicas have confirmed them. This file
+ * chooses the peers to ask: listed replicas, starting with other zones, or any member if there is
+ * no directory.
  *
  *     offer ──▶ replicas ─── confirmed by enough ──▶ done
  *                  ├─ declined, or session down ─┐
  *                  └─ slow ──────────────────────┴─▶ as many other members again ──▶ … ──▶ all members
  *
- * Only the oldest offer of a store widens in this way. A replica that it finds gets the other offers
- * too. No peer gets an offer twice, unless its session has ended, or it has opened the store since.
+ * Only the oldest offer of a store is sent to further peers in this way. A replica that confirms it
+ * gets the other offers too. No peer gets an offer twice, unless its session has ended, or it has
+ * opened the store since.
  * @module
  */
 import { earlier, later, LazyMap, NEVER, RESPONSE_MS } from "../../core/kernel/index.ts";
@@ -21,7 +23,7 @@ import type { AntiEntropyParts } from "./parts.ts";
 import type { StoreOffering, WantedCopies } from "./store.ts";
 import { bytesOf } from "./wire.ts";
 
-/** What has become of an offer at one peer. */
+/** The state of an offer at one peer. */
 type OfferState =
   | "waiting"
   | "confirmed"
@@ -157,7 +159,10 @@ export class Offers {
     this.#widenIfShort(queue, context);
   }
 
-  /** An unlisted member compares the store, so it holds it. It may not have held it when it got an offer. */
+  /**
+   * An unlisted member has compared the store, so it is a replica now, even if it declined an
+   * earlier offer.
+   */
   heard(store: string, peer: PeerId, context: InputContext): void {
     const heard = this.stores.get(store)?.heard;
     if (heard === undefined) return;
@@ -168,13 +173,16 @@ export class Offers {
     this.appeared(store, peer, ["declined", "ending"], context);
   }
 
-  /** A peer may confirm now. It gets the offers that lack copies, if it has not got them, or if they are in one of the states `again`. */
+  /**
+   * A peer has become able to confirm. It is sent each offer that lacks copies and that it has not
+   * received, or whose state is in `again`.
+   */
   appeared(store: string, peer: PeerId, again: readonly OfferState[], context: InputContext): void {
     const queue = this.stores.get(store);
     if (queue !== undefined) this.#offerTo(queue, peer, again, context);
   }
 
-  /** No answer of this peer will come. */
+  /** Records that this peer will not answer. */
   lost(store: string, peer: PeerId, state: "declined" | "postponed", context: InputContext): void {
     const queue = this.stores.get(store);
     if (queue === undefined) return;
@@ -186,7 +194,7 @@ export class Offers {
     this.#widenIfShort(queue, context);
   }
 
-  /** The replicas of some stores may be known now. */
+  /** Resumes the offers that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     if (this.deadline === NEVER) return;
     for (const queue of this.stores.values()) this.#widenIfShort(queue, context);

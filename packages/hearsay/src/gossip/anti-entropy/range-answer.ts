@@ -1,8 +1,9 @@
 /**
- * An answer about ranges as it grows, within its bytes and rows.
+ * Builds one answer of a range comparison, within its limits on bytes and rows.
  *
- * What has no room is put off: the answer then ends with the sum of one range around all of it, and there is always room for
- * that. The other side compares this range again, so that no difference is passed over, whatever its size.
+ * Ranges that do not fit are deferred: the answer ends with the sum of one range that covers them
+ * all, for which space is reserved. The peer compares that range again, so no difference is missed,
+ * whatever its size.
  * @module
  */
 import type { Field } from "../../core/codec/index.ts";
@@ -19,11 +20,14 @@ import {
 import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
 
-/** What a comparison by ranges needs of a store: its items in a tree of fingerprints. */
+/**
+ * The interface that a range comparison needs from a store: the store's items, indexed by a
+ * fingerprint tree.
+ */
 export interface RangeStore<E> {
   /** The positions and fingerprints of all items, by slot. */
   readonly tree: FingerprintTree;
-  /** Items on the wire. */
+  /** The wire encoding of a list of items. */
   readonly field: Field<readonly E[]>;
   /** Items in a compact message, never larger than in `field`. @default `field` @internal */
   readonly compactField?: Field<readonly E[]>;
@@ -86,18 +90,20 @@ export class RangeAnswer<E> {
     this.#rowsLeft = maxRows;
   }
 
-  /** Whether it asks for anything. */
+  /** Whether the answer requests anything from the peer. */
   get isOpen(): boolean {
     const asked = [this.#sums, this.#have, this.#ask, this.#rest];
     return this.#putOff !== undefined || asked.some((part) => part.length > 0);
   }
 
-  /** Whether it has put a range off, and has no room for another sum. */
+  /** Whether the answer has deferred a range, and has no room for another sum. */
   get isFull(): boolean {
     return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
   }
 
-  /** Whether it has put nothing off, and the answer to a further question is likely to fit. */
+  /**
+   * Whether the answer has deferred nothing, and the reply to a further request is likely to fit.
+   */
   get hasRoom(): boolean {
     return this.#putOff === undefined && this.#fits(QUESTION_BYTES);
   }
@@ -149,7 +155,10 @@ export class RangeAnswer<E> {
     this.#ask.push({ from: range.from, last: range.last, versions: versions.toBytes() });
   }
 
-  /** Those of some versions that are not in a range here; `undefined` if too much was looked through for this answer. */
+  /**
+   * The given versions that this node lacks in a range; `undefined` if this answer has reached its
+   * scan limit.
+   */
   missing(range: Range, versions: ReadonlyMap<number, Fingerprint>): Fingerprint[] | undefined {
     const { tree } = this.#store;
     this.#scanned += this.sumOf(range).count;
@@ -199,14 +208,17 @@ export class RangeAnswer<E> {
     return at;
   }
 
-  /** A range is compared again later: the sum of one range around all of these ends the answer. */
+  /** Defers a range: the answer ends with the sum of one range that covers all deferred ranges. */
   putOff({ from, last }: Range): void {
     if (from > last) return;
     const known = this.#putOff ?? { from, last };
     this.#putOff = { from: Math.min(known.from, from), last: Math.max(known.last, last) };
   }
 
-  /** As much of the contents of ranges as there is room for, leaf by leaf; the others follow later. */
+  /**
+   * Adds as many items of the ranges as fit, leaf by leaf. The other items follow in later
+   * messages.
+   */
   ship(ranges: readonly Range[]): void {
     for (const [i, range] of ranges.entries()) {
       const end = this.#shipRange(range);
@@ -217,7 +229,7 @@ export class RangeAnswer<E> {
     }
   }
 
-  /** These ranges follow in later messages. */
+  /** Announces that these ranges follow in later messages. */
   later(ranges: readonly Range[]): void {
     this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
   }

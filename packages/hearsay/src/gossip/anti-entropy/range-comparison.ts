@@ -1,15 +1,16 @@
 /**
- * Comparison by ranges of positions: four strategies that differ in what follows when two sums do.
+ * Range comparison: two stores compare sums of fingerprints over ranges of key hashes
+ * (_positions_). The four strategies differ in how they narrow down a mismatch.
  *
- *     full       no sums: all that is there, piece by piece
- *     checksum   one sum of all; if it differs, as full
+ *     full       no sums: all entries, in several messages
+ *     checksum   one sum of all entries; on a mismatch, like `full`
  *     merkle     the sums of the children, down the tree: as many rounds as it has levels
  *     ranges     the sums of `branching` parts of equal counts; of a part with `listed` entries or fewer, their versions
  *
  *     sum ──▶  ◀── sums of parts  …  ◀── versions   entries, ask ──▶   ◀── entries
  *
- * Any node answers any of them: the message shows which it is. Parts that do not fit the answer
- * follow later: their sum is repeated, and the other side continues from there.
+ * Every node can answer every strategy, because each message names its strategy. Parts that do not
+ * fit the answer follow later: their sum is repeated, and the other side continues from there.
  *
  * Nodes that read the compact encoding split `ranges` into parts of equal width, whose bounds need
  * no bytes. They can also keep what does not fit in a `RangeBacklog`, for further messages.
@@ -49,7 +50,7 @@ export interface RangeOptions {
   readonly listed: number;
 }
 
-/** What a message holds, counted. */
+/** The numbers of sums, versions and entries in a message. */
 export interface WordCounts {
   /** Sums, and stamps of version vectors. */
   readonly sums: number;
@@ -78,11 +79,11 @@ type Splitting = RangeStrategy | "aligned";
 /** The answer to a message. */
 export interface RangeReply {
   readonly words: Uint8Array | undefined;
-  /** Whether this side lacks nothing any more that the other one had when the comparison began. */
+  /** Whether this side now has everything that the peer had when the comparison began. */
   readonly isComplete: boolean;
   /** Whether the other side wants the entries of this side. @internal */
   readonly gives: boolean;
-  /** Items that the message has brought. */
+  /** The number of items that the message contained. */
   readonly brought: number;
 }
 
@@ -97,7 +98,10 @@ export class RangeComparison<E> {
     this.#field = rangeMessageField(store.field);
   }
 
-  /** The first message; `gives` and `wants` are those of this side. */
+  /**
+   * Returns the first message. `gives` and `wants` say whether this side sends and receives
+   * entries.
+   */
   begin(strategy: RangeStrategy, gives: boolean, wants: boolean, turn: StoreTurn): Uint8Array {
     const answer = this.#answer(strategy, gives, wants, turn);
     if (strategy !== "full") answer.sum(ALL_POSITIONS);
@@ -114,20 +118,27 @@ export class RangeComparison<E> {
     return writeTagged(RANGE_TAG, this.#field, answer.toMessage());
   }
 
-  /** The first message of a side that only takes, and already knows that the sums of all entries differ. @internal */
+  /**
+   * Returns the first message of a side that only receives, and already knows that the total sums
+   * differ.
+   * @internal
+   */
   beginPull(turn: StoreTurn): Uint8Array {
     const answer = this.#answer("ranges", false, true, turn);
     this.#split(ALL_POSITIONS, "ranges", answer);
     return writeTagged(RANGE_TAG, this.#field, answer.toMessage());
   }
 
-  /** @throws DecodeError */
+  /**
+   * Merges a message, and returns the answer, or `undefined` to end the comparison.
+   * @throws DecodeError
+   */
   answer(bytes: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
     return this.reply(bytes, turn).words;
   }
 
   /**
-   * Without `takes`, this side asks for nothing.
+   * Like `answer`, but also reports the progress. Without `takes`, this side requests no entries.
    * @throws DecodeError
    */
   reply(bytes: Uint8Array, turn: StoreTurn, takes = true): RangeReply {
@@ -173,7 +184,7 @@ export class RangeComparison<E> {
     return this.#write(this.#answerBacklog(backlog, turn), true);
   }
 
-  /** @throws DecodeError */
+  /** Counts the contents of a message, without merging them. @throws DecodeError */
   look(bytes: Uint8Array): WordCounts {
     const { sums, have, ask, entries } = readField(this.#field, bytes);
     const count = (lists: readonly RangeVersions[]): number =>

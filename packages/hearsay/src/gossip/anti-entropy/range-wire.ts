@@ -3,11 +3,11 @@
  *
  *     01 · [strategy, gives, wants, sums, [[from, last, versions] …] have, … ask, [[from, last] …] whole, … rest, entries]
  *
- *     sums    16 bytes each: from, last, high, low     what the sum of a range is here
- *     have    versions of 8 bytes each                 what is in a range here
- *     ask     the same                                 of these the entries are wanted
- *     whole                                            all that is in the range here is among the entries
- *     rest                                             ranges whose turn is still to come
+ *     sums    16 bytes each: from, last, high, low     the sender's sum of a range
+ *     have    versions of 8 bytes each                 the sender's versions in a range
+ *     ask     the same                                 versions whose entries the sender requests
+ *     whole                                            ranges whose entries are all in this message
+ *     rest                                             ranges that follow in later messages
  *
  * @module
  */
@@ -43,7 +43,7 @@ export interface RangeVersions extends Range {
 }
 
 export interface RangeMessage<E> {
-  /** Place in the list of strategies by ranges. */
+  /** The index of the range strategy. */
   readonly strategy: number;
   readonly gives: boolean;
   readonly wants: boolean;
@@ -55,14 +55,14 @@ export interface RangeMessage<E> {
   readonly entries: readonly E[];
 }
 
-/** First byte of such a message. */
+/** The first byte of a range message. */
 export const RANGE_TAG = 1;
 export const ALL_POSITIONS: Range = { from: 0, last: POSITIONS - 1 };
 
 /** Four numbers of 32 bits. */
 export const SUM_BYTES = 16;
 export const LISTED_VERSION_BYTES = 8;
-/** Of a range, and of a list's header and bounds. */
+/** Bytes of an encoded range, or of a list's header and bounds. */
 export const RANGE_BYTES = 16;
 /**
  * Ranges of one kind in a message, as many as a 16-bit array header of msgpack can count. A message
@@ -137,7 +137,7 @@ export class VersionList {
   }
 }
 
-/** Versions of a list, by their keys. @throws DecodeError */
+/** Decodes a list of versions, indexed by `versionKey`. @throws DecodeError */
 export function readVersions({ versions }: RangeVersions): Map<number, Fingerprint> {
   const raw = versions ?? new Uint8Array(0);
   if (raw.length % LISTED_VERSION_BYTES !== 0)

@@ -1,18 +1,23 @@
 /**
- * A store that was just opened looks for a replica that has the contents, and compares itself with that one.
+ * Initial sync: a store that was just opened _searches_ for a replica with a complete copy, and
+ * runs a comparison with that replica. `seek` is the sync request, and `sought` is the response.
+ * The replicas form a tree, and each asks its parent first.
  *
- *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its own askers
+ *     seek ──▶ its parent ─┬─ complete ──▶ compare ──▶ complete ──▶ answers its children
  *                          ├─ searching ─▶ waits for a new answer
  *                          └─ silent ────▶ the next ancestor
  *     the root asks the listed replicas, then all other members. If none is complete, the replica with the most writes goes first.
  *
- * So the nodes of a zone that open a store at once ask one node each, and the contents go down a tree.
+ * So the nodes of a zone that open a store at once ask one node each, and the contents are copied
+ * down the tree.
  *
- * The directory only says whom to ask first: while many nodes join, its waves pass through relays that do not know all members yet. That
- * no member has the contents is proved by an answer from each, so the root waits until a silent member answers or is declared dead.
- * A member that has a snapshot of the store opens it before it answers. A snapshot that is unreadable is a gap for all who search.
- * A newcomer does not learn of suspects, so a member that suspects a replica confirms nothing until the suspicion ends.
- * An overloaded node may declare a living member dead, so it draws no conclusion until it has recovered.
+ * The directory only says whom to ask first: while many nodes join, its multicasts pass through
+ * relays that do not know all members yet. Only an answer from every member proves that no member
+ * has the contents, so the root waits until a silent member answers or is declared dead. A member
+ * that has a snapshot of the store opens it before it answers. An unreadable snapshot is reported
+ * to every searching node as a `SearchGap`. A newcomer does not learn of suspects, so a member that
+ * suspects a replica confirms nothing until the suspicion ends. An overloaded node may declare a
+ * living member dead, so it draws no conclusion until it has recovered.
  * @see docs/protocols/anti-entropy.md#searches
  * @module
  */
@@ -129,7 +134,7 @@ export class Searches {
     return this.states.has(store);
   }
 
-  /** Whether the store has not found out yet where the contents are. */
+  /** Whether the store does not know yet which replica has the contents. */
   isUndecided(store: string): boolean {
     return this.has(store) && this.states.get(store)?.phase !== "loading";
   }
@@ -149,7 +154,10 @@ export class Searches {
     return this.#parts.replicas.hasDirectory && state?.dueAt === NEVER;
   }
 
-  /** `undefined`: the list is being read. */
+  /**
+   * Sets the names of the stores that have a snapshot on this node; `undefined` while the list is
+   * being read.
+   */
   listSaved(stores: readonly string[] | undefined): void {
     this.isListingSaved = stores === undefined;
     for (const store of stores ?? []) this.saved.add(store);
@@ -171,7 +179,10 @@ export class Searches {
     this.due.delete(store);
   }
 
-  /** The store has loaded its snapshot, unless that `isUnread`. `hasUnreached`: there may be instances that are not members. */
+  /**
+   * Starts the search of a store that has loaded its snapshot. `isUnread` says that the snapshot is
+   * unreadable, and `hasUnreached` that some instances may not be members yet.
+   */
   begin(
     store: string,
     context: InputContext,
@@ -190,7 +201,7 @@ export class Searches {
     this.#start(store, state, context);
   }
 
-  /** Declarations may be settled now. */
+  /** Resumes the searches that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     for (const [store, state] of this.states) this.#start(store, state, context);
   }
@@ -259,7 +270,7 @@ export class Searches {
     }
   }
 
-  /** A member has opened or closed a store, or has come or gone with it. */
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
   onReplica(store: string, peer: PeerId, isOpen: boolean): void {
     const state = this.states.get(store);
     if (state === undefined) return;

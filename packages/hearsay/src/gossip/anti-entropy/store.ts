@@ -1,18 +1,19 @@
 /**
- * What can be reconciled: the contracts between the machine of anti-entropy and stores of any kind.
+ * The interfaces between the anti-entropy machine and the stores that it replicates.
  *
- *     application ── mutate ──▶ ┌───────┐ ──▶ delta ── news, at once ──▶ some peers ── merge ──▶ their store
+ *     application ── mutate ──▶ ┌───────┐ ──▶ delta ── pushed at once ─▶ some peers ── merge ──▶ their store
  *                               │ store │
  *     comparison ◀── reads ──── └───────┘ ◀── merge ── delta ── what was missing, every interval ── one peer
  *
  *     begin ──▶ message ──▶ answer ──▶ message ──▶ … ──▶ no answer
  *
- * A store is data that merges. A comparison finds the differences of two stores by messages in
- * turn. Each answer depends only on the message and the store, so nodes keep no state about a
- * comparison, and one that breaks off costs nothing. Only large comparisons of maps keep state, to
- * have several messages in flight. Stores and comparisons use bytes, which only they read.
+ * A _store_ is replicated data with a merge operation. A _comparison_ finds the differences between
+ * two stores by exchanging messages. Each answer depends only on the message and the store, so
+ * nodes keep no state about a comparison, and an interrupted comparison needs no cleanup. Only
+ * large comparisons of maps keep state, to have several messages in flight. Their messages and
+ * deltas are opaque bytes to the machine.
  *
- * For a store of your own, implement `DigestStore` with digest, delta and merge, and compare with
+ * For a custom store, implement `DigestStore` with digest, delta and merge, and compare with
  * `ByDigest`.
  * @see docs/protocols/anti-entropy.md
  * @module
@@ -28,7 +29,10 @@ import type {
 } from "../../core/kernel/index.ts";
 import type { ClusterTime } from "./cluster-time.ts";
 
-/** What a store and a comparison are given with each call. Valid during the call. */
+/**
+ * The context that a store or comparison receives with each call. It is valid only during that
+ * call.
+ */
 export interface StoreTurn {
   readonly now: Instant;
   /**
@@ -52,7 +56,7 @@ export interface StoreTurn {
   readonly packetBytes: number;
   /** Sends an event to the application, for example about changes. */
   notify<E extends NodeEvent>(event: E): void;
-  /** Counts something that was not done, under a stable name. */
+  /** Counts skipped work or discarded input, under a stable reason name. */
   drop(reason: string): void;
   /**
    * Pushes a delta to some peers immediately, as after a mutation. Examples are the delta of a
@@ -65,9 +69,9 @@ export interface StoreTurn {
 /** A replicated store that can merge deltas. */
 export interface Store {
   /**
-   * Performs a mutation of the application: plain data, so that a recording can repeat it. Returns
-   * the delta for others, or `undefined` if nothing changed.
-   * @throws HearsayError which the application gets; nothing has changed then
+   * Applies a mutation, which is plain data so that a recording can replay it. Returns the delta
+   * for other replicas, or `undefined` if nothing changed.
+   * @throws HearsayError which is passed to the application; the store must then be unchanged
    */
   mutate(mutation: Saved, turn: StoreTurn): Uint8Array | undefined;
   /**
@@ -81,7 +85,7 @@ export interface Store {
   save(): Saved;
   /** Restores a saved state into an empty store. */
   restore(saved: Saved): void;
-  /** The machine has removed the store. */
+  /** Called when the machine has removed the store. */
   close?(): void;
   /** Does a bounded amount of periodic work before comparisons, such as removing old data. */
   tend?(turn: StoreTurn): void;
@@ -96,9 +100,9 @@ export interface Store {
   readonly copies?: StoreCopies;
 }
 
-/** The copies that a change waits for. */
+/** The replication that a change waits for. */
 export interface WantedCopies {
-  /** Names the change in the answers. */
+  /** The id of the change in confirmations. */
   readonly ticket: number;
   /** How many other nodes must confirm it. */
   readonly copies: number;
@@ -109,7 +113,7 @@ export interface WantedCopies {
 }
 
 /**
- * Mutations that wait for copies on other nodes. A peer that reads offers confirms at once.
+ * Mutations that wait for copies on other nodes. A peer that supports offers confirms immediately.
  *
  *     mutate ── offer: delta, ticket ──▶ peer      ◀── confirmed: ticket, holder ──
  */
@@ -124,21 +128,25 @@ export interface StoreCopies {
   /**
    * If present, offers are sent in sessions, and are repeated to other members until they are
    * confirmed.
-   * @default each offer is sent once, like news
+   * @default each offer is sent once, like any other update
    */
   readonly offering?: StoreOffering;
   /**
-   * The name of this node, if it has everything in a delta, or later writes.
+   * Returns the name of this node if the store contains every write of the delta, or later writes.
    * @throws DecodeError when the bytes are no delta
    */
   confirm(delta: Uint8Array, now: Instant): string | undefined;
-  /** Fewer deltas with the effect of these, which this node has made. @default each is sent by itself @internal */
+  /**
+   * Combines local deltas into fewer deltas with the same effect.
+   * @default each is sent by itself
+   * @internal
+   */
   join?(deltas: readonly Uint8Array[]): readonly Uint8Array[];
-  /** Another node has confirmed. */
+  /** Called when another node has confirmed the change with this ticket. */
   confirmed(ticket: number, holder: string, turn: StoreTurn): void;
 }
 
-/** What the machine asks a store while it looks for peers that confirm an offer. */
+/** The callbacks that the machine uses while it looks for peers to confirm an offer. */
 export interface StoreOffering {
   /** Whether a mutation still waits for copies with this ticket. */
   awaits(ticket: number): boolean;
@@ -168,7 +176,7 @@ export interface StoreSummary {
   fingerprint(): Fingerprint;
   /** Whether the store needs a comparison even if the fingerprints are equal. */
   isDue(): boolean;
-  /** Another node has the same fingerprint, and this wall clock. */
+  /** Called when another node has reported the same fingerprint. `wallMs` is that node's clock. */
   agreed(holder: string, wallMs: number, turn: StoreTurn): void;
 }
 
@@ -178,7 +186,9 @@ export interface StoreSummary {
  */
 export type SearchGap = "full" | "lost" | "unreached" | "unread";
 
-/** A store that looks for its contents at other nodes after it was opened. */
+/**
+ * The initial sync of a store: after it is opened, the store searches other nodes for its contents.
+ */
 export interface StoreSearch {
   /** Whether the store is still searching for its contents. */
   isOn(): boolean;
@@ -200,11 +210,15 @@ export interface StoreSearch {
   history?(): number;
   /** Whether a replica that had ended its own search has handed all its contents to this store. @internal */
   hasInherited?(): boolean;
-  /** How many nodes have shown in a comparison that they search too, and have nothing more. */
+  /**
+   * The number of nodes that a comparison has shown to be searching too, with no additional
+   * contents.
+   */
   others(): number;
   /**
-   * Ends the search. Without a `gap`, no other member has more. `lostRows`: a replica that has gone had so many rows more. With a
-   * `gap`, it is also called after a comparison has ended the search.
+   * Ends the search. Without a `gap`, no other member has more contents. `lostRows` is the number
+   * of additional rows that a departed replica had. With a `gap`, the method is also called after a
+   * comparison has ended the search.
    */
   end(turn: StoreTurn, lostRows?: number, gap?: SearchGap): void;
   /**
@@ -212,15 +226,15 @@ export interface StoreSearch {
    * @default none
    */
   gap?(): SearchGap | undefined;
-  /** A copy of about this many rows begins. @internal */
+  /** Called when a transfer of about this many rows begins. @internal */
   expect?(rows: number): void;
-  /** The search has waited a minute for these members, and continues. */
+  /** Called when the search has waited a minute for these members. The search continues. */
   waits?(turn: StoreTurn, members: readonly string[]): void;
 }
 
-/** Whether a store may have the only copy of some contents. @internal */
+/** Tracks whether a store may have the only copy of some writes. @internal */
 export interface StoreCustody {
-  /** Grows whenever the store becomes responsible for contents, as by a write. */
+  /** Increases whenever the store becomes responsible for more contents, for example by a write. */
   readonly version: number;
   /** When this node last wrote to the store. */
   readonly wroteAt: number;
@@ -230,28 +244,31 @@ export interface StoreCustody {
   readonly isShared: boolean;
   /** The name of the replica that has confirmed the hand-over of the current version. */
   successor: string | undefined;
-  /** The store has succeeded a closing replica. */
+  /** Called when the store has become the successor of a closing replica. */
   accept(now: Instant): void;
 }
 
 /** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
 export interface StoreSuccession {
   readonly custody: StoreCustody;
-  /** Whether it has contents to hand over. */
+  /** Whether the store has contents to hand over. */
   isNeeded(): boolean;
-  /** Whether its snapshot is still being read or merged. */
+  /** Whether the store's snapshot is still being read or merged. */
   isLoading(): boolean;
   /** Whether a mutation has asked for a hand-over, in place of the command. */
   isRequested(): boolean;
-  /** Its hand-over has ended. */
+  /** Called when the store's hand-over has ended. */
   ended(turn: StoreTurn): void;
-  /** The same at two nodes that have the same contents. */
+  /** A fingerprint that is equal on two nodes with the same contents. */
   fingerprint(): Fingerprint;
-  /** The first message of a comparison that fetches the contents of a replica. Unlike with `begin`, this node learns of its end. */
+  /**
+   * Returns the first message of a comparison that fetches a replica's contents. Unlike with
+   * `begin`, this node learns when the comparison is complete.
+   */
   pull(holder: string, turn: StoreTurn): Uint8Array;
-  /** Whether that end is still to come. */
+  /** Whether the pull from this replica is still incomplete. */
   isPulling(holder: string): boolean;
-  /** It is no longer awaited. */
+  /** Stops waiting for the pull from this replica. */
   endPull(holder: string): void;
 }
 
@@ -280,32 +297,39 @@ export interface Comparison {
    * @internal
    */
   answerOrdered?(words: Uint8Array, turn: StoreTurn, count: number): Uint8Array[] | undefined;
-  /** @default the store is compared by itself in each round */
+  /**
+   * Lets one fingerprint cover this store and others.
+   * @default the store is compared separately in each round
+   */
   readonly summary?: StoreSummary;
-  /** @default the store is complete when it is opened */
+  /** The store's initial sync. @default the store is complete when it is opened */
   readonly search?: StoreSearch;
-  /** @default the store ends without a successor, and is none for others @internal */
+  /**
+   * The store's hand-over.
+   * @default the store closes without a successor, and is no successor for other replicas
+   * @internal
+   */
   readonly succession?: StoreSuccession;
 }
 
 /**
- * A store that can describe its contents in few bytes, and find what the owner of another
- * description lacks: version vectors, contexts of CRDTs, logs.
+ * A store that can summarize its contents in a small digest, and compute the delta that another
+ * digest lacks. Examples are version vectors, CRDT contexts and logs.
  */
 export interface DigestStore extends Store {
   /**
-   * What this store has seen. Equal stores should give equal bytes: `ByDigest` first compares the checksum of a digest that does
-   * not fit a packet.
+   * Returns a digest of the store's contents. Equal stores should return equal bytes, because
+   * `ByDigest` first compares the checksum of a digest that does not fit in a packet.
    */
   digest(turn: StoreTurn): Uint8Array;
   /**
-   * What a node with this digest lacks, in at most `turn.maxBytes`, and whether there is more;
-   * `undefined` if it lacks nothing.
+   * Returns what a node with this digest lacks, in at most `turn.maxBytes`, or `undefined` if that
+   * node lacks nothing.
    * @throws DecodeError when the bytes are no digest
    */
   delta(theirs: Uint8Array, turn: StoreTurn): DeltaPart | undefined;
   /**
-   * Whether a node with this digest has something that this one lacks.
+   * Whether a node with this digest has something that this store lacks.
    * @throws DecodeError when the bytes are no digest
    */
   isBehind(theirs: Uint8Array, turn: StoreTurn): boolean;
@@ -314,11 +338,14 @@ export interface DigestStore extends Store {
 /** One part of a delta, for messages of limited size. */
 export interface DeltaPart {
   readonly bytes: Uint8Array;
-  /** Whether there is more than this: the receiver merges it and asks again. */
+  /** Whether further parts follow. The receiver then merges this part and asks again. */
   readonly more: boolean;
 }
 
-/** The direction of differences, seen from the node that begins. */
+/**
+ * The direction in which differences are sent, from the view of the node that begins the
+ * comparison.
+ */
 export type Direction =
   /** The node sends its newer entries. */
   | "push"
@@ -348,18 +375,20 @@ export interface StoreSpec {
   readonly options?: Saved;
 }
 
-/** Makes a store. @throws HearsayError which the application gets */
+/** Creates a store. @throws HearsayError which is passed to the application */
 export type StoreMaker = (spec: StoreSpec) => HostedStore;
 
-/** What an application asks of the machine. Each is answered by an event with the same `id`, where it has one. */
+/**
+ * A command for `AntiEntropy`. A command with an `id` is answered by an event with the same `id`.
+ */
 export type AntiEntropyCommand =
   /** Creates a store, unless it already exists. Outcome: `storeOpened` or `storeRefused`. */
   | ({ readonly type: "open"; readonly id: number } & StoreSpec)
   /** Removes a store from this node; other nodes keep their replicas. Outcome: `storeClosed`. */
   | { readonly type: "close"; readonly id: number; readonly store: string }
   /**
-   * Changes a store and informs some peers at once: `mutated`, or `storeRefused`. `wallMs` is the
-   * wall clock.
+   * Changes a store, and pushes the change to some peers immediately. `wallMs` is the wall clock.
+   * Outcome: `mutated` or `storeRefused`.
    */
   | {
       readonly type: "mutate";
@@ -404,11 +433,12 @@ export type AntiEntropyCommand =
    * that is not open here, `storeSought` follows, and that search waits until this node opens the store or withdraws its snapshot.
    */
   | { readonly type: "saved"; readonly stores: readonly string[] | undefined }
-  /** Adds a store to those of `saved`, or withdraws it. */
+  /** Adds a store to the list of the command `saved`, or removes it from that list. */
   | { readonly type: "kept"; readonly store: string; readonly isKept: boolean }
   /**
-   * Transfers a store that is ending to a replica that stays: `storeHandedOver`, also if no replica stays. It waits up to `copyingMs`
-   * for a replica that is copying, and otherwise up to `silentMs`. Then `storeRefused` follows.
+   * Transfers a closing store to a replica that stays open. Outcome: `storeHandedOver`, even if no
+   * replica stays. The command waits up to `copyingMs` for a replica that is copying, and otherwise
+   * up to `silentMs`. After that time, the outcome is `storeRefused`.
    */
   | {
       readonly type: "handOver";
@@ -425,7 +455,7 @@ export type AntiEntropyCommand =
    */
   | { readonly type: "clock"; readonly wallMs: number; readonly busyMs?: number };
 
-/** Events of the machine for the application. Stores have events of their own for changes. */
+/** The events of `AntiEntropy`. Each store emits its own events for changes. */
 export type AntiEntropyEvent =
   | { readonly type: "storeOpened"; readonly id: number; readonly store: string }
   | { readonly type: "storeClosed"; readonly id: number; readonly store: string }
@@ -450,7 +480,10 @@ export type AntiEntropyEvent =
   | { readonly type: "storeUnknown"; readonly store: string }
   /** A peer searches for a store of which this node has only a snapshot. */
   | { readonly type: "storeSought"; readonly store: string }
-  /** An error of the caller: code and message of the error that the store has thrown. Nothing has changed. */
+  /**
+   * A command was refused, and nothing has changed. The event has the code and message of the
+   * error.
+   */
   | {
       readonly type: "storeRefused";
       readonly id: number;

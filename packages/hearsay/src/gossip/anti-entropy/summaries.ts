@@ -1,12 +1,13 @@
 /**
- * The regular comparison with listed replicas: one fingerprint stands for all stores that two nodes share.
+ * The periodic comparison with listed replicas (Demers's checksum): one fingerprint covers all
+ * stores that two nodes share.
  *
- *     one sum ──▶                                the same: over
+ *     one sum ──▶                                if equal, the round ends
  *     ◀── a sum for each bucket of names
  *     comparisons of the stores in the buckets that differ ──▶
  *
- * So stores without changes cost one small packet a round together. Most summaries stay within the zone: a comparison would carry
- * changes across that are on their way already.
+ * All unchanged stores together thus cost one small packet per round. Most summaries stay within
+ * the zone, because a comparison between zones would resend changes that are already in flight.
  *
  * A _busy_ store gets so many changes that some are always in flight. A comparison would find them
  * missing and send them again, so a busy store is compared less often.

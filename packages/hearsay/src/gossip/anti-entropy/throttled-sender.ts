@@ -14,7 +14,8 @@
  * Many messages can arrive on a connection at once. One input handles only a _step_ of them, so that
  * the host can run other work. The next step follows when a stream is writable, or after 1 ms.
  *
- * Only a session can route around a broken link, so comparisons use the session while it is relayed.
+ * Only a session (a reliable, ordered channel to a peer) can route around a broken link, so
+ * comparisons use the session while it is relayed.
  * @module
  */
 import { NO_BYTES, StreamReader } from "../../core/codec/index.ts";
@@ -123,7 +124,7 @@ export class ThrottledSender {
     this.#readFrame = (reader) => readFrame(reader, config.maxWordsBytes);
   }
 
-  /** A new round has a new budget. Messages that have waited for it continue. */
+  /** Resets the budget for a new round, and resumes the messages that have waited for it. */
   renew(context: InputContext): void {
     this.answers = this.bytes = 0;
     this.step(context);
@@ -143,7 +144,7 @@ export class ThrottledSender {
     if (others.length > 0) this.#stepSoon(context);
   }
 
-  /** Comparisons have arrived in a session. */
+  /** Handles comparison messages that have arrived in a session. */
   onPosted({ parts }: Talk, peer: PeerId, context: InputContext): void {
     for (const part of parts) {
       this.queue.push({ part, peer });

@@ -1,8 +1,9 @@
 /**
- * Anti-entropy on the wire: in datagrams what fits one. Changes go in sessions, larger comparisons over a stream.
+ * The wire format of anti-entropy. Small messages use datagrams, changes use sessions, and large
+ * comparisons use a stream.
  *
  *     08 65 01 [[[store, step, words], …]]      talk      comparisons, one of each store
- *     08 65 02 [store, hops, delta]             news      a change, sent at once; to be passed on so often
+ *     08 65 02 [store, hops, delta]             news      a change, sent at once; forwarded up to `hops` times
  *     08 65 03 [store, hops, delta, ticket]     offer     the same, and the receiver confirms that it has it
  *     08 65 04 [store, ticket, holder]          confirmed
  *     08 65 05 [store, ticket, is ending]       declined  only in answer to an offer that came in a session
@@ -15,13 +16,13 @@
  *     08 65 09 [store, is chosen, gap]          seek        does the receiver have the contents?
  *     08 65 0a [store, state, rows, gap]        sought
  *     08 65 0b [wall, [high, low, …]]           summary     fingerprints of all stores that the two share
- *     08 65 0c [store, ticket, high, low]       handOver    the sender's store ends: does the receiver have all of it?
+ *     08 65 0c [store, ticket, high, low]       handOver    the sender's store closes: does the receiver have all of it?
  *     08 65 0d [store, ticket, state]           handOverAnswer
  *     08 65 0e [store, ticket, member]          handOverHint
  *
  *     stream:  E0 65   length u32 be  message   length u32 be  message …       one comparison
  *
- * `words` and `delta` are bytes of the store's own: see by-digest.ts, range-wire.ts, research/, and wire.ts of `replication`.
+ * `words` and `delta` are payloads in the store's own format: see by-digest.ts and range-wire.ts.
  * @module
  */
 import {
@@ -68,8 +69,8 @@ export const ANTI_ENTROPY_CHANNEL: Channel = registeredChannel("antiEntropy");
 export const ROW_RANGES: Channel = registeredChannel("rowRanges");
 
 /**
- * Bytes of a store's name. Longer ones are refused with `ERR_OPTION`, or invalid in a message
- * (`tooLarge`). Each change repeats it.
+ * Bytes of the longest store name. A longer name is refused with `ERR_OPTION`, or is invalid in a
+ * message (`tooLarge`). The limit is low because each change repeats the name.
  */
 export const MAX_STORE_NAME = 64;
 /**
@@ -103,9 +104,9 @@ const MAX_SUMMARY_LANES = 2048;
  * asks each replica directly.
  */
 export const MAX_SILENT_NAMES = 256;
-/** The ticket of a change that is not to be answered. */
+/** The ticket of a change that needs no confirmation. */
 export const NO_TICKET = 0;
-/** Bytes of a message around its stores' own. Prefix and headers, rounded up. */
+/** Bytes of a message's prefix and headers, rounded up. */
 export const ENVELOPE_BYTES = 16;
 
 const NAME = text(MAX_STORE_NAME);
@@ -297,7 +298,7 @@ export function sizeOfMessage(message: AntiEntropyMessage): number {
 const LENGTH_BYTES = 4;
 const PREFIX_BYTES = 3;
 
-/** A message as it stands on a stream. */
+/** Encodes a message as a length-prefixed frame for a stream. */
 export function streamFrame(message: AntiEntropyMessage): Uint8Array {
   const type = typeOf(message);
   const length = type.sizeOf(message);
@@ -334,7 +335,7 @@ function typeOf(message: AntiEntropyMessage): WireMessage<AntiEntropyMessage> {
   return type as WireMessage<AntiEntropyMessage>;
 }
 
-/** What a field of bytes holds: a peer may have written nil. */
+/** The value of a bytes field, which is empty if the peer has written nil. */
 export function bytesOf(field: Uint8Array | undefined): Uint8Array {
   return field ?? NO_BYTES;
 }

@@ -1,7 +1,7 @@
 /**
  * The addressee message: it names the intended receiver of a packet with gossip.
  *
- *     datagram   08 6e 01 [to]        the first message of the packet, or the one behind its first
+ *     datagram   08 6e 01 [to]        the first message of the packet, or the second
  *
  * When a member has crashed, a node of another cluster may take its address before the others
  * notice. That node sees that the packet is not for it, and ignores the gossip, which would merge

@@ -5,8 +5,9 @@
  * others. `MembershipNodeOptions` are limits that each node sets for itself.
  *
  * The presets are memberlist's own for a local network, the internet and one machine, so that a
- * node behaves like Go peers; only `local` sends news as often as the others (docs/protocols/swim.md).
- * `tiny` lowers every limit, so that tests reach rare cases.
+ * node behaves like Go peers; the exception is that `local` retransmits updates as often as the
+ * other presets (docs/protocols/swim.md). `tiny` lowers every limit, so that tests reach rare
+ * cases.
  * @module
  */
 import {

@@ -10,7 +10,10 @@ import type { Informant, Reason } from "./reasons.ts";
 
 type ProbeFailed = Extract<Reason, { readonly type: "probeFailed" }>;
 
-/** One clause for a reason: `no answer to probe 17 within 1.0 s, nor through d, e, nor over TCP`. */
+/**
+ * Describes a reason in one clause, such as `no answer to probe 17 within 1.0 s, nor through d, e,
+ * nor over TCP`.
+ */
 export function reasonWords(reason: Reason): string {
   switch (reason.type) {
     case "started":

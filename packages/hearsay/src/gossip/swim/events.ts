@@ -1,7 +1,7 @@
 /**
  * Events and commands of membership.
  *
- * Events about members come in order: applied to an empty table, they give the member table, except
+ * Member events are ordered: replaying them on an empty table reproduces the member table, except
  * for members forgotten long ago. Commands carry an `id` chosen by the caller, which the outcome
  * repeats.
  * @module
@@ -66,8 +66,8 @@ export interface ProbedEvent {
 }
 
 /**
- * The node wants to ask its seeds whether they know more members: the host resolves them again and
- * answers with `askSeeds`. Only sent to a host with seeds.
+ * Asks the host to resolve the seeds again and to answer with `askSeeds`, so that the node can look
+ * for further members. It is emitted only with `hasSeeds`.
  */
 export interface SeedsWantedEvent {
   readonly type: "seedsWanted";
@@ -76,7 +76,7 @@ export interface SeedsWantedEvent {
 /** Any change of a member, or a name conflict. */
 export type MembershipEvent = MemberEvent | ConflictEvent;
 
-/** What an application can ask of `Membership`. */
+/** A command for `Membership`. */
 export type MembershipCommand =
   /** Exchanges the whole state with the nodes at these addresses. Outcome: `joined`. */
   | { readonly type: "join"; readonly id: number; readonly addresses: readonly Address[] }
@@ -107,7 +107,7 @@ export type MembershipCommand =
    * counted. Do not change the bytes afterwards. No outcome.
    */
   | { readonly type: "setAckPayload"; readonly payload: Uint8Array | undefined }
-  /** This node knows its cluster now. No outcome. @internal */
+  /** Announces that this node has found its cluster. No outcome. @internal */
   | { readonly type: "formed" }
   /** Leaves, and tells some members directly, because the process exits before the next gossip. No outcome. @internal */
   | { readonly type: "leaveAtExit" }
@@ -170,7 +170,7 @@ export type MembershipOutcome =
       readonly payload: Uint8Array | undefined;
     }
   | PathTried
-  /** Nothing was done. */
+  /** The command has failed, and nothing has changed. */
   | {
       readonly type: "commandFailed";
       readonly id: number;

@@ -1,5 +1,5 @@
 /**
- * memberlist's formulas in whole numbers.
+ * memberlist's formulas in integer arithmetic.
  *
  * Go computes them with logarithms, whose last bit differs between engines, and `ceil` and `trunc`
  * turn that into a different timeout. Each formula only needs to know between which powers a number
@@ -10,7 +10,10 @@
 
 export { retransmitLimit } from "../../core/kernel/index.ts";
 
-/** `mult * max(1, log10(max(1, n))) * intervalMs`, the logarithm cut after three decimals. */
+/**
+ * The minimum suspicion timeout: `mult * max(1, log10(max(1, n))) * intervalMs`, with the logarithm
+ * truncated to three decimals.
+ */
 export function suspicionTimeout(mult: number, n: number, intervalMs: number): number {
   return (mult * suspicionScale(n) * intervalMs) / 1000;
 }

@@ -96,23 +96,29 @@ import type { MembershipMessage } from "./wire.ts";
 
 /** Options of the constructor of `Membership`. */
 export interface MembershipInit extends MembershipHooks {
-  /** Unique in the cluster, 1 to 128 bytes. */
+  /** The name of this node: unique in the cluster, and 1 to 128 bytes long. */
   readonly name: string;
   /** The address at which others reach this node. */
   readonly address: Address;
   readonly peers: Peers;
-  /** Metadata for other members; without the capability tag, 512 bytes encoded. @default none */
+  /**
+   * Metadata for other members. Its encoding may have 512 bytes, excluding the capability tag.
+   * @default none
+   */
   readonly tags?: Tags;
   /** The name of this node's cluster. Nodes with another name are refused. @default none */
   readonly cluster?: string | undefined;
-  /** @default memberlist's local network */
+  /** Timings and limits. @default memberlist's preset for a local network */
   readonly config?: MembershipOptions;
   /**
    * Wall-clock seconds at boot, so that it exceeds the incarnation of an earlier run. 1..2**32-1.
    */
   readonly firstIncarnation: Incarnation;
   readonly now: Instant;
-  /** @default a Serf agent's: 2 to 5, 4 */
+  /**
+   * The versions of the application's own protocol.
+   * @default those of a Serf agent: 2 to 5, currently 4
+   */
   readonly applicationVersions?: ApplicationVersions | undefined;
   /** The highest version of memberlist's protocol that this node announces. @default 5 */
   readonly protocol?: number | undefined;
@@ -157,12 +163,12 @@ type ReceivedMessage = MembershipMessage | Addressee;
 type Input = TenantInput<ReceivedMessage, MembershipCommand>;
 
 /**
- * Commands that wait until the news of this node has been sent often enough. The gossip queue has
- * one entry for this node, and a newer claim replaces it, so all of them finish together.
+ * Commands that wait until this node's update has been gossiped often enough. The gossip queue has
+ * one entry for this node, and a newer claim replaces it, so all waiting commands finish together.
  */
 interface WaitingCommands {
   readonly ids: number[];
-  /** Each new command moves it. */
+  /** Each new command extends the deadline. */
   deadline: Instant;
 }
 
@@ -369,12 +375,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.health.score;
   }
 
-  /** Always the same object, so that other protocols can keep it. @internal */
+  /**
+   * The members that the cluster avoids. It is always the same object, so other protocols can keep
+   * a reference.
+   * @internal
+   */
   get degraded(): DegradedMembers {
     return this.declarations ?? NOBODY_DEGRADED;
   }
 
-  /** The members that have declared themselves, and this node even if it may not, by name. @internal */
+  /**
+   * The members that have declared themselves degraded, sorted by name. A degraded local node is
+   * included even if it may not declare that.
+   * @internal
+   */
   degradedMembers(): DegradedMember[] {
     const reasons = new Map(this.declarations?.reasons);
     if (this.symptoms?.reason !== undefined) reasons.set(this.#ownName, this.symptoms.reason);
@@ -388,17 +402,22 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.pinger.ackPayload !== undefined;
   }
 
-  /** Known members, with this node and the recently gone ones. */
+  /**
+   * The number of known members, including this node and members that have recently died or left.
+   */
   get memberCount(): number {
     return this.table.known;
   }
 
-  /** Alive members, with this node until it leaves. */
+  /** The number of alive members, including this node until it leaves. */
   get aliveCount(): number {
     return this.table.size + (this.self.isLeaving ? 0 : 1);
   }
 
-  /** Sizes of everything that can grow, and their limits: for callers that check them after every step. */
+  /**
+   * Calls `visit` with the size and limit of each collection that can grow, so that a checker can
+   * verify the limits.
+   */
   eachStore(visit: (what: string, size: number, most: number) => void): void {
     const { suspicions, lost, forgotten, gone, history } = this.claims;
     const config = this.#config;
@@ -411,14 +430,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     visit("probes for others", this.pinger.relay.size, config.maxRelays);
   }
 
-  /** Copies of all rows, ordered by name (UTF-16 units, the same everywhere). */
+  /**
+   * Copies of all members, sorted by name in UTF-16 code unit order, which is the same on every
+   * platform.
+   */
   members(): MemberView[] {
     const { gone } = this.claims;
     const members = this.table.sorted();
     return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
   }
 
-  /** The names of the alive ones of `members()`, without the cost of copying their rows. @internal */
+  /**
+   * The names of the alive members in `members()`, without the cost of copying the members.
+   * @internal
+   */
   aliveNames(): string[] {
     const { gone } = this.claims;
     return this.table
@@ -468,7 +493,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     return this.table.get(name)?.state;
   }
 
-  /** A copy of the row with this name. */
+  /** A copy of the member with this name. */
   member(name: string): MemberView | undefined {
     const member = this.table.get(name);
     return member === undefined ? undefined : viewOf(member);

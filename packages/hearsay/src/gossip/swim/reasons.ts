@@ -1,14 +1,14 @@
 /**
- * The reasons of a member's state: each change has the node that reported it, or what this node saw
- * itself.
+ * The reasons for a member's state. Each reason names the node that reported the change, or
+ * describes what this node observed.
  *
- * Later versions may add fields, but remove none. `descriptions.ts` turns reasons into sentences.
+ * Later versions may add fields, but remove none. `explanation.ts` turns reasons into sentences.
  * @module
  */
 import type { Address, Incarnation, Instant, ProbeSeq } from "../../core/kernel/index.ts";
 import type { TcpPingResult } from "./probing/tcp-pinger.ts";
 
-/** The node that passed a claim to this one. It need not be the claim's subject or origin. */
+/** The node from which this node received a claim. It need not be the claim's subject or origin. */
 export interface Informant {
   readonly via: "gossip" | "pushPull";
   /** The source of the packet or stream; an address proves no identity. */
@@ -17,7 +17,7 @@ export interface Informant {
   readonly name: string | undefined;
 }
 
-/** The way and the address by which a claim arrived. */
+/** The transport and the address from which a claim arrived. */
 export type ClaimSource = Pick<Informant, "via" | "address">;
 
 /** Why a member has its state. */

@@ -1,12 +1,12 @@
 /**
  * A member's metadata: tags, written as Serf writes them.
  *
- *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"      0xFF, then a map of text by text
+ *     ff 82 a2 "dc" a4 "east" a4 "role" a3 "web"      0xFF, then a map of strings
  *     "web"                                          before Serf's protocol 3: the role, nothing else
  *
  * Two tags belong to hearsay. `hs` lists the channels that a node reads, such as `mt`: a node
- * without it is a plain memberlist or Serf node, and gets only messages that those know. `hc` names
- * the cluster, if it has a name.
+ * without it is a plain memberlist or Serf node, and gets only messages that such nodes understand.
+ * `hc` names the cluster, if it has a name.
  * @module
  */
 import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
@@ -148,7 +148,10 @@ function ownTag(meta: Uint8Array | undefined, key: string): string | undefined {
   }
 }
 
-/** Whether the text of a refusal is that of `checkCluster`. The wire has no code for it. */
+/**
+ * Whether a refusal's text comes from `checkCluster`. The wire format has no error code for that
+ * refusal.
+ */
 export function namesTwoClusters(text: string | undefined): boolean {
   return text?.includes('the clusters are "') === true;
 }

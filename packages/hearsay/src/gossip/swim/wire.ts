@@ -102,7 +102,9 @@ export interface Ack extends Message {
   readonly payload: Uint8Array | undefined;
 }
 
-/** A relay had no ack in time, but is alive itself. */
+/**
+ * A relay's report that it received no ack in time. It shows that the relay itself is reachable.
+ */
 export interface Nack extends Message {
   readonly type: "nack";
   readonly seq: ProbeSeq;
@@ -117,7 +119,7 @@ export interface Suspect extends Message {
   readonly from: string;
 }
 
-/** `node === from` means that it left on purpose. */
+/** The claim that a member is dead. `node === from` means that the member has left gracefully. */
 export interface Dead extends Message {
   readonly type: "dead";
   readonly incarnation: Incarnation;
@@ -148,7 +150,10 @@ export interface ErrorReply extends Message {
 /** A message of memberlist's protocol. */
 export type MembershipMessage = Ping | IndirectPing | Ack | Nack | Suspect | Dead | Alive;
 
-/** First byte of a push/pull, followed by this, `nodes` rows and `userStateBytes` of user state. */
+/**
+ * The header of a push/pull, after its type byte. `nodes` rows and `userStateBytes` of user state
+ * follow.
+ */
 export interface PushPullHeader {
   readonly nodes: number;
   readonly userStateBytes: number;
@@ -200,7 +205,7 @@ export const PING: WireMessage<Ping> = memberlistMessage<Ping>(
   fastPing,
 );
 
-/** The request to ping a member for another one. */
+/** The request to ping a member on the sender's behalf. */
 export const INDIRECT_PING: WireMessage<IndirectPing> = memberlistMessage<IndirectPing>(
   TYPE_BYTE.indirectPing,
   "indirectPing",
@@ -302,7 +307,7 @@ export const PUSH_NODE_STATE: Field<PushNodeState> = /* @__PURE__ */ fastRow(
 /** Bytes of a header or row on a stream, with room for fields of later versions. */
 export const MAX_STREAM_STRUCT_BYTES = 4096;
 
-/** First bytes of the streams that membership answers, once any compression has been taken off. */
+/** The type bytes of the streams that membership answers, after decompression. */
 export const MEMBERSHIP_STREAMS: readonly number[] = [TYPE_BYTE.ping, TYPE_BYTE.pushPull];
 
 // An idle node sends only pings, acks and the rows of state exchanges, so these have hand-written

@@ -1,6 +1,7 @@
 /**
- * SWIM's rules: which claims about members are accepted, how they change a member's state, and how
- * they are disseminated.
+ * SWIM's suspicion and dissemination rules. A _claim_ is an alive, suspect or dead message about a
+ * member. This file decides which claims are accepted, how they change a member's state, and how
+ * they spread.
  *
  *     alive    an unknown name                    joins
  *              a higher incarnation               the member refutes, has other tags, or is back
@@ -315,7 +316,7 @@ export class Claims implements SuspicionEffects {
     if (!this.takeovers.verify(takeover, this.#call.now)) this.drop("takeoverWaits");
   }
 
-  /** Returns whether the ack answers the ping of a takeover. */
+  /** Returns whether the ack answers a ping that verifies a member's change of address. */
   handleAck(seq: ProbeSeq): boolean {
     const takeover = this.takeovers.takeAnswered(seq);
     if (takeover !== undefined) this.#handleVerified(takeover, true);
@@ -378,7 +379,7 @@ export class Claims implements SuspicionEffects {
     this.#suspect(target, claim, reason);
   }
 
-  /** Another member suspects it. */
+  /** Another node suspects a member, which may be this node. */
   handleSuspect(claim: Suspect, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
@@ -453,7 +454,7 @@ export class Claims implements SuspicionEffects {
     this.#fail(member, claim, { type: "exited" });
   }
 
-  /** Another member has declared it dead, or it says itself that it leaves. */
+  /** Another node has declared a member dead, or the member has announced a graceful leave. */
   handleDead(claim: Dead, source: ClaimSource): void {
     const { node, incarnation, from: by } = claim;
     const isUs = node === this.#local.member.name;
@@ -851,7 +852,9 @@ export class Claims implements SuspicionEffects {
     return true;
   }
 
-  /** The suspicion goes first, so that the ack to the ping can carry the refutation. */
+  /**
+   * Resends the suspicion to the suspect, followed by a ping whose ack can carry the refutation.
+   */
   lastCall({ name, incarnation, peer }: Member): void {
     const ping = this.#pinger.pingOf(name, this.#pinger.nextSeq());
     this.#call.effects.send(peer, this.#local.suspicionOf(name, incarnation), ping);

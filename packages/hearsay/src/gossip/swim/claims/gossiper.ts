@@ -2,13 +2,13 @@
  * The gossip timer: in each interval, it sends a packet of gossip to some random members.
  *
  *     start ─▶ tick ─▶ tick ─▶ tick ┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄┄▶ tick ─▶
- *                          ▲ no news waits      ▲ news: it goes with the next tick
+ *                          ▲ queue is empty     ▲ a new update goes with the next tick
  *
  * The timer stops while no gossip is queued, because wake-ups are the largest cost of an idle node.
  * It resumes in its old phase.
  *
  * Suspect and recently dead members are targets, too. They get the claims against them, so that a
- * living one can refute.
+ * member that is still running can refute.
  * @see docs/protocols/swim.md, dissemination
  * @module
  */
@@ -20,7 +20,7 @@ import type { Member } from "../members/member.ts";
 export type GossiperConfig = Pick<MembershipConfig, "gossipIntervalMs" | "gossipNodes">;
 
 export interface GossiperNeeds {
-  /** Up to `count` distinct members that may get news. */
+  /** Up to `count` distinct members that may receive gossip. */
   gossipTargets(count: number, now: Instant, rng: Rng): readonly Member[];
 }
 
@@ -44,12 +44,12 @@ export class Gossiper {
     return this.newsWaits ? this.next : NEVER;
   }
 
-  /** Begins after a random part of an interval. */
+  /** Starts the timer at a random offset within the interval. */
   start(now: Instant, rng: Rng): void {
     this.next = later(now, rng.below(this.#config.gossipIntervalMs));
   }
 
-  /** Whether there is news to send. */
+  /** `waiting` says whether the gossip queue has updates to send. */
   handleNews(waiting: boolean, now: Instant): void {
     this.newsWaits = waiting;
     if (!waiting || now < this.next) return;

@@ -1,5 +1,6 @@
 /**
- * Suspicion timers: each gives a member time to refute.
+ * Suspicion timers: each timer gives a suspected member time to refute the suspicion before it is
+ * declared dead.
  *
  *     start ──▶ running ──last calls──▶ called ──timeout──▶ expired (the member is declared dead)
  *                │  ▲└──────────────────────┴──cancel: the member has refuted, or another node was faster
@@ -124,8 +125,8 @@ export class Suspicions {
   }
 
   /**
-   * `by` suspects the member, too. Returns whether this confirmation is new and needed. Only then
-   * does this node pass it on.
+   * Records that `by` also suspects the member. Returns whether the confirmation is new and needed,
+   * in which case this node gossips it.
    */
   confirm(member: Member, by: string, now: Instant): boolean {
     const suspicion = this.running.get(member);

@@ -1,5 +1,5 @@
 /**
- * Takeovers: a name is claimed from another address, under a newer incarnation.
+ * Verifies a _takeover_: a claim that a known member has a new address and a higher incarnation.
  *
  *     claim ──▶ ping the old address, by name, up to three times ──ack──▶ two nodes have one name: a conflict
  *                                                                └─silence─▶ the member has moved
@@ -11,8 +11,8 @@
  * The first ping also goes over TCP. If the old address refuses the connection, the remaining pings
  * wait for round trips instead of probe timeouts, so a restart on a new port takes milliseconds.
  *
- * For this node's own name, the claimed address is pinged. If its clock was set back while it was
- * down, others report its old address with a higher incarnation.
+ * For this node's own name, the claimed address is pinged. If this node's clock was set back while
+ * it was down, other members report its old address with a higher incarnation.
  * @see docs/protocols/healing.md, moves and conflicts
  * @module
  */
@@ -116,13 +116,16 @@ export class Takeovers {
     this.deadlines.set(seq, now);
   }
 
-  /** Ends and returns the verification that this ack answers, if there is one. */
+  /** Ends and returns the verification that this ack answers, if any. */
   takeAnswered(seq: ProbeSeq): Takeover | undefined {
     const verification = this.bySeq.get(seq);
     return verification && this.#end(verification);
   }
 
-  /** Repeats the pings that are due, until a verification has none left. Ends and returns that one. */
+  /**
+   * Repeats the pings that are due. Ends and returns the first verification that has used all its
+   * pings.
+   */
   takeUnanswered(now: Instant): Takeover | undefined {
     for (;;) {
       const seq = this.deadlines.takeDue(now);

@@ -1,5 +1,6 @@
 /**
- * Tracks which members have declared themselves degraded, and decides which of them count.
+ * Tracks which members have declared themselves degraded, and decides which of them the cluster
+ * avoids.
  * @see docs/protocols/degradation.md
  * @module
  */
@@ -45,8 +46,9 @@ export class Declarations {
   }
 
   /**
-   * Whether this node may declare itself. A member without support would report that as a change
-   * of tags. Dead members count, because a sick node often takes living members for dead.
+   * Whether this node may declare itself degraded. A member without support would report the
+   * declaration as a change of tags. Dead members count too, because a degraded node often mistakes
+   * live members for dead.
    */
   get isSupported(): boolean {
     return this.unaware.size === 0;

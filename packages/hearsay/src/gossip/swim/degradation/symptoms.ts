@@ -1,9 +1,9 @@
 /**
  * Decides whether this node is degraded.
  *
- * A suspicion alone proves nothing, because a sick member accuses healthy ones. Unanswered probes
- * alone prove nothing, because their targets may have crashed. An incident therefore needs both:
- * this node has seen itself isolated or paused, and has then refuted a suspicion.
+ * A suspicion alone proves nothing, because a degraded member accuses healthy members. Unanswered
+ * probes alone prove nothing, because their targets may have crashed. An incident therefore needs
+ * both: this node has seen itself isolated or paused, and has then refuted a suspicion.
  * @see docs/protocols/degradation.md
  * @module
  */
@@ -73,7 +73,7 @@ export class Symptoms {
     return earlier(this.loop.deadline, this.damping.deadline);
   }
 
-  /** This node has a peer. */
+  /** Starts monitoring, once this node has a peer. */
   start(now: Instant): void {
     this.loop.start(now);
   }
@@ -111,7 +111,7 @@ export class Symptoms {
     if (this.evidence !== undefined && ++this.acksInRow >= ACKS_TO_CLEAR) this.evidence = undefined;
   }
 
-  /** A relay has answered, so the fault is the target's. */
+  /** A relay has answered, so the target of the probe is at fault and not this node. */
   handleNack(): void {
     this.#endSilence();
   }

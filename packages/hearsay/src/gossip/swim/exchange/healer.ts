@@ -1,21 +1,21 @@
 /**
- * The healer contacts lost members and seeds, so that the parts of a cluster meet again without
- * help.
+ * The healer contacts lost members and seeds, so that a partition heals without an operator. A
+ * _lost_ member is a dead member that this node still tries to reach.
  *
  *     every interval   ping by name to some of the lost ──ack──▶ state exchange ──▶ a second one, soon after
- *                      "seeds wanted" ──▶ host resolves ──▶ state exchange with some who are no members
+ *                      "seeds wanted" ──▶ host resolves ──▶ state exchange with some non-members
  *
  * Another node may have a lost member's address by now. The ping carries the expected name, and a
  * node with another name does not answer: two clusters never merge because an address was reused.
  * Seeds have no name. The operator says that they belong to the cluster, so they are contacted like
  * in a join.
  *
- * In the first exchange, each side learns that the other considered it dead. The second, after the
- * time that gossip takes, spreads the refutations.
+ * In the first exchange, each side learns that the other side considered it dead. The second
+ * exchange, after gossip has had time to spread, delivers the refutations.
  *
  * All members of a large cluster lose the same members, and share the work of contacting them: the
- * interval grows with the number of members for each lost one, and `CLUSTER_ROUNDS` lost ones cause as many
- * rounds as a thousand.
+ * interval grows with the ratio of alive to lost members, and the whole cluster starts at most
+ * `CLUSTER_ROUNDS` rounds per interval.
  * @see docs/protocols/healing.md
  * @module
  */
@@ -50,7 +50,7 @@ export interface HealerNeeds {
   /** Alive members without this node. */
   alive(): number;
   isAliveAt(address: Address): boolean;
-  /** A number that no other probe of this node has. */
+  /** A sequence number that no other probe of this node uses. */
   nextSeq(): ProbeSeq;
 }
 
@@ -116,7 +116,7 @@ export class Healer {
     this.next = earlier(this.next, candidate < soonest ? soonest : candidate);
   }
 
-  /** An ack that may be for us; returns whether it was. */
+  /** Returns whether the ack answers one of the healer's pings. */
   handleAck(seq: ProbeSeq, now: Instant, effects: HealerEffects): boolean {
     const address = this.pinged.get(seq);
     if (address === undefined || now > this.answersUntil) return false;

@@ -1,15 +1,14 @@
 /**
- * Joins: state exchanges on request, some addresses at a time.
+ * Joins: state exchanges with the addresses that the application gives, a few addresses at a time.
  *
  *     waiting ──▶ open ──▶ contacted
  *                  │  ▲└─▶ failed: no node there, an invalid answer, or tried too often
  *                  ▼  │
  *                 later: the stream was cut off
  *
- * A node that hundreds join at once closes streams, because it has a limit on them. It will have
- * room in a moment, if they do not all return at the same time: so the wait varies, and doubles
- * each time. An address without a node, or with another cluster, will not change in a moment, and
- * is reported at once.
+ * When hundreds of nodes join at once, the contacted node closes the streams beyond its limit. A
+ * closed stream is therefore retried with exponential backoff and jitter. An address without a
+ * node, or with another cluster, is reported immediately, because a retry would not help.
  * @see docs/protocols/healing.md, joins
  * @module
  */
@@ -58,7 +57,7 @@ export class Joins {
     return this.retries.next;
   }
 
-  /** Whether a join has opened an exchange with this address, which is under way. */
+  /** Whether a join has an exchange in flight with this address. */
   isContacting(address: Address): boolean {
     return [...this.byExchange.values()].some((attempt) => attempt.address === address);
   }

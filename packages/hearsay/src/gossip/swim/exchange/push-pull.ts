@@ -1,9 +1,10 @@
 /**
- * State exchanges: from time to time, two members send each other everything that they know.
+ * State exchanges (memberlist's push/pull): periodically, two members send each other their whole
+ * member lists.
  *
- * Gossip spreads news fast and forgets it; this repairs what gossip has missed. It is also how a
- * node joins: it asks a member for its state. Every interval, longer in large clusters, one alive
- * member at random is asked; others ask us at times of their choosing.
+ * Gossip retransmits an update only a few times, and state exchanges repair what it has missed. A
+ * node also joins by a state exchange. In each interval, which is longer in large clusters, this
+ * node dials one random alive member. It accepts exchanges from other members at any time.
  *
  *     dialed      dialing ──opened──▶ writing ──▶ reading ──whole──▶ merging
  *     accepted    reading ──whole──▶ writing ──all written──▶ merging
@@ -91,7 +92,7 @@ export interface PushPullNeeds {
   /** This node's name. A ping for another name gets no answer. */
   readonly name: string;
   readonly limits: StateLimits;
-  /** Our state as of now, to be written piece by piece. */
+  /** This node's current state, to be written in parts. */
   openState(join: boolean): StateWriter;
   /** Why a received state is refused, if it is. */
   check(
@@ -110,7 +111,7 @@ export interface PushPullNeeds {
   merge(rows: readonly PushNodeState[], from: Address): void;
   /** All rows are merged. `joining`: this node has asked for them, to join. */
   merged(state: RemoteState, from: Address, joining: boolean): void;
-  /** An exchange that this node opened is over. */
+  /** An exchange that this node opened has ended. */
   exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, address: Address): void;
 }
 
@@ -166,7 +167,7 @@ export class PushPull {
     return earlier(this.next, this.deadlines.next);
   }
 
-  /** Sessions under way. */
+  /** The number of exchanges in flight. */
   get size(): number {
     return this.sessions.size;
   }
@@ -245,8 +246,8 @@ export class PushPull {
   }
 
   /**
-   * This node was `lateMs` late: every exchange gets that time back, and a probe interval at
-   * least, because the other side may still wait for our next step.
+   * This node was delayed by `lateMs`. Every exchange is extended by that time, and lasts at least
+   * one more probe interval, because the peer may be waiting for this node.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;

@@ -1,5 +1,6 @@
 /**
- * The check of a received state: it is merged whole or not at all.
+ * Validates a received state before any row is merged, so that a state is merged completely or not
+ * at all.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -20,14 +21,14 @@ export interface ExchangeFailure {
   readonly detail?: string;
 }
 
-/** The members that we know. */
+/** The members that this node knows. */
 export interface KnownMembers {
   /** Whether all known members have the most usual versions. */
   readonly areAlike: boolean;
   all(): Iterable<Member>;
 }
 
-/** The first rule that `rows` break beside the members that we know, or `undefined`. */
+/** The first rule that `rows` violate when combined with the known members, or `undefined`. */
 export function checkState(
   rows: readonly PushNodeState[],
   known: KnownMembers,
@@ -57,8 +58,8 @@ export function checkState(
 }
 
 /**
- * A failure if all members in `rows` with a cluster name have another one than `ours`. Members
- * without a name fit any cluster, so names can be given node by node.
+ * Fails if every member in `rows` that has a cluster name has a name other than `ours`. Members
+ * without a name fit any cluster, so a name can be introduced node by node.
  */
 export function checkCluster(
   rows: readonly PushNodeState[],

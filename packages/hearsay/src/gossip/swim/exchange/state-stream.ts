@@ -1,5 +1,5 @@
 /**
- * The one message of a membership stream, written by a cursor and read as it comes.
+ * Encodes and decodes the single message of a membership stream incrementally.
  *
  *     06 · header · row · row · … · row · user state        push/pull
  *     00 · ping          02 · ack          0d · error
@@ -69,7 +69,7 @@ export class TableRow implements PushNodeState {
 export class StatePart implements StreamPart {
   readonly header: PushPullHeader | undefined;
   readonly rows: readonly TableRow[];
-  /** What the application adds, behind the last row. */
+  /** The application's user state, which follows the last row. */
   readonly application: Uint8Array;
   readonly size: number;
 
@@ -102,10 +102,7 @@ export class StatePart implements StreamPart {
   }
 }
 
-/**
- * Our state on its way out.
- * @internal
- */
+/** Encodes this node's state in parts. @internal */
 export class StateWriter {
   static {
     stateClass("StateWriter", this);
@@ -162,12 +159,12 @@ function countRow(member: { rowBytes?: number }, row: TableRow): number {
   return bytes;
 }
 
-/** A state as it was received: whole, but not yet checked. */
+/** A received state that is complete but not yet validated. */
 export interface RemoteState {
   readonly type: "state";
   readonly join: boolean;
   readonly rows: readonly PushNodeState[];
-  /** What the application of the other side has added. */
+  /** The user state of the peer's application. */
   readonly application?: Uint8Array | undefined;
 }
 
@@ -178,10 +175,7 @@ export type StateLimits = Pick<
   "maxStateRows" | "maxUserStateBytes" | "maxStateBytes"
 >;
 
-/**
- * A message of the other side on its way in.
- * @internal
- */
+/** Decodes the peer's message as its bytes arrive. @internal */
 export class StreamMessageReader {
   static {
     stateClass("StreamMessageReader", this);
@@ -203,8 +197,9 @@ export class StreamMessageReader {
   }
 
   /**
-   * Takes the next bytes; returns the message once it is whole. What follows it is not read.
-   * @throws DecodeError when they are no message that membership reads, or break a limit
+   * Consumes the next bytes, and returns the message once it is complete. Bytes after the message
+   * are ignored.
+   * @throws DecodeError if the bytes are not a membership message, or exceed a limit
    */
   push(chunk: Uint8Array): StreamMessage | undefined {
     this.count(chunk.length);

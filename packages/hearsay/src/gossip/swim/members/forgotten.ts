@@ -3,8 +3,8 @@
  *
  *     dead, left ──gossipToTheDeadMs──▶ forgotten: name → incarnation ──forgottenMs, or too many──▶ unknown
  *
- * Without them, a member that is gone could return as a ghost. A node that missed its death reports
- * it as alive, and a node that has forgotten it accepts it as new, again and again. So claims up to
+ * Without them, a member that is gone could be resurrected. A node that missed its death reports it
+ * as alive, and a node that has forgotten it accepts it as new, again and again. So claims up to
  * the incarnation of a tombstone are ignored.
  * @see docs/protocols/healing.md, no ghosts
  * @module

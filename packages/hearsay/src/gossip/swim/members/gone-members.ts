@@ -59,7 +59,9 @@ export class GoneMembers {
     this.byName.delete(name);
   }
 
-  /** A dead member has left after all, or an operator has declared it left. */
+  /**
+   * Marks a dead member as left, because its leave has arrived late or an operator has removed it.
+   */
   depart(name: string, incarnation: Incarnation, reason: Reason, now: Instant): void {
     const gone = this.byName.get(name);
     if (gone === undefined || gone.state === "left") return;
@@ -82,7 +84,7 @@ export class GoneMembers {
     return gone !== undefined && this.#isListed(gone, now) ? goneView(gone) : undefined;
   }
 
-  /** In no order. */
+  /** All listed members, unordered. */
   all(now: Instant): MemberView[] {
     return [...this.byName.values()].filter((gone) => this.#isListed(gone, now)).map(goneView);
   }

@@ -2,9 +2,9 @@
  * History: the latest changes of each member, with their reasons, so that what happened an hour ago
  * can be explained although the member is forgotten.
  *
- *     a ring for each member:  historyEntries       all rings together:  maxHistoryBytes
+ *     a ring buffer per member:  historyEntries       all rings together:  maxHistoryBytes
  *
- * If the memory is full, the history of the member without changes for longest is removed first.
+ * At the memory limit, the least recently changed history is evicted first.
  *
  * Most members have changed only once, when they joined. Their rows stand for that entry until the
  * next change, so they take no memory here.

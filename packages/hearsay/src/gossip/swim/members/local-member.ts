@@ -1,5 +1,6 @@
 /**
- * This node: the only member whose incarnation it may raise and whose metadata it makes.
+ * This node's own member entry. A node may raise only its own incarnation, and sets only its own
+ * metadata.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";
@@ -44,8 +45,8 @@ export class LocalMember {
   }
 
   /**
-   * Takes the next incarnation, above `accused` if that is higher. Returns whether there was one:
-   * an accusation with the last incarnation cannot be refuted.
+   * Raises the incarnation, above `accused` if that is higher. Returns false if the incarnations
+   * are exhausted, in which case the accusation cannot be refuted.
    */
   raiseAbove(accused: number): boolean {
     const next = Math.max(this.member.incarnation, accused) + 1;
@@ -76,10 +77,7 @@ export function checkName(name: string, maxBytes: number): string {
   return name;
 }
 
-/**
- * The incarnation that a node begins with.
- * @throws HearsayError `ERR_OPTION`
- */
+/** Checks a node's first incarnation. @throws HearsayError `ERR_OPTION` */
 export function checkIncarnation(incarnation: Incarnation): Incarnation {
   if (!Number.isInteger(incarnation) || incarnation < 1 || incarnation > LAST_INCARNATION) {
     throw optionError("firstIncarnation", `a whole number in 1..${LAST_INCARNATION}`, incarnation);

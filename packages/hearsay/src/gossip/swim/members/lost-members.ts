@@ -1,8 +1,8 @@
 /**
- * Lost members: those that were declared dead, and that the node still tries to reach.
+ * Lost members: members that were declared dead, and that this node still tries to reach.
  *
- *     dead ──▶ lost ──▶ alive again, left, or at another address: no longer
- *                └───── reconnectTimeoutMs is over, or too many: the longest lost are given up, but for a few
+ *     dead ──▶ lost ──▶ alive again, left, or at another address: removed
+ *                └───── reconnectTimeoutMs is over, or too many: the oldest are removed, except the last few
  *
  * The member table forgets dead members within minutes; this list keeps the other half of the
  * cluster during a long partition. The last few never expire: a node that lost all others still has

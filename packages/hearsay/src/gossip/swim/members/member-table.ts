@@ -72,8 +72,9 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * Alive and suspect members with this node: the n of every formula. Dead and left members confirm
-   * no suspicion and pass on no news, so a cluster that has shrunk behaves like a small one.
+   * The number of alive and suspect members, including this node: the n of every formula. Dead and
+   * left members neither confirm suspicions nor gossip, so a cluster that has shrunk behaves like a
+   * small cluster.
    */
   get living(): number {
     return this.byState.living + 1;
@@ -88,7 +89,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows.length >= this.#config.maxMembers;
   }
 
-  /** How many others are in this state. */
+  /** The number of other members in this state. */
   othersIn(state: MemberState): number {
     return this.byState.count(state);
   }
@@ -143,7 +144,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows;
   }
 
-  /** All, by name: in order of UTF-16 units, the same everywhere. */
+  /** All members, sorted by name in UTF-16 code unit order, which is the same on every platform. */
   sorted(): Member[] {
     return this.rows.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
@@ -221,7 +222,7 @@ export class MemberTable implements Audience, PeerSampler {
     return undefined;
   }
 
-  /** Whether `takeForgotten` has any to give. */
+  /** Whether `takeForgotten` would return any members. */
   get hasForgotten(): boolean {
     return this.#forgotten !== NO_MEMBERS;
   }

@@ -29,7 +29,7 @@ export class StateOrder {
     return this.ends[1] as number;
   }
 
-  /** Whether any that is alive or suspect passes. */
+  /** Whether any alive or suspect member satisfies `passes`. */
   hasLiving(passes: (member: Member) => boolean): boolean {
     const end = this.living;
     for (let place = 0; place < end; place++) {
@@ -44,7 +44,7 @@ export class StateOrder {
     return (this.ends[group] as number) - (this.ends[group - 1] ?? 0);
   }
 
-  /** The dead, then those that have left. */
+  /** The dead members, followed by the members that have left. */
   gone(): readonly Member[] {
     return this.members.slice(this.ends[1]);
   }
@@ -72,7 +72,10 @@ export class StateOrder {
     member.index = -1;
   }
 
-  /** Peers of up to `count` distinct alive members other than `except`, each as likely as the others. */
+  /**
+   * The peers of up to `count` distinct alive members other than `except`, chosen uniformly at
+   * random.
+   */
   sample(count: number, except: PeerId, rng: Rng): PeerId[] {
     const end = this.alive;
     const chosen: PeerId[] = [];
@@ -84,7 +87,10 @@ export class StateOrder {
     return chosen;
   }
 
-  /** Up to `count` distinct members, uniform among those in the groups up to `lastGroup` that pass. */
+  /**
+   * Up to `count` distinct members, chosen uniformly from the members that pass the filter in the
+   * groups up to `lastGroup`.
+   */
   choose(
     lastGroup: MemberState,
     count: number,

@@ -14,12 +14,15 @@ export class LocalHealth {
   /** 0 is healthy. */
   score = 0;
 
-  /** `multiplier` is the largest `factor`: memberlist's AwarenessMaxMultiplier. At 1 nothing ever scales. */
+  /**
+   * `multiplier` is the largest `factor` (memberlist's AwarenessMaxMultiplier). A value of 1
+   * disables scaling.
+   */
   constructor(multiplier: number) {
     this.#maxScore = multiplier - 1;
   }
 
-  /** What the probe interval and the probe timeout are multiplied by. */
+  /** The multiplier for the probe interval and the probe timeout. */
   get factor(): number {
     return this.score + 1;
   }

@@ -4,7 +4,7 @@
  *     trying      small pings, large pings, a ping over TCP ──all answered, or time is up──▶ listening or done
  *     listening   does any datagram of the member arrive? If there is a link, it is asked for a ping
  *
- * A probe tests whether a member lives, by any route. A trial tests the direct path: it sends
+ * A probe tests whether a member is alive, by any route. A trial tests the direct path: it sends
  * datagrams, and uses no relays. It never changes the member's state. But if only TCP reaches the
  * member, UDP counts as blocked from then on, as after a probe.
  *
@@ -113,7 +113,7 @@ export class PathTrials {
   /** Running trials. A field, because every input reads it. */
   size = 0;
 
-  /** `packetBytes` is what messages may have in one packet. */
+  /** `packetBytes` is the number of bytes available for messages in one packet. */
   constructor(
     config: PathTrialsConfig,
     packetBytes: number | undefined,

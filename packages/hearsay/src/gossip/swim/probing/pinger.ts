@@ -8,7 +8,8 @@
  *     is streamsOnly  a hearsay node      on a link
  *     is streamsOnly  a memberlist node   not at all: TCP pings, and state exchanges in place of gossip
  *
- * Composition sends packets on links, so membership only handles the last case itself.
+ * A _link_ is a TCP connection that carries packets. The node's composition layer routes packets
+ * over links, so membership only handles the last case itself.
  *
  * Source addresses can be forged, and so can addresses in messages. To prevent reflection attacks,
  * an answer goes only to the source of the packet, or to a member.
@@ -44,7 +45,7 @@ const FIRST_SEQS = 32;
  */
 const LAST_SEQ = 0xffff;
 
-/** The number of pings and acks that nothing waits for. Probe numbers never reach it. */
+/** The sequence number of pings and acks that nothing waits for. Probes never use this number. */
 export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
 type ClaimedSource = Pick<Ping, "sourceAddr" | "sourcePort">;

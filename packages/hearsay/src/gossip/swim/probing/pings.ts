@@ -4,7 +4,7 @@
  *     ping ──▶ waiting ──ack──▶ pinged, with the round-trip time and the ack's payload
  *                 └── probeTimeoutMs is over ──▶ commandFailed, ERR_TIMEOUT
  *
- * They never change a member's state, which is the task of the prober.
+ * These pings never change a member's state; only the prober's pings do.
  * @see memberlist's Ping
  * @module
  */

@@ -1,12 +1,13 @@
 /**
- * SWIM's failure detector, one round at a time: ping, ask others, give a verdict.
+ * SWIM's failure detector, one round at a time: ping a member, ask relays to ping it, and report it
+ * as unreachable if no ack arrives.
  *
  *     idle ──interval──▶ direct ──timeout──▶ indirect ──end of interval──▶ idle (unreachable)
  *      ▲                   │ ack                │ ack · a stream's ack
  *      └───────────────────┴────────────────────┘ (reachable)
  *
- * The first round begins as soon as this node has joined another one. All others keep their random
- * times:
+ * The first round begins as soon as this node has joined another node. Later rounds keep their
+ * random times:
  *
  *     start      joined           random start    random start + interval
  *       ├──────────┼─────────────────────┼──────────────────┼────▶
@@ -50,7 +51,7 @@ export interface ProberNeeds {
   nextTarget(now: Instant, rng: Rng): Member | undefined;
   /** Up to `count` distinct alive members other than `target`. */
   relays(target: Member, count: number, rng: Rng): readonly Member[];
-  /** A number that no other probe of this node has. */
+  /** A sequence number that no other probe of this node uses. */
   nextSeq(): ProbeSeq;
 }
 
@@ -63,7 +64,7 @@ export interface ProberEffects {
   endTcpPing(seq: ProbeSeq): void;
   /** The target has answered in time, and this node was not late. Only with `probeEvents`. */
   probed(target: Member, rttMs: number, payload: Uint8Array | undefined): void;
-  /** No node has had an answer from the target, which had this incarnation when the round began. */
+  /** Neither this node nor a relay has received an ack from the target. */
   unreachable(target: Member, round: ProbeRound): void;
   /** The target has answered on a stream, but no packet has come through in either direction. */
   reachableByTcp(target: Member, round: ProbeRound): void;
@@ -119,7 +120,7 @@ export class Prober {
     this.#needs = needs;
   }
 
-  /** Whether no round is under way. */
+  /** Whether no round is in progress. */
   get isIdle(): boolean {
     return this.phase === "idle";
   }
@@ -139,7 +140,7 @@ export class Prober {
     this.deadline = now;
   }
 
-  /** Ends the round without a verdict and begins no other. */
+  /** Ends the current round without a result, and starts no further round. */
   stop(): void {
     this.phase = "idle";
     this.deadline = NEVER;

@@ -28,7 +28,7 @@ export type RelayConfig = Pick<
 const NACK_AFTER = 0.8;
 
 export interface RelayRequest {
-  /** The requester's number. */
+  /** The requester's sequence number. */
   readonly seq: ProbeSeq;
   readonly target: Address;
   readonly targetName: string;
@@ -38,7 +38,7 @@ export interface RelayRequest {
 }
 
 export interface RelayNeeds {
-  /** A number that no other probe of this node has. */
+  /** A sequence number that no other probe of this node uses. */
   nextSeq(): ProbeSeq;
 }
 

@@ -5,9 +5,9 @@
  *              event udpBlocked                              │  ▲    event udpRestored
  *              packetsLost: packets go on a link             └──┘ at each probe a trial: a ping as a datagram
  *
- * Such a member is alive and stays so, but a person should check a firewall. A hearsay node gets
- * all packets on a link until datagrams work again; memberlist's nodes get news by state exchanges
- * only. An application gets one event for a member every ten minutes at most.
+ * Such a member is alive and stays so, but an operator should check a firewall. A hearsay node gets
+ * all packets on a link until datagrams work again; memberlist's nodes get updates by state
+ * exchanges only. An application gets one event for a member every ten minutes at most.
  * @see docs/discovery.md#networks-without-udp
  * @module
  */
