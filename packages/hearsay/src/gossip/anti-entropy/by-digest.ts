@@ -14,10 +14,9 @@
  * @module
  */
 import { bool, bytes, record, uint32 } from "../../core/codec/index.ts";
-import { readField, writeField } from "./field-bytes.ts";
+import { readField, writeField, MAX_BYTES } from "./wire.ts";
 import { fingerprintOf, sameFingerprint } from "../../core/kernel/index.ts";
 import type { Comparison, DigestStore, Direction, StoreTurn } from "./store.ts";
-import { MAX_BYTES } from "./wire.ts";
 
 interface DigestMessage {
   readonly gives: boolean;

@@ -22,7 +22,7 @@ import type { Branch } from "../../core/multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
+import type { ListedReplicas } from "./replicas.ts";
 import type { Change } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { WantedCopies } from "./store.ts";

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Instant, NodeSignal, PeerId } from "../../core/kernel/index.ts";
 import { HandOvers } from "./hand-overs.ts";
-import { LostReplicas } from "./lost-replicas.ts";
+import { LostReplicas } from "./replicas.ts";
 import type { HandOver, HandOverAnswer } from "./messages.ts";
 
 class ClosingReplica {

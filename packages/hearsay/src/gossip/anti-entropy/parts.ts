@@ -7,8 +7,7 @@ import type { PeerId, Peers, PeerSampler } from "../../core/kernel/index.ts";
 import type { AntiEntropyConfig } from "./config.ts";
 import type { HostedStores } from "./hosted-stores.ts";
 import type { InputContext } from "./input-context.ts";
-import type { ListedReplicas } from "./listed-replicas.ts";
-import type { LostReplicas } from "./lost-replicas.ts";
+import type { ListedReplicas, LostReplicas } from "./replicas.ts";
 import type { StoreTurn } from "./store.ts";
 import type { ThrottledSender } from "./throttled-sender.ts";
 

@@ -21,11 +21,10 @@
 import type { Field } from "../../core/codec/index.ts";
 import { DecodeError } from "../../core/kernel/index.ts";
 import { COMPACT_RANGE_TAG, readCompactRanges, writeCompactRanges } from "./compact-range-wire.ts";
-import { readField, writeTagged } from "./field-bytes.ts";
+import { readField, writeTagged } from "./wire.ts";
 import { POSITIONS } from "./fingerprint-tree.ts";
 import { RangeAnswer } from "./range-answer.ts";
-import type { RangeStore } from "./range-answer.ts";
-import type { RangeBacklog, RangeQuestion } from "./range-backlog.ts";
+import type { RangeStore, RangeBacklog, RangeQuestion } from "./range-answer.ts";
 import {
   ALL_POSITIONS,
   RANGE_STRATEGIES,

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
-import { LostReplicas } from "./lost-replicas.ts";
+import { LostReplicas } from "./replicas.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import type { AntiEntropyMessage } from "./messages.ts";

@@ -38,8 +38,10 @@ import {
   text,
   uint32,
   writeArrayHeader,
+  Reader,
+  Writer,
 } from "../../core/codec/index.ts";
-import type { Field, Reader, WireMessage } from "../../core/codec/index.ts";
+import type { Field, WireMessage } from "../../core/codec/index.ts";
 import { DecodeError, registeredChannel, Slab } from "../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../core/multicast/index.ts";
@@ -338,4 +340,27 @@ function typeOf(message: AntiEntropyMessage): WireMessage<AntiEntropyMessage> {
 /** The value of a bytes field, which is empty if the peer has written nil. */
 export function bytesOf(field: Uint8Array | undefined): Uint8Array {
   return field ?? NO_BYTES;
+}
+
+// Helpers with which stores encode and decode their own payloads.
+
+/** Encodes a value of `field`. */
+export function writeField<T>(field: Field<T>, value: T, slab?: Slab): Uint8Array {
+  const size = field.sizeOf(value);
+  const writer = new Writer(slab?.room(size) ?? new Uint8Array(size));
+  field.write(writer, value);
+  return writer.bytes;
+}
+
+/** Like `writeField`, but prefixes the encoded value with the type byte `tag`. */
+export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Array {
+  const writer = new Writer(new Uint8Array(1 + field.sizeOf(value)));
+  writer.uint8(tag);
+  field.write(writer, value);
+  return writer.bytes;
+}
+
+/** Decodes a value of `field`. @throws DecodeError */
+export function readField<T>(field: Field<T>, bytes: Uint8Array): T {
+  return field.read(new Reader(bytes));
 }

@@ -1,5 +1,6 @@
 /**
  * The arguments of the running call of `Membership.handle`, which the parts that send read from here.
+ * It has a file of its own because `membership.ts` imports those parts.
  * @module
  */
 import { NEVER } from "../../core/kernel/index.ts";

@@ -7,11 +7,9 @@
  * @see docs/protocols/degradation.md
  * @module
  */
-import { earlier, LazySet, MINUTE_MS } from "../../../core/kernel/index.ts";
+import { earlier, LazySet, MINUTE_MS, exp, later, ln, NEVER } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { DegradedReason } from "../tags.ts";
-import { Damping } from "./damping.ts";
-import { LoopSampler } from "./loop-sampler.ts";
 
 /** A pause costs less, because it may also count as a blocked window. */
 const INCIDENT_PENALTIES: Readonly<Record<DegradedReason, number>> = {
@@ -159,5 +157,108 @@ export class Symptoms {
   #endSilence(): void {
     this.silent.clear();
     this.unreachable.clear();
+  }
+}
+
+// Flap damping: each symptom adds to a penalty that decays exponentially. A node is degraded from
+// when the penalty exceeds one threshold until it has decayed below a lower one.
+// See RFC 2439; docs/protocols/degradation.md
+
+/** Above the penalty of any single incident. */
+const SUPPRESS_PENALTY = 1400;
+const REUSE_PENALTY = 500;
+/** Limits the recovery to 2.6 half-lives after the last symptom. */
+const CEILING_PENALTY = 3000;
+
+class Damping {
+  /** The symptom that crossed the threshold, or `undefined` while the node is healthy. */
+  reason: DegradedReason | undefined;
+  /** When the node recovers, unless it has further symptoms. */
+  deadline: Instant = NEVER;
+  private penalty = 0;
+  private penalizedAt = 0;
+  readonly #meanLifeMs: number;
+
+  constructor(halfLifeMs: number) {
+    this.#meanLifeMs = halfLifeMs / Math.LN2;
+  }
+
+  penalize(penalty: number, reason: DegradedReason, now: Instant): void {
+    const decay = this.penalty === 0 ? 0 : exp((this.penalizedAt - now) / this.#meanLifeMs);
+    this.penalty = Math.min(this.penalty * decay + penalty, CEILING_PENALTY);
+    this.penalizedAt = now;
+    if (this.penalty > SUPPRESS_PENALTY) this.reason ??= reason;
+    if (this.reason === undefined) return;
+    this.deadline = later(now, Math.ceil(this.#meanLifeMs * ln(this.penalty / REUSE_PENALTY)));
+  }
+
+  handleTimeout(now: Instant): void {
+    if (now < this.deadline) return;
+    this.reason = undefined;
+    this.deadline = NEVER;
+  }
+}
+
+// Estimates the share of time for which the event loop is blocked, from the lateness of timers.
+//
+// The probe timer alone cannot show this, because it falls into step with periodic work. The
+// intervals here advance by about a third of each common period, from 100 ms to 1 s.
+// See docs/protocols/degradation.md
+
+const IDLE_SAMPLE_MS = 11_337;
+const WINDOW_SAMPLE_MS = 337;
+/** About ten seconds. */
+const WINDOW_SAMPLES = 30;
+/** Above the timer resolution of Windows, which is 15.6 ms. */
+const LATE_SAMPLE_MS = 20;
+const BLOCKED_SHARE = 0.25;
+
+class LoopSampler {
+  deadline: Instant = NEVER;
+  /** The samples of the current window, which begins with a late timer. */
+  private samples = 0;
+  private lateSamples = 0;
+  private isMeasuring = false;
+  private wasBlocked = false;
+
+  /** Whether the loop was blocked in the previous window, or is in the current one so far. */
+  get isBlocked(): boolean {
+    return this.wasBlocked || this.#hasManyLateSamples();
+  }
+
+  start(now: Instant): void {
+    if (this.deadline === NEVER) this.deadline = later(now, IDLE_SAMPLE_MS);
+  }
+
+  /**
+   * Returns whether a window has ended in which the loop was blocked. A pause of any length falls
+   * into one window. `lateMs` is the lateness of membership's other timers.
+   */
+  handleInput(lateMs: number, now: Instant): boolean {
+    if (!this.isMeasuring && lateMs > LATE_SAMPLE_MS && this.deadline !== NEVER) {
+      this.deadline = later(now, -lateMs);
+    }
+    if (now < this.deadline) return false;
+    const overdueMs = now - this.deadline;
+    if (overdueMs > LATE_SAMPLE_MS) {
+      this.isMeasuring = true;
+      this.lateSamples += Math.ceil((overdueMs - LATE_SAMPLE_MS) / WINDOW_SAMPLE_MS);
+    }
+    if (!this.isMeasuring) {
+      this.deadline = later(this.deadline, IDLE_SAMPLE_MS);
+      return false;
+    }
+    const due = 1 + Math.floor(overdueMs / WINDOW_SAMPLE_MS);
+    this.samples += due;
+    this.deadline = later(this.deadline, due * WINDOW_SAMPLE_MS);
+    if (this.samples < WINDOW_SAMPLES) return false;
+    this.wasBlocked = this.#hasManyLateSamples();
+    this.isMeasuring = this.lateSamples > 1;
+    this.samples = this.lateSamples = 0;
+    return this.wasBlocked;
+  }
+
+  #hasManyLateSamples(): boolean {
+    return this.lateSamples > 1 && this.lateSamples >= BLOCKED_SHARE * this.samples;
   }
 }

@@ -16,7 +16,7 @@ import {
 import type { DegradedReason, DrainState, Tags } from "../tags.ts";
 import type { Alive, Dead, Suspect } from "../wire.ts";
 import type { Member } from "./member.ts";
-import { StoredClaim } from "./stored-claim.ts";
+import { StoredClaim } from "./member.ts";
 
 /** Incarnations have 32 bits on the wire. After the last one, no refutation is possible. */
 export const LAST_INCARNATION = 0xffff_ffff;

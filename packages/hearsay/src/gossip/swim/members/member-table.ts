@@ -34,10 +34,9 @@ import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
 import { equalBytes, OWN_VERSIONS, sharedVersions } from "../versions.ts";
 import type { Alive } from "../wire.ts";
-import { Member, NO_META } from "./member.ts";
+import { Member, NO_META, StoredClaim } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
-import { StoredClaim } from "./stored-claim.ts";
 
 export type MemberTableConfig = Pick<
   MembershipConfig,

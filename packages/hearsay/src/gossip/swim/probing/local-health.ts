@@ -5,9 +5,13 @@
  *     healthy           slow: probes wait score + 1 times as long
  *
  * The score rises with each sign that this node is slow, and falls with each successful probe.
+ * `SelfDistrust`, below, detects that this node was paused, which is one of those signs.
  * @see Lifeguard §III.A; docs/protocols/lifeguard.md, local health
  * @module
  */
+import { NEVER } from "../../../core/kernel/index.ts";
+import type { Instant, TenantEffects } from "../../../core/kernel/index.ts";
+import type { MembershipConfig } from "../config.ts";
 
 export class LocalHealth {
   readonly #maxScore: number;
@@ -30,5 +34,62 @@ export class LocalHealth {
   /** Adds to the score, which stays within its bounds. */
   change(delta: number): void {
     this.score = Math.min(Math.max(this.score + delta, 0), this.#maxScore);
+  }
+}
+
+// Self-distrust: a node that was paused does not blame others for what it has missed.
+//
+//     deadline          now
+//        ├──── late ─────┤   every running probe, suspicion and exchange is extended by this
+//        │    paused     ├─── no accusation for a probe timeout, or a suspicion's minimum timeout
+//
+// A process that is stopped, swapped out or busy wakes up late, and all its timeouts seem to have
+// expired. The lateness itself shows the pause, so no extra timer is needed. Every input checks it,
+// because after a pause the sockets are read before the timer fires.
+// See docs/protocols/lifeguard.md, self-distrust
+
+export type SelfDistrustConfig = Pick<MembershipConfig, "selfDistrust" | "lateWakeUpMs">;
+
+/** A part with timeouts for other members. */
+export interface HasDeadlines {
+  /** Gives all pending probes and suspicions the `lateMs` by which this node was late. */
+  extendDeadlines(lateMs: number, now: Instant): void;
+}
+
+export class SelfDistrust {
+  /** Lateness above this counts as a pause. */
+  readonly #allowedMs: number;
+  readonly #health: LocalHealth;
+  readonly #parts: readonly HasDeadlines[];
+  /** The last deadline, and when it became due. */
+  private deadline: Instant = NEVER;
+  private dueAt: Instant = NEVER;
+  /** How late the current input is for the deadline. Negative if it is early. */
+  lateMs = 0;
+  private lastInputAt = -Infinity as Instant;
+
+  constructor(config: SelfDistrustConfig, health: LocalHealth, parts: readonly HasDeadlines[]) {
+    this.#allowedMs = config.selfDistrust ? config.lateWakeUpMs : Infinity;
+    this.#health = health;
+    this.#parts = parts;
+  }
+
+  /**
+   * Checks whether this input is late for `deadline`, and if so extends all timeouts and returns
+   * true. A deadline that was set in the past counts from the input that set it.
+   */
+  handleInput(deadline: Instant, now: Instant, effects: Pick<TenantEffects, "drop">): boolean {
+    if (deadline !== this.deadline) {
+      this.deadline = deadline;
+      this.dueAt = deadline > this.lastInputAt ? deadline : this.lastInputAt;
+    }
+    this.lastInputAt = now;
+    const lateMs = (this.lateMs = now - this.dueAt);
+    if (!(lateMs > this.#allowedMs)) return false;
+    this.dueAt = now;
+    this.#health.change(1);
+    for (const part of this.#parts) part.extendDeadlines(lateMs, now);
+    effects.drop("lateWakeUp");
+    return true;
   }
 }

@@ -1,7 +1,6 @@
 import { NO_PEER } from "../../../core/kernel/index.ts";
 import type { Address, Incarnation, Instant, ProbeSeq } from "../../../core/kernel/index.ts";
-import { aliveClaimAt, Member } from "../members/member.ts";
-import { StoredClaim } from "../members/stored-claim.ts";
+import { aliveClaimAt, Member, StoredClaim } from "../members/member.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 
 /** A row for parts that look at little more than the name. */

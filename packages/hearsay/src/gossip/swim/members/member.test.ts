@@ -1,8 +1,7 @@
 import { expect, test } from "vitest";
 import { parseAddress, restoreState, saveState } from "../../../core/kernel/index.ts";
 import type { Incarnation } from "../../../core/kernel/index.ts";
-import { aliveClaimAt } from "./member.ts";
-import { StoredClaim } from "./stored-claim.ts";
+import { aliveClaimAt, StoredClaim } from "./member.ts";
 
 const claimAt = (text: string) => aliveClaimAt("a", parseAddress(text), 1 as Incarnation);
 

@@ -4,7 +4,7 @@ import type { Explanation } from "./explanation.ts";
 import type { Reason } from "./reasons.ts";
 import { Hands } from "./test/hands.ts";
 import { failedRound } from "./test/members.ts";
-import { explainInWords, reasonWords } from "./descriptions.ts";
+import { explainInWords, reasonWords } from "./explanation.ts";
 
 const address = "10.0.0.7:7946" as Address;
 const gossip = { via: "gossip", address, name: "b" } as const;
