@@ -1,24 +1,42 @@
 /**
- * Anti-entropy: stores of one name at different nodes come to the same.
+ * Anti-entropy: replicas periodically compare their contents, and exchange the differences.
  *
- *     mutate ──▶ store ── delta ──▶ the other replicas       at once: see `Changes`
- *     every intervalMs     message ──▶ one replica           what changes have missed
+ * A _store_ is replicated data with a merge operation (store.ts). Stores with the same name on
+ * different nodes are replicas. A change on a live node eventually reaches every replica that the
+ * node can reach, however many messages are lost.
+ *
+ *     mutate ──▶ store ── delta ──▶ the other replicas       step 1
+ *     every intervalMs     message ──▶ one replica           steps 2 and 3
  *                          ◀── answer
  *                          message ──▶ …                     until nothing differs
  *
- * Guarantee: a change at a living node eventually reaches every node that it can reach, whatever is lost.
- * The cost is one comparison for each node and round. One machine hosts any
- * number of stores, of any kind that `make` can make; they share rounds, packets and limits. A node
- * without stores sleeps.
+ * The algorithm, in the order of the paper. The class below has a section for each step.
  *
- * In a `HearsayNode`, the directory lists the replicas of each store. Members of 0.1 and 0.2 have no directory, so they are
- * no replicas, and their messages are dropped. In a machine without a directory, all members are _unlisted_: each may hold any store,
- * and changes spread as rumors.
+ * 1. Direct mail (§1.2). `#mutate` applies a local change, and pushes its delta to the other
+ *    replicas immediately (changes.ts). This is fast, but the delta can be lost.
+ * 2. Choose a partner (§1.3). In each `intervalMs`, `#round` sends another replica one checksum of
+ *    the stores that both nodes have (summaries.ts). Equal checksums end the round.
+ * 3. Resolve the differences (§1.3). For a store that differs, `#compare` sends the first message
+ *    of a _comparison_. Each side then merges what it receives and answers in `#answersTo`, until
+ *    one side has no answer. The store chooses the method: digests (by-digest.ts), or sums over
+ *    ranges of keys (range-comparison.ts).
  *
- * Messages that fit a packet use datagrams. A larger comparison uses a stream, where it then stays. Each round has an upper limit; the
- * rest waits for the next round, which continues where differences remain.
- * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, sections 1.2
- * and 1.3
+ * One step is not in the paper.
+ *
+ * 4. Opening and closing a replica. A new replica searches for a complete copy (searches.ts). A
+ *    closing replica hands its contents over to a replica that stays (hand-overs.ts).
+ *
+ * One machine hosts many stores, which share rounds, packets and limits. Small messages use
+ * datagrams, and a large comparison moves to a stream. Each round has a byte budget, and the next
+ * round continues with the remaining differences (throttled-sender.ts). A node without stores sets
+ * no timer.
+ *
+ * In a `HearsayNode`, the directory lists the replicas of each store (replicas.ts). Members of 0.1
+ * and 0.2 have no directory, so they are not replicas, and their messages are dropped. In a machine
+ * without a directory, all members are _unlisted_: each may have any store, changes spread as
+ * rumors, and each round starts comparisons with a random member instead of sending a checksum.
+ * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance
+ * @see docs/protocols/anti-entropy.md
  * @module
  */
 import {
@@ -60,7 +78,7 @@ import { guarded, notifyApplication, reportUnknown } from "./input-context.ts";
 import { ClusterTime } from "./cluster-time.ts";
 import type { InputContext } from "./input-context.ts";
 import { ListedReplicas, LostReplicas } from "./replicas.ts";
-import type { AntiEntropyMessage, Seek, Sought, TalkPart } from "./messages.ts";
+import type { AntiEntropyMessage, Seek, Sought, TalkPart, Talk } from "./messages.ts";
 import type { AntiEntropyParts } from "./parts.ts";
 import { Searches } from "./searches.ts";
 import type { AntiEntropyCommand, Store, StoreMaker, StoreTurn } from "./store.ts";
@@ -113,6 +131,7 @@ const MAX_POSTED_BYTES = 4 << 20;
 
 const NO_MEMBERS: PeerSampler = { size: 0, sample: () => [] };
 
+/** The anti-entropy protocol of one node, as a pure state machine that hosts any number of stores. */
 export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyCommand> {
   readonly name: string = "antiEntropy";
   readonly wire: TenantWire<AntiEntropyMessage>;
@@ -185,11 +204,395 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     this.handOverAnswers = new HandOverAnswers(parts);
   }
 
+  // Inputs: each message, command and timer goes to its step of the algorithm.
+
   get deadline(): Instant {
     const usual = earlier(earlier(this.roundAt, this.searches.deadline), this.changes.deadline);
     const handOvers = earlier(this.handOvers.deadline, this.handOverAnswers.deadline);
     return earlier(earlier(usual, handOvers), earlier(this.tendAt, this.throttled.deadline));
   }
+
+  handle(
+    input: TenantInput<AntiEntropyMessage, AntiEntropyCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    this.wallOrigin ??= 1000 * this.#epoch - now;
+    const context: InputContext = { now, rng, effects };
+    switch (input.type) {
+      case "message":
+        if (input.peer === NO_PEER) return effects.drop("stranger");
+        if (input.isPosted !== true && this.#replicas.isTooOld(input.peer)) {
+          return effects.drop("oldVersion");
+        }
+        return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
+      case "timeout":
+        if (now >= this.roundAt) this.#round(context);
+        if (now >= this.tendAt) this.#tendNext(context);
+        if (now >= this.throttled.deadline) this.throttled.step(context);
+        this.searches.timeout(context);
+        this.handOvers.timeout(context);
+        this.handOverAnswers.timeout(context);
+        return this.changes.timeout(context);
+      case "command":
+        return this.#onCommand(input.command, context);
+      case "accepted":
+      case "opened":
+      case "chunk":
+      case "writable":
+      case "ended":
+      case "failed":
+        return this.throttled.onStream(input, context);
+      case "signal":
+        if (input.signal.type === "peerDown") {
+          this.searches.onGone(input.signal.peer, input.signal.reason === "failed", context);
+        }
+        this.handOvers.onSignal(input.signal, context);
+        return this.changes.onSignal(input.signal, context);
+      default:
+        return;
+    }
+  }
+
+  #onMessage(
+    message: AntiEntropyMessage,
+    peer: PeerId,
+    isPosted: boolean,
+    context: InputContext,
+  ): void {
+    const { changes, summaries, searches } = this;
+    changes.heard(peer);
+    switch (message.type) {
+      // Step 1: pushed changes, and their confirmations.
+      case "change":
+        summaries.onChange(message);
+        return changes.onChange(message, peer, context);
+      case "changeWave":
+        return changes.onWave(message, peer, context);
+      case "changeEcho":
+        return changes.waves.onEcho(message, peer, context);
+      case "news":
+        return changes.onNews(message, peer, context);
+      case "offer":
+        return changes.onOffer(message, peer, isPosted, context);
+      case "confirmed":
+      case "declined":
+        return changes.onAnswer(message, peer, isPosted, context);
+      // Step 2: a partner's checksum.
+      case "summary":
+        return guarded(context, () => summaries.onSummary(message, peer, context));
+      // Step 3: a message of a comparison.
+      case "talk":
+        return this.#onTalk(message, peer, isPosted, context);
+      // Step 4: the sync request and response of a new replica, and hand-overs.
+      case "seek":
+        this.#checkClock(message, peer, context.now);
+        return searches.onSeek(message, peer, isPosted, context);
+      case "sought":
+        this.#checkClock(message, peer, context.now);
+        return searches.onSought(message, peer, isPosted, context);
+      case "handOver":
+        return this.handOverAnswers.onHandOver(message, peer, context);
+      case "handOverAnswer":
+        return this.handOvers.onAnswer(message, peer, context);
+      case "handOverHint":
+        return this.handOvers.onHint(message);
+      default:
+        assertNever(message);
+    }
+  }
+
+  #onCommand(command: AntiEntropyCommand, context: InputContext): void {
+    switch (command.type) {
+      case "mutate":
+        this.#setClock(command.wallMs, context.now);
+        return attempt(command, context, () => this.#mutate(command, context));
+      case "clock":
+        this.#setClock(command.wallMs, context.now);
+        if (command.busyMs !== undefined) this.searches.onBusy(later(context.now, command.busyMs));
+        return;
+      case "open":
+        return attempt(command, context, () => this.#open(command, context));
+      case "close":
+        return this.#close(command, context);
+      case "reconcile":
+        return attempt(command, context, () => this.#reconcile(command, context));
+      case "search": {
+        const { id, store } = command;
+        this.searches.begin(store, context, command);
+        this.changes.settled(context);
+        return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
+      }
+      case "saved":
+        return this.searches.listSaved(command.stores);
+      case "kept":
+        return this.searches.setSaved(command.store, command.isKept);
+      case "handOver":
+        this.changes.sendEarly(command.store, context);
+        return this.handOvers.begin(command, context);
+      case "list":
+        this.isListing = true;
+        this.#replicas.wake(context);
+        return this.#onSettled(context);
+      default:
+        assertNever(command);
+    }
+  }
+
+  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
+    const context: InputContext = { now, rng, effects };
+    this.changes.onSession(input, context);
+    this.handOvers.onSession(input, context);
+    if (input.type === "sessionDown" && input.reason === "refused")
+      this.searches.onEnded(input.peer, context);
+  }
+
+  // 1. Direct mail (§1.2).
+
+  /** Applies a local mutation, and pushes its delta to the other replicas. */
+  #mutate({ id, store: name, mutation }: Command<"mutate">, context: InputContext): void {
+    const { store } = this.hosted.find(name);
+    const wasEnding = store.copies?.isEnding;
+    const delta = store.mutate(mutation, this.#turn(name, context));
+    const wanted = store.copies?.wanted;
+    const hops = this.#config.newsHops;
+    const told =
+      delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
+    this.searches.loaded(name, context);
+    if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
+    if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
+    notifyApplication(context, { type: "mutated", id, store: name, told });
+  }
+
+  // 2. Choose a partner (§1.3).
+
+  /** One round: summaries for listed replicas; or, without a directory, comparisons with a random member. */
+  #round(context: InputContext): void {
+    const { intervalMs, storesPerRound } = this.#config;
+    this.roundAt = later(context.now, intervalMs);
+    this.changes.renew();
+    this.throttled.renew(context);
+    const chosen = this.hosted.takeTurns(storesPerRound);
+    for (const name of chosen) this.#tend(name, context);
+    this.summaries.round(context);
+    if (this.#unlisted.size === 0) return;
+    for (const peer of this.#unlisted.sample(1, NO_PEER, context.rng)) {
+      this.#compare(chosen, peer, context);
+    }
+  }
+
+  /** Starts comparisons on request, in addition to those of the rounds. */
+  #reconcile(command: Command<"reconcile">, context: InputContext): void {
+    const { id, store, peers = 1, peer, pullFrom } = command;
+    const { succession } = this.hosted.find(store).comparison;
+    if (pullFrom !== undefined) {
+      const words = succession?.pull(pullFrom, this.#turn(store, context));
+      const from = this.#replicas.named(pullFrom);
+      if (from !== undefined)
+        this.throttled.sendParts([{ store, step: 0, words }], from, true, context.effects);
+      return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
+    }
+    const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
+    const chosen = isNamed ? [peer] : this.#drawReplicas(store, peers, context.rng);
+    for (const one of chosen) this.#compare([store], one, context);
+    notifyApplication(context, { type: "reconciling", id, store, peers: chosen.length });
+  }
+
+  #drawReplicas(store: string, count: number, rng: Rng): PeerId[] {
+    const listed = [...this.#replicas.of(store)];
+    while (listed.length > count) listed.splice(rng.below(listed.length), 1);
+    return listed.concat(this.#unlisted.sample(count - listed.length, NO_PEER, rng));
+  }
+
+  // 3. Resolve the differences (§1.3).
+
+  /** Sends a peer the first message of a comparison for each store. */
+  #compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted = false): void {
+    const parts: TalkPart[] = [];
+    for (const store of stores) {
+      const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
+      if (isStreamed || this.searches.isTooEarly(store)) continue;
+      const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
+      const turn = this.#turn(store, context, room);
+      const { comparison } = this.hosted.find(store);
+      const words =
+        comparison.beginWith === undefined
+          ? comparison.begin(turn)
+          : comparison.beginWith(this.#peers.channelsOf(peer), turn);
+      if (words !== undefined) parts.push({ store, step: 0, words });
+    }
+    this.throttled.sendParts(parts, peer, isPosted, context.effects);
+  }
+
+  /** Answers the comparisons in a message. `isPosted` says that it arrived in a session. */
+  #onTalk(message: Talk, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    if (isPosted) this.throttled.onPosted(message, peer, context);
+    else {
+      const answers = message.parts.flatMap((part) => this.#answersTo(part, context) ?? []);
+      this.throttled.sendParts(answers, peer, false, context.effects);
+    }
+    if (this.#replicas.hasDirectory) return;
+    for (const { store, step } of message.parts) {
+      if (step <= 1) this.changes.onUnlistedReplica(store, peer, context);
+    }
+  }
+
+  /**
+   * Merges one message of a comparison into its store, and returns the answers.
+   * `poster` is the sender, if the message came in a session. A message on a connection may have
+   * `count` answers. Returns `undefined` if the comparison ends.
+   */
+  #answersTo(
+    { store, step, words }: TalkPart,
+    context: InputContext,
+    poster: PeerId = NO_PEER,
+    count?: number,
+  ): TalkPart[] | undefined {
+    const comparison = this.hosted.get(store)?.comparison;
+    if (comparison === undefined) return void reportUnknown(store, context);
+    if (step + 1 >= this.#config.maxSteps) return void context.effects.drop("talkTooLong");
+    if (!this.#mayCompare(store, poster)) return undefined;
+    if (count === undefined && !this.throttled.mayAnswer(context.effects)) return undefined;
+    const turn = this.#turn(store, context, this.#config.packetBytes, step);
+    const answers = guarded(context, () => {
+      if (count !== undefined && comparison.answerOrdered !== undefined) {
+        return comparison.answerOrdered(bytesOf(words), turn, count);
+      }
+      const answer = comparison.answer(bytesOf(words), turn);
+      return answer && [answer];
+    });
+    this.searches.review(store, context);
+    this.handOverAnswers.review(store, context);
+    return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
+  }
+
+  /** A hand-over cannot wait until the search of either store has begun. */
+  #mayCompare(store: string, poster: PeerId): boolean {
+    if (!this.searches.isTooEarly(store)) return true;
+    if (poster === NO_PEER) return false;
+    return this.store(store)?.copies?.isEnding === true || this.handOverAnswers.has(store, poster);
+  }
+
+  // 4. Opening and closing a replica, on this node and on other nodes.
+
+  #open({ id, store, kind, options }: Command<"open">, context: InputContext): void {
+    const { now, rng } = context;
+    const isNew = this.hosted.get(store) === undefined;
+    this.hosted.open({ store, kind, options });
+    if (isNew) this.#replicas.declare(store, true, context);
+    this.searches.opened(store);
+    // A random phase, so that nodes that start together do not compare at the same time.
+    if (this.roundAt === NEVER) this.roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
+    notifyApplication(context, { type: "storeOpened", id, store });
+    this.changes.opened(store, context);
+  }
+
+  #close({ id, store }: Command<"close">, context: InputContext): void {
+    this.hosted.close(store);
+    this.#replicas.declare(store, false, context);
+    this.changes.closed(store);
+    this.searches.closed(store);
+    this.lost.closed(store);
+    this.#reviewHandOvers(store, context);
+    notifyApplication(context, { type: "storeClosed", id, store });
+    if (this.hosted.size === 0) this.roundAt = NEVER;
+  }
+
+  /** A store has closed or begun to close, or its closing was cancelled. */
+  #reviewHandOvers(store: string, context: InputContext): void {
+    this.handOvers.review(store, context);
+    this.handOverAnswers.review(store, context);
+  }
+
+  /** @internal */
+  handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
+    const context: InputContext = { now, rng, effects };
+    if (input.type === "zonesChanged") this.#replicas.zonesChanged();
+    if (input.type === "settled") this.#onSettled(context);
+    if (input.type !== "changed" || input.kind !== "store") return;
+    const { peer, names, isOpen } = input;
+    for (const store of names) {
+      if (this.hosted.get(store) !== undefined) {
+        this.lost.onReplica(store, this.#peers.nameOf(peer), isOpen, now);
+        this.changes.onListedReplica(store, peer, isOpen, context);
+        this.searches.onReplica(store, peer, isOpen);
+        this.handOvers.onReplica(store, peer, isOpen, context);
+        if (!isOpen) this.handOverAnswers.forget(store, peer);
+      } else if (!isOpen) {
+        const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
+        this.lost.setOrphaned(store, isOrphaned, now);
+      } else if (this.#replicas.of(store)[0] === peer) {
+        // The directory may have learned of several replicas in one input, so their number says nothing.
+        notifyApplication(context, { type: "storeUnknown", store });
+      }
+    }
+  }
+
+  #onSettled(context: InputContext): void {
+    this.changes.settled(context);
+    this.searches.settled(context);
+    this.handOvers.settled(context);
+    if (!this.isListing || this.#directory?.isComplete === false) return;
+    this.isListing = false;
+    notifyApplication(context, { type: "storesListed" });
+  }
+
+  // Services for the stores: context, maintenance and clocks.
+
+  /** The context for one call of a store or its comparison. */
+  #turn(
+    store: string,
+    context: InputContext,
+    packetBytes: number = this.#config.packetBytes,
+    step = 0,
+  ): StoreTurn {
+    const { now, rng, effects } = context;
+    return {
+      now,
+      wallMs: this.wallMs(now),
+      time: this.time,
+      rng,
+      maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
+      maxRows: this.#config.maxWordsRows,
+      packetBytes,
+      step,
+      notify: (event) => effects.notify(event),
+      drop: (reason) => effects.drop(reason),
+      spread: (delta, wanted, isOneOfMany = false) => {
+        // If every member gets the change from this node, no member needs to relay it.
+        const { newsFanout, newsHops } = this.#config;
+        const hops = this.#sampler.size <= newsFanout ? 0 : newsHops;
+        this.changes.start(store, delta, hops, wanted, isOneOfMany, context);
+      },
+    };
+  }
+
+  /** Runs a store's periodic maintenance, such as removing old tombstones. */
+  #tend(name: string, context: InputContext): void {
+    const store = this.store(name);
+    store?.tend?.(this.#turn(name, context));
+    this.tending.delete(name);
+    if (store?.isTending === true) this.tending.add(name);
+    this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
+  }
+
+  #tendNext(context: InputContext): void {
+    const [name = ""] = this.tending;
+    this.#tend(name, context);
+  }
+
+  #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
+    if (clock === undefined || this.store(store) === undefined) return;
+    this.time.heard(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
+  }
+
+  #setClock(wallMs: number, now: Instant): void {
+    this.wallOrigin = wallMs - now;
+    this.time.advance(wallMs, now);
+  }
+
+  // Queries, and saved state.
 
   /** The names of the stores that are open on this node. */
   get stores(): readonly string[] {
@@ -250,365 +653,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     restoreState(this, saved);
   }
 
-  handle(
-    input: TenantInput<AntiEntropyMessage, AntiEntropyCommand>,
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
-    this.wallOrigin ??= 1000 * this.#epoch - now;
-    const context: InputContext = { now, rng, effects };
-    switch (input.type) {
-      case "message":
-        if (input.peer === NO_PEER) return effects.drop("stranger");
-        if (input.isPosted !== true && this.#replicas.isTooOld(input.peer)) {
-          return effects.drop("oldVersion");
-        }
-        return this.#onMessage(input.message, input.peer, input.isPosted === true, context);
-      case "timeout":
-        if (now >= this.roundAt) this.#round(context);
-        if (now >= this.tendAt) this.#tendNext(context);
-        if (now >= this.throttled.deadline) this.throttled.step(context);
-        this.searches.timeout(context);
-        this.handOvers.timeout(context);
-        this.handOverAnswers.timeout(context);
-        return this.changes.timeout(context);
-      case "command":
-        return this.#onCommand(input.command, context);
-      case "accepted":
-      case "opened":
-      case "chunk":
-      case "writable":
-      case "ended":
-      case "failed":
-        return this.throttled.onStream(input, context);
-      case "signal":
-        if (input.signal.type === "peerDown") {
-          this.searches.onGone(input.signal.peer, input.signal.reason === "failed", context);
-        }
-        this.handOvers.onSignal(input.signal, context);
-        return this.changes.onSignal(input.signal, context);
-      default:
-        return;
-    }
-  }
-
-  handleSession(input: SessionInput, now: Instant, rng: Rng, effects: Effects): void {
-    const context: InputContext = { now, rng, effects };
-    this.changes.onSession(input, context);
-    this.handOvers.onSession(input, context);
-    if (input.type === "sessionDown" && input.reason === "refused")
-      this.searches.onEnded(input.peer, context);
-  }
-
-  /** @internal */
-  handleDirectory(input: DirectoryInput, now: Instant, rng: Rng, effects: Effects): void {
-    const context: InputContext = { now, rng, effects };
-    if (input.type === "zonesChanged") this.#replicas.zonesChanged();
-    if (input.type === "settled") this.#onSettled(context);
-    if (input.type !== "changed" || input.kind !== "store") return;
-    const { peer, names, isOpen } = input;
-    for (const store of names) {
-      if (this.hosted.get(store) !== undefined) {
-        this.lost.onReplica(store, this.#peers.nameOf(peer), isOpen, now);
-        this.changes.onListedReplica(store, peer, isOpen, context);
-        this.searches.onReplica(store, peer, isOpen);
-        this.handOvers.onReplica(store, peer, isOpen, context);
-        if (!isOpen) this.handOverAnswers.forget(store, peer);
-      } else if (!isOpen) {
-        const isOrphaned = input.hasFailed === true && this.#replicas.of(store).length === 0;
-        this.lost.setOrphaned(store, isOrphaned, now);
-      } else if (this.#replicas.of(store)[0] === peer) {
-        // The directory may have learned of several replicas in one input, so their number says nothing.
-        notifyApplication(context, { type: "storeUnknown", store });
-      }
-    }
-  }
-
-  #onSettled(context: InputContext): void {
-    this.changes.settled(context);
-    this.searches.settled(context);
-    this.handOvers.settled(context);
-    if (!this.isListing || this.#directory?.isComplete === false) return;
-    this.isListing = false;
-    notifyApplication(context, { type: "storesListed" });
-  }
-
-  #onMessage(
-    message: AntiEntropyMessage,
-    peer: PeerId,
-    isPosted: boolean,
-    context: InputContext,
-  ): void {
-    const { changes, summaries, searches } = this;
-    changes.heard(peer);
-    switch (message.type) {
-      case "change":
-        summaries.onChange(message);
-        return changes.onChange(message, peer, context);
-      case "changeWave":
-        return changes.onWave(message, peer, context);
-      case "changeEcho":
-        return changes.waves.onEcho(message, peer, context);
-      case "news":
-        return changes.onNews(message, peer, context);
-      case "offer":
-        return changes.onOffer(message, peer, isPosted, context);
-      case "confirmed":
-      case "declined":
-        return changes.onAnswer(message, peer, isPosted, context);
-      case "summary":
-        return guarded(context, () => summaries.onSummary(message, peer, context));
-      case "seek":
-        this.#checkClock(message, peer, context.now);
-        return searches.onSeek(message, peer, isPosted, context);
-      case "sought":
-        this.#checkClock(message, peer, context.now);
-        return searches.onSought(message, peer, isPosted, context);
-      case "handOver":
-        return this.handOverAnswers.onHandOver(message, peer, context);
-      case "handOverAnswer":
-        return this.handOvers.onAnswer(message, peer, context);
-      case "handOverHint":
-        return this.handOvers.onHint(message);
-      case "talk":
-        if (isPosted) this.throttled.onPosted(message, peer, context);
-        else {
-          const answers = message.parts.flatMap((part) => this.#answersTo(part, context) ?? []);
-          this.throttled.sendParts(answers, peer, false, context.effects);
-        }
-        if (this.#replicas.hasDirectory) return;
-        for (const { store, step } of message.parts) {
-          if (step <= 1) changes.onUnlistedReplica(store, peer, context);
-        }
-        return;
-      default:
-        assertNever(message);
-    }
-  }
-
-  #checkClock({ store, clock }: Seek | Sought, peer: PeerId, now: Instant): void {
-    if (clock === undefined || this.store(store) === undefined) return;
-    this.time.heard(this.#peers.nameOf(peer), clock, this.wallMs(now), now);
-  }
-
-  #setClock(wallMs: number, now: Instant): void {
-    this.wallOrigin = wallMs - now;
-    this.time.advance(wallMs, now);
-  }
-
-  #onCommand(command: AntiEntropyCommand, context: InputContext): void {
-    switch (command.type) {
-      case "mutate":
-        this.#setClock(command.wallMs, context.now);
-        return attempt(command, context, () => this.#mutate(command, context));
-      case "clock":
-        this.#setClock(command.wallMs, context.now);
-        if (command.busyMs !== undefined) this.searches.onBusy(later(context.now, command.busyMs));
-        return;
-      case "open":
-        return attempt(command, context, () => this.#open(command, context));
-      case "close":
-        return this.#close(command, context);
-      case "reconcile":
-        return attempt(command, context, () => this.#reconcile(command, context));
-      case "search": {
-        const { id, store } = command;
-        this.searches.begin(store, context, command);
-        this.changes.settled(context);
-        return notifyApplication(context, { type: "reconciling", id, store, peers: 0 });
-      }
-      case "saved":
-        return this.searches.listSaved(command.stores);
-      case "kept":
-        return this.searches.setSaved(command.store, command.isKept);
-      case "handOver":
-        this.changes.sendEarly(command.store, context);
-        return this.handOvers.begin(command, context);
-      case "list":
-        this.isListing = true;
-        this.#replicas.wake(context);
-        return this.#onSettled(context);
-      default:
-        assertNever(command);
-    }
-  }
-
-  #open({ id, store, kind, options }: Command<"open">, context: InputContext): void {
-    const { now, rng } = context;
-    const isNew = this.hosted.get(store) === undefined;
-    this.hosted.open({ store, kind, options });
-    if (isNew) this.#replicas.declare(store, true, context);
-    this.searches.opened(store);
-    // A random phase, so that nodes that start together do not compare at the same time.
-    if (this.roundAt === NEVER) this.roundAt = later(now, 1 + rng.below(this.#config.intervalMs));
-    notifyApplication(context, { type: "storeOpened", id, store });
-    this.changes.opened(store, context);
-  }
-
-  #close({ id, store }: Command<"close">, context: InputContext): void {
-    this.hosted.close(store);
-    this.#replicas.declare(store, false, context);
-    this.changes.closed(store);
-    this.searches.closed(store);
-    this.lost.closed(store);
-    this.#reviewHandOvers(store, context);
-    notifyApplication(context, { type: "storeClosed", id, store });
-    if (this.hosted.size === 0) this.roundAt = NEVER;
-  }
-
-  #mutate({ id, store: name, mutation }: Command<"mutate">, context: InputContext): void {
-    const { store } = this.hosted.find(name);
-    const wasEnding = store.copies?.isEnding;
-    const delta = store.mutate(mutation, this.#turn(name, context));
-    const wanted = store.copies?.wanted;
-    const hops = this.#config.newsHops;
-    const told =
-      delta === undefined ? 0 : this.changes.start(name, delta, hops, wanted, false, context);
-    this.searches.loaded(name, context);
-    if (store.copies?.isEnding !== wasEnding) this.#reviewHandOvers(name, context);
-    if (store.copies?.isEnding === true) this.handOvers.beginIfRequested(name, context);
-    notifyApplication(context, { type: "mutated", id, store: name, told });
-  }
-
-  #reconcile(command: Command<"reconcile">, context: InputContext): void {
-    const { id, store, peers = 1, peer, pullFrom } = command;
-    const { succession } = this.hosted.find(store).comparison;
-    if (pullFrom !== undefined) {
-      const words = succession?.pull(pullFrom, this.#turn(store, context));
-      const from = this.#replicas.named(pullFrom);
-      if (from !== undefined)
-        this.throttled.sendParts([{ store, step: 0, words }], from, true, context.effects);
-      return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
-    }
-    const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
-    const chosen = isNamed ? [peer] : this.#drawReplicas(store, peers, context.rng);
-    for (const one of chosen) this.#compare([store], one, context);
-    notifyApplication(context, { type: "reconciling", id, store, peers: chosen.length });
-  }
-
-  #drawReplicas(store: string, count: number, rng: Rng): PeerId[] {
-    const listed = [...this.#replicas.of(store)];
-    while (listed.length > count) listed.splice(rng.below(listed.length), 1);
-    return listed.concat(this.#unlisted.sample(count - listed.length, NO_PEER, rng));
-  }
-
-  /** A store is closed, has begun to close, or stays open after all. */
-  #reviewHandOvers(store: string, context: InputContext): void {
-    this.handOvers.review(store, context);
-    this.handOverAnswers.review(store, context);
-  }
-
-  /** One round: summaries for listed replicas; or, without a directory, comparisons with a random member. */
-  #round(context: InputContext): void {
-    const { intervalMs, storesPerRound } = this.#config;
-    this.roundAt = later(context.now, intervalMs);
-    this.changes.renew();
-    this.throttled.renew(context);
-    const chosen = this.hosted.takeTurns(storesPerRound);
-    for (const name of chosen) this.#tend(name, context);
-    this.summaries.round(context);
-    if (this.#unlisted.size === 0) return;
-    for (const peer of this.#unlisted.sample(1, NO_PEER, context.rng)) {
-      this.#compare(chosen, peer, context);
-    }
-  }
-
-  #tend(name: string, context: InputContext): void {
-    const store = this.store(name);
-    store?.tend?.(this.#turn(name, context));
-    this.tending.delete(name);
-    if (store?.isTending === true) this.tending.add(name);
-    this.tendAt = this.tending.size > 0 ? later(context.now, 1) : NEVER;
-  }
-
-  #tendNext(context: InputContext): void {
-    const [name = ""] = this.tending;
-    this.#tend(name, context);
-  }
-
-  #compare(stores: readonly string[], peer: PeerId, context: InputContext, isPosted = false): void {
-    const parts: TalkPart[] = [];
-    for (const store of stores) {
-      const isStreamed = !isPosted && this.throttled.isComparing(store, peer);
-      if (isStreamed || this.searches.isTooEarly(store)) continue;
-      const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
-      const turn = this.#turn(store, context, room);
-      const { comparison } = this.hosted.find(store);
-      const words =
-        comparison.beginWith === undefined
-          ? comparison.begin(turn)
-          : comparison.beginWith(this.#peers.channelsOf(peer), turn);
-      if (words !== undefined) parts.push({ store, step: 0, words });
-    }
-    this.throttled.sendParts(parts, peer, isPosted, context.effects);
-  }
-
-  /**
-   * `poster` is the sender, if the message came in a session. A message on a connection may have
-   * `count` answers. Returns `undefined` if the comparison ends.
-   */
-  #answersTo(
-    { store, step, words }: TalkPart,
-    context: InputContext,
-    poster: PeerId = NO_PEER,
-    count?: number,
-  ): TalkPart[] | undefined {
-    const comparison = this.hosted.get(store)?.comparison;
-    if (comparison === undefined) return void reportUnknown(store, context);
-    if (step + 1 >= this.#config.maxSteps) return void context.effects.drop("talkTooLong");
-    if (!this.#mayCompare(store, poster)) return undefined;
-    if (count === undefined && !this.throttled.mayAnswer(context.effects)) return undefined;
-    const turn = this.#turn(store, context, this.#config.packetBytes, step);
-    const answers = guarded(context, () => {
-      if (count !== undefined && comparison.answerOrdered !== undefined) {
-        return comparison.answerOrdered(bytesOf(words), turn, count);
-      }
-      const answer = comparison.answer(bytesOf(words), turn);
-      return answer && [answer];
-    });
-    this.searches.review(store, context);
-    this.handOverAnswers.review(store, context);
-    return answers?.map((answer) => ({ store, step: step + 1, words: answer }));
-  }
-
-  /** A hand-over cannot wait until the search of either store has begun. */
-  #mayCompare(store: string, poster: PeerId): boolean {
-    if (!this.searches.isTooEarly(store)) return true;
-    if (poster === NO_PEER) return false;
-    return this.store(store)?.copies?.isEnding === true || this.handOverAnswers.has(store, poster);
-  }
-
   #members(): PeerId[] {
     const all = this.#sampler.sample(this.#sampler.size, NO_PEER, new Sfc32(0));
     return all.filter((peer) => !this.#replicas.isTooOld(peer));
-  }
-
-  #turn(
-    store: string,
-    context: InputContext,
-    packetBytes: number = this.#config.packetBytes,
-    step = 0,
-  ): StoreTurn {
-    const { now, rng, effects } = context;
-    return {
-      now,
-      wallMs: this.wallMs(now),
-      time: this.time,
-      rng,
-      maxBytes: this.#config.maxWordsBytes - 2 * ENVELOPE_BYTES - MAX_STORE_NAME,
-      maxRows: this.#config.maxWordsRows,
-      packetBytes,
-      step,
-      notify: (event) => effects.notify(event),
-      drop: (reason) => effects.drop(reason),
-      spread: (delta, wanted, isOneOfMany = false) => {
-        // If every member gets the change from this node, no member needs to relay it.
-        const { newsFanout, newsHops } = this.#config;
-        const hops = this.#sampler.size <= newsFanout ? 0 : newsHops;
-        this.changes.start(store, delta, hops, wanted, isOneOfMany, context);
-      },
-    };
   }
 }
 

@@ -1,17 +1,43 @@
 /**
- * Membership: which nodes are in the cluster. SWIM on memberlist's wire, as one pure tenant.
+ * SWIM: tracks which nodes are in the cluster, using memberlist's wire format.
  *
- *     input                   part                     folder
- *     timer, ack, nack        Prober ─unreachable─┐    probing/    does a member answer?
- *     ping, indirect ping     Pinger, Relay       │
- *     alive, suspect, dead    Claims ◀────────────┤    claims/     which claims about members are accepted
- *     push/pull               PushPull ───merge───┘    exchange/   whole states: repair, joins, healing
- *                                                      members/    the table that all of them read
- *                                                      degradation/ which members are half-broken
+ * Each node keeps a table of members (`members/member-table.ts`). A member has a state, and an
+ * _incarnation_: a counter that only that member raises. A _claim_ is an alive, suspect or dead
+ * message about a member. A claim with an older incarnation than the known one is ignored.
  *
- * The parts have the rules and the timers. This class connects them, gives each input to its part,
- * runs the application's commands, and answers queries.
- * @see SWIM (Das, Gupta, Motivala 2002); docs/protocols/swim.md
+ *     alive ──a probe fails──▶ suspect ──the suspicion times out──▶ dead
+ *       ▲                         │                                  │
+ *       └─────────────────────────┴──the member refutes──────────────┘
+ *
+ * The algorithm, in the order of the paper. The class below has a section for each step.
+ *
+ * 1. Failure detection (§3.1). In each `probeIntervalMs`, the node pings one member, in shuffled
+ *    round-robin order (§4.3). Without an ack in `probeTimeoutMs`, it asks `indirectChecks` other
+ *    members to ping the target, and also tries TCP. The probe fails if the interval ends without
+ *    any ack.
+ *    `Prober` (probing/prober.ts) runs the round, `Pinger` (probing/pinger.ts) sends and answers
+ *    pings, and `Relay` (probing/relay.ts) pings for other members.
+ * 2. Dissemination (§4.1). Each accepted claim is queued, and piggybacked on outgoing packets
+ *    O(log n) times. As in memberlist, a timer also sends the queue to `gossipNodes` members.
+ *    `Claims.#spread` (claims/claims.ts) queues a claim, and `Gossiper` (claims/gossiper.ts) is
+ *    the timer.
+ * 3. Suspicion (§4.2). A failed probe makes the target suspect, and starts a timer. A node that
+ *    learns that it is suspected refutes the claim with a higher incarnation. If the timer expires
+ *    first, the member is declared dead.
+ *    In claims/claims.ts, `handleUnreachable` decides a suspicion, `handleSuspect` accepts another
+ *    node's suspicion, `#refute` refutes, and `expired` decides a death. The timers are in
+ *    claims/suspicion.ts.
+ *
+ * Two steps come from later work.
+ *
+ * 4. State exchange (memberlist's push/pull). To join, and periodically to repair lost gossip, two
+ *    nodes exchange their whole tables (exchange/push-pull.ts, exchange/joins.ts). Contacting dead
+ *    members and seeds heals partitions (exchange/healer.ts).
+ * 5. Lifeguard. A node that seems to be slow itself probes more slowly and extends its timeouts
+ *    (probing/local-health.ts). Independent confirmations shorten a suspicion
+ *    (claims/suspicion.ts). A node that stays unhealthy declares itself degraded (degradation/).
+ * @see SWIM (Das, Gupta, Motivala 2002); Lifeguard (Dadgar, Phillips, Currey 2018)
+ * @see docs/protocols/swim.md
  * @module
  */
 import {
@@ -90,7 +116,8 @@ import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
-import type { MembershipMessage } from "./wire.ts";
+import type { MembershipMessage, Alive, Dead, Suspect } from "./wire.ts";
+import type { ProbeRound } from "./probing/prober.ts";
 
 /** Options of the constructor of `Membership`. */
 export interface MembershipInit extends MembershipHooks {
@@ -180,6 +207,7 @@ const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
 
 const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
 
+/** The SWIM membership protocol of one node, as a pure state machine. */
 export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   readonly name = "membership";
   readonly wire: TenantWire<ReceivedMessage> = WIRE;
@@ -257,7 +285,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
     const pinger = new Pinger(config, init, call, table, self, (target, round) => {
-      this.claims.handleUnreachable(target, round);
+      this.#handleProbeFailed(target, round);
     });
     const nextSeq = (): ProbeSeq => pinger.nextSeq();
     this.pinger = pinger;
@@ -333,6 +361,467 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       this.pushPull,
     ]);
   }
+
+  // Inputs: each message and timer goes to its step of the algorithm.
+
+  handle(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
+    const call = this.#call;
+    call.now = now;
+    call.rng = rng;
+    call.effects = effects;
+    // Step 5: if this node was paused, extend all timeouts before any of them can expire.
+    const wasLate = this.selfDistrust.handleInput(this.swimDeadline, now, effects);
+    this.symptoms?.handleInput(this.selfDistrust.lateMs, now);
+    if (input.type === "message") this.symptoms?.handleHeard(now);
+    if (this.pathTrials.size > 0 && input.type === "message" && input.carrier === "datagram") {
+      this.pathTrials.handleDatagram(input.peer);
+    }
+    const isOnlySample =
+      input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
+    if (wasLate || !(isOnlySample || this.#handleFastPath(input, now, rng))) {
+      this.claims.hasSentOwnClaim = false;
+      const { incarnation } = this;
+      this.#dispatch(input, now, rng);
+      if (this.incarnation !== incarnation) {
+        effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
+      }
+      this.#settleCommands(now);
+      this.healer.reconsider(now, rng);
+      this.claims.releaseForgotten();
+      this.othersDeadline = this.#earliestOfOthers();
+    }
+    if (this.declarations !== undefined) this.#settleDegradation(this.declarations);
+    this.swimDeadline = earlier(this.othersDeadline, this.prober.deadline);
+    this.deadline = earlier(this.swimDeadline, this.symptoms?.deadline ?? NEVER);
+  }
+
+  #dispatch(input: Input, now: Instant, rng: Rng): void {
+    switch (input.type) {
+      case "start":
+        return this.#start(input.channels, now, rng);
+      case "message":
+        return this.#handleMessage(input.message, input.from, input.peer);
+      case "timeout":
+        return this.#handleTimeout(now, rng);
+      case "accepted":
+      case "opened":
+      case "chunk":
+      case "writable":
+      case "ended":
+      case "failed":
+        return this.#handleStream(input, now);
+      case "spent":
+        if (input.key === this.#ownName) this.#finishWaiting();
+        return;
+      case "news":
+        return this.gossiper.handleNews(input.waiting, now);
+      case "command":
+        return this.#handleCommand(input.command, now, rng);
+      case "signal":
+        return this.#handleSignal(input.signal, now);
+      case "linkUp":
+      case "linkDown":
+      case "linkFree":
+        return;
+      default:
+        assertNever(input);
+    }
+  }
+
+  /** @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for the channels */
+  #start(channels: ChannelSet, now: Instant, rng: Rng): void {
+    this.channels = (channels | (this.channels & FORMING)) as ChannelSet;
+    this.self.setMeta(this.#ownMeta(this.tags));
+    this.pinger.start(rng);
+    this.prober.start(now, rng);
+    this.gossiper.start(now, rng);
+    this.pushPull.start(now, rng);
+    this.healer.start(now, rng);
+    this.claims.announceSelf();
+  }
+
+  #handleMessage(message: ReceivedMessage, from: Address, peer: PeerId): void {
+    switch (message.type) {
+      // Step 1: failure detection.
+      case "ping":
+        return this.pinger.handlePing(message, from, peer);
+      case "indirectPing":
+        return this.pinger.handleIndirectPing(message, from);
+      case "ack":
+        return this.#handleAck(message.seq, message.payload);
+      case "nack":
+        return this.prober.handleNack(message.seq, from);
+      // Steps 2 and 3: claims that arrive by gossip.
+      case "alive":
+      case "suspect":
+      case "dead":
+        return this.#handleClaim(message, from);
+      case "addressee":
+        return;
+      default:
+        assertNever(message);
+    }
+  }
+
+  /** Runs the timers that are due. Commands are settled after every input instead. */
+  #handleTimeout(now: Instant, rng: Rng): void {
+    const { pinger, claims } = this;
+    // Step 1: start or continue a probe. A round without an ack ends in `#handleProbeFailed`.
+    pinger.relay.handleTimeout(now, pinger);
+    this.prober.handleTimeout(now, rng, pinger);
+    // Step 3: declare the suspects dead that have not refuted in time.
+    claims.suspicions.handleTimeout(now, claims);
+    claims.handleTakeoverTimeout();
+    // Step 2: send the queued claims to random members.
+    this.gossiper.handleTimeout(now, rng, this.#partEffects);
+    // Step 4: exchange the whole state.
+    this.pushPull.handleTimeout(now, rng, this.#call.effects);
+    this.healer.handleTimeout(now, rng, this.#partEffects);
+    this.joins.handleTimeout(now, this.#partEffects);
+    // Diagnostic pings, which never change a member's state.
+    this.pings.handleTimeout(now);
+    this.pathTrials.handleTimeout(now);
+  }
+
+  /** A part with a deadline must be listed both here and in `#handleTimeout`. */
+  #earliestOfOthers(): Instant {
+    return Math.min(
+      this.pinger.relay.deadline,
+      this.claims.suspicions.deadline,
+      this.claims.takeovers.deadline,
+      this.gossiper.deadline,
+      this.pushPull.deadline,
+      this.healer.deadline,
+      this.joins.deadline,
+      this.pings.deadline,
+      this.pathTrials.deadline,
+      this.leaves.deadline,
+      this.updates.deadline,
+    ) as Instant;
+  }
+
+  // 1. Failure detection (§3.1).
+
+  /**
+   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
+   * whether nothing is left to do.
+   */
+  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
+    const isEarly = now < this.othersDeadline;
+    if (input.type === "timeout") {
+      if (!isEarly || !this.prober.isIdle) return false;
+      this.prober.handleTimeout(now, rng, this.pinger);
+      return !this.table.hasForgotten;
+    }
+    if (input.type !== "message") return false;
+    const { message } = input;
+    if (message.type === "ack") {
+      return this.prober.handleAck(message.seq, message.payload, now, this.pinger);
+    }
+    const isPing = message.type === "ping" && isEarly;
+    if (isPing) this.pinger.handlePing(message, input.from, input.peer);
+    return isPing;
+  }
+
+  /** Passes an ack to the part that has sent the ping. */
+  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
+    const { now, effects } = this.#call;
+    const { pinger } = this;
+    if (this.prober.handleAck(seq, payload, now, pinger)) return;
+    if (pinger.relay.handleAck(seq, pinger)) return;
+    if (this.claims.handleAck(seq)) return;
+    if (this.healer.handleAck(seq, now, this.#partEffects)) return;
+    if (this.pings.handleAck(seq, payload, now)) return;
+    if (pinger.udpWatch.handleAck(seq, now, effects)) return;
+    if (this.pathTrials.handleAck(seq, now)) return;
+    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
+  }
+
+  // 2. Dissemination (§4.1).
+
+  /**
+   * A member that packets do not reach gets a state exchange instead. The gossip still counts as
+   * sent, or it would stay queued for ever. A suspect or dead member gets only the claim against
+   * it, because another node may have its address.
+   */
+  #gossip(target: Member): void {
+    const { now, effects } = this.#call;
+    const { name, incarnation, peer, address, state } = target;
+    if (state !== "alive") return effects.send(peer, this.self.suspicionOf(name, incarnation));
+    if (!this.pinger.getsPackets(target)) this.pushPull.exchangeEarly(address, now, effects);
+    effects.gossip(peer);
+  }
+
+  // 3. Suspicion (§4.2).
+
+  /** No ack has arrived, directly or through a relay: this node suspects the target. */
+  #handleProbeFailed(target: Member, round: ProbeRound): void {
+    this.claims.handleUnreachable(target, round);
+  }
+
+  /** Applies a claim from another node. An accusation against this node is refuted. */
+  #handleClaim(claim: Alive | Suspect | Dead, from: Address): void {
+    const { claims } = this;
+    const source = { via: "gossip", address: from } as const;
+    if (claim.type === "alive") return claims.handleAlive(claim, source);
+    if (claims.answerRefuted(claim, from)) return;
+    if (claim.type === "suspect") claims.handleSuspect(claim, source);
+    else claims.handleDead(claim, source);
+  }
+
+  // 4. State exchange.
+
+  /** A stream carries either a state exchange or a TCP ping. */
+  #handleStream(input: ExchangeInput, now: Instant): void {
+    const { effects } = this.#call;
+    const { tcpPinger } = this.pinger;
+    if (!tcpPinger.owns(input.exchange)) return this.pushPull.handleExchange(input, now, effects);
+    const pinged = tcpPinger.handleExchange(input, effects);
+    if (pinged === undefined) return;
+    const { seq, result } = pinged;
+    if (this.prober.handleTcpPinged(seq, result, now)) return;
+    if (this.pathTrials.handleTcpPinged(seq, result)) return;
+    if (result === "answered") this.#handleAck(seq, undefined);
+    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
+  }
+
+  /** All known members. A join also lists the lost ones outside the table, which may have to refute. */
+  #stateRows(join: boolean): StateMember[] {
+    const members = this.table.all();
+    if (!join) return [...members];
+    const lost = this.claims.lost
+      .rows(this.self.member.versions)
+      .filter(({ aliveClaim }) => this.table.get(aliveClaim.node) === undefined);
+    return [...members, ...lost.slice(0, Math.max(0, this.#config.maxStateRows - members.length))];
+  }
+
+  #handleMerged({ rows, application }: RemoteState, from: Address, joining: boolean): void {
+    if (joining) this.claims.handleFirstState(rows, from);
+    if (joining && (this.channels & FORMING) !== 0) this.#notePartner(rows, from);
+    const peer = this.table.at(from)?.peer ?? NO_PEER;
+    const healing = joining && !this.joins.isContacting(from);
+    this.#call.effects.signal({ type: "stateMerged", peer, joining, healing, application });
+    // Streams that others have opened come from no member's address.
+    if (joining && peer !== NO_PEER) this.claims.announceToSome(from);
+  }
+
+  #notePartner(rows: RemoteState["rows"], from: Address): void {
+    const name = this.table.at(from)?.name;
+    const meta = rows.find((row) => row.name === name)?.meta;
+    if (meta !== undefined && hasFormingTag(meta)) this.formingPartners.add(from);
+    else this.formingPartners.delete(from);
+  }
+
+  #handleExchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, to: Address): void {
+    const { now, rng } = this.#call;
+    this.joins.handleExchanged(exchange, failure, now, rng, this.#partEffects);
+    this.healer.handleExchanged(exchange, failure !== undefined, now);
+    const member = namesTwoClusters(failure?.detail) ? this.table.at(to) : undefined;
+    if (member !== undefined) this.claims.handleOtherCluster(member);
+    if (failure !== undefined) return;
+    this.prober.handleJoined(now);
+    this.claims.announceToAll();
+  }
+
+  // 5. Local health: degradation.
+
+  /** Announces a change of this node's condition, and reports a change of the avoided members. */
+  #settleDegradation(declarations: Declarations): void {
+    const { effects } = this.#call;
+    const { peer } = this.self.member;
+    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
+    if (reason !== this.declared && !this.self.isLeaving) {
+      this.declared = reason;
+      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
+      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
+      else effects.drop("incarnationsExhausted");
+    }
+    if (!declarations.settle(this.table.living)) return;
+    effects.signal({ type: "degradedChanged", peer });
+    effects.notify({ type: "degradedChanged" });
+  }
+
+  // Signals from the node's other protocols.
+
+  #handleSignal(signal: NodeSignal, now: Instant): void {
+    if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
+    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
+    if (signal.type !== "backlog" && signal.type !== "processExited") return;
+    const member = this.table.byPeer(signal.peer);
+    if (member === undefined) return;
+    if (signal.type === "processExited") {
+      const { incarnation = 0, hasLeft = false } = signal;
+      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
+    }
+    if (signal.isStale === true)
+      this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
+    else this.pinger.fetchNews(member);
+  }
+
+  /** The application reports that a dead member has in fact left. */
+  #handleDeparted(name: string, now: Instant, prune = false): void {
+    const { lost, gone } = this.claims;
+    const member = this.table.get(name);
+    const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
+    if (isDead && !this.self.isLeaving) this.claims.declareLeft(name);
+    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
+  }
+
+  // Commands of the application.
+
+  #handleCommand(command: MembershipCommand, now: Instant, rng: Rng): void {
+    try {
+      switch (command.type) {
+        case "join":
+          return this.#join(command.id, command.addresses);
+        case "askSeeds":
+          return this.#askSeeds(command.addresses, rng);
+        case "leave":
+          return this.#leave(command.id, now);
+        case "leaveAtExit":
+          return this.claims.leaveAtExit();
+        case "forceLeave":
+          return this.#forceLeave(command.id, command.name);
+        case "ping":
+          return this.pings.start(command.id, this.#other(command), now);
+        case "tryPath":
+          return this.pathTrials.start(command.id, this.#other(command), now, command.lessBytes);
+        case "setAckPayload":
+          return this.pinger.setAckPayload(command.payload);
+        case "setTags":
+          return this.#setTags(command.id, command.tags, now);
+        case "drain":
+          this.drainState = "draining";
+          return this.#setTags(command.id, this.tags, now);
+        case "formed":
+          return this.#formed();
+        default:
+          assertNever(command);
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError) || !("id" in command)) throw error;
+      const { code, message } = error;
+      this.#report({ type: "commandFailed", id: command.id, code, message });
+    }
+  }
+
+  #join(id: number, addresses: readonly Address[]): void {
+    this.#refuseAfterLeave("join");
+    refuseTooMany("join", this.joins.size);
+    const { maxJoinAddresses } = this.#config;
+    if (addresses.length > maxJoinAddresses) {
+      throw optionError("addresses", `at most ${maxJoinAddresses} of them`, addresses.length);
+    }
+    this.joins.start(id, this.#others(addresses), this.#partEffects);
+  }
+
+  #askSeeds(addresses: readonly Address[], rng: Rng): void {
+    if (this.self.isLeaving) return;
+    const some = this.#others(addresses).slice(0, this.#config.maxJoinAddresses);
+    this.healer.handleSeeds(some, rng, this.#partEffects);
+  }
+
+  /** Lists of seeds often contain all nodes, this one included. */
+  #others(addresses: readonly Address[]): Address[] {
+    const own = this.self.member.address;
+    return addresses.filter((address) => address !== own);
+  }
+
+  /** The member that a command names, which must not be this node. */
+  #other({ type, name }: { readonly type: string; readonly name: string }): Member {
+    const member = this.table.get(name);
+    if (member === undefined) {
+      throw new HearsayError(
+        "ERR_UNKNOWN_MEMBER",
+        `${type}: no member is named ${shortenedValue(name)}`,
+      );
+    }
+    if (member === this.self.member)
+      throw optionError("name", "a member other than this node", name);
+    return member;
+  }
+
+  #leave(id: number, now: Instant): void {
+    refuseTooMany("leave", this.leaves.ids.length);
+    if (!this.self.isLeaving) {
+      // A node that leaves suspects and contacts no members.
+      this.prober.stop();
+      this.pushPull.stop();
+      this.healer.stop();
+      this.claims.leave();
+    } else if (this.leaves.ids.length === 0) {
+      return this.#report({ type: "leaveDone", id, complete: true });
+    }
+    this.leaves.ids.push(id);
+    this.leaves.deadline = later(now, this.#config.leaveTimeoutMs);
+  }
+
+  #forceLeave(id: number, name: string): void {
+    this.#refuseAfterLeave("forceLeave");
+    if (this.table.get(name)?.state === "alive") {
+      const advice = "stop its process first, and wait until it is suspected";
+      throw new HearsayError("ERR_STATE", `forceLeave: ${name} is alive: ${advice}`);
+    }
+    this.claims.declareLeft(name);
+    this.#report({ type: "forcedOut", id });
+  }
+
+  #setTags(id: number, tags: Tags, now: Instant): void {
+    this.#refuseAfterLeave("setTags");
+    refuseTooMany("setTags", this.updates.ids.length);
+    if (!this.claims.updateSelf(this.#ownMeta(tags))) {
+      throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
+    }
+    this.tags = new Map(tags);
+    this.updates.ids.push(id);
+    this.updates.deadline = later(now, this.#config.updateTimeoutMs);
+  }
+
+  #formed(): void {
+    if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
+    this.formingPartners.clear();
+    this.channels = (this.channels & ~FORMING) as ChannelSet;
+    this.claims.updateSelf(this.#ownMeta(this.tags));
+  }
+
+  #ownMeta(tags: Tags): Uint8Array {
+    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
+  }
+
+  #refuseAfterLeave(command: string): void {
+    if (!this.self.isLeaving) return;
+    const advice = "create a new node to rejoin the cluster";
+    throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
+  }
+
+  /** Finishes the waiting commands if their update is sent, no other member is alive, or time is up. */
+  #settleCommands(now: Instant): void {
+    if (this.leaves.ids.length === 0 && this.updates.ids.length === 0) return;
+    if (this.claims.hasSentOwnClaim || this.table.living === 1) return this.#finishWaiting();
+    if (this.updates.deadline <= now) this.#finishUpdates();
+    if (this.leaves.deadline <= now) this.#finishLeaves(false);
+  }
+
+  #finishWaiting(): void {
+    this.#finishUpdates();
+    this.#finishLeaves(true);
+  }
+
+  #finishUpdates(): void {
+    this.updates.deadline = NEVER;
+    for (const id of this.updates.ids.splice(0)) this.#report({ type: "tagsSet", id });
+  }
+
+  #finishLeaves(complete: boolean): void {
+    this.leaves.deadline = NEVER;
+    for (const id of this.leaves.ids.splice(0)) this.#report({ type: "leaveDone", id, complete });
+  }
+
+  #report(outcome: MembershipOutcome): void {
+    this.#call.effects.notify(outcome);
+  }
+
+  // Queries, and saved state.
 
   /** Recent name conflicts. */
   conflicts(): readonly Conflict[] {
@@ -519,437 +1008,6 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   restore(saved: Saved): void {
     restoreState(this, saved);
-  }
-
-  // Inputs.
-
-  handle(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
-    const call = this.#call;
-    call.now = now;
-    call.rng = rng;
-    call.effects = effects;
-    const wasLate = this.selfDistrust.handleInput(this.swimDeadline, now, effects);
-    this.symptoms?.handleInput(this.selfDistrust.lateMs, now);
-    if (input.type === "message") this.symptoms?.handleHeard(now);
-    if (this.pathTrials.size > 0 && input.type === "message" && input.carrier === "datagram") {
-      this.pathTrials.handleDatagram(input.peer);
-    }
-    const isOnlySample =
-      input.type === "timeout" && now < this.swimDeadline && now >= this.deadline;
-    if (wasLate || !(isOnlySample || this.#handleFastPath(input, now, rng))) {
-      this.claims.hasSentOwnClaim = false;
-      const { incarnation } = this;
-      this.#dispatch(input, now, rng);
-      if (this.incarnation !== incarnation) {
-        effects.signal({ type: "incarnationRaised", peer: this.self.member.peer });
-      }
-      this.#settleCommands(now);
-      this.healer.reconsider(now, rng);
-      this.claims.releaseForgotten();
-      this.othersDeadline = this.#earliestOfOthers();
-    }
-    if (this.declarations !== undefined) this.#settleDegradation(this.declarations);
-    this.swimDeadline = earlier(this.othersDeadline, this.prober.deadline);
-    this.deadline = earlier(this.swimDeadline, this.symptoms?.deadline ?? NEVER);
-  }
-
-  /** Announces a change of this node's condition, and reports a change of the members that count. */
-  #settleDegradation(declarations: Declarations): void {
-    const { effects } = this.#call;
-    const { peer } = this.self.member;
-    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
-    if (reason !== this.declared && !this.self.isLeaving) {
-      this.declared = reason;
-      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
-      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
-      else effects.drop("incarnationsExhausted");
-    }
-    if (!declarations.settle(this.table.living)) return;
-    effects.signal({ type: "degradedChanged", peer });
-    effects.notify({ type: "degradedChanged" });
-  }
-
-  #ownMeta(tags: Tags): Uint8Array {
-    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
-  }
-
-  /**
-   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
-   * whether nothing is left to do.
-   */
-  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
-    const isEarly = now < this.othersDeadline;
-    if (input.type === "timeout") {
-      if (!isEarly || !this.prober.isIdle) return false;
-      this.prober.handleTimeout(now, rng, this.pinger);
-      return !this.table.hasForgotten;
-    }
-    if (input.type !== "message") return false;
-    const { message } = input;
-    if (message.type === "ack") {
-      return this.prober.handleAck(message.seq, message.payload, now, this.pinger);
-    }
-    const isPing = message.type === "ping" && isEarly;
-    if (isPing) this.pinger.handlePing(message, input.from, input.peer);
-    return isPing;
-  }
-
-  #dispatch(input: Input, now: Instant, rng: Rng): void {
-    switch (input.type) {
-      case "start":
-        return this.#start(input.channels, now, rng);
-      case "message":
-        return this.#handleMessage(input.message, input.from, input.peer);
-      case "timeout":
-        return this.#handleTimeout(now, rng);
-      case "accepted":
-      case "opened":
-      case "chunk":
-      case "writable":
-      case "ended":
-      case "failed":
-        return this.#handleStream(input, now);
-      case "spent":
-        if (input.key === this.#ownName) this.#finishWaiting();
-        return;
-      case "news":
-        return this.gossiper.handleNews(input.waiting, now);
-      case "command":
-        return this.#handleCommand(input.command, now, rng);
-      case "signal":
-        return this.#handleSignal(input.signal, now);
-      case "linkUp":
-      case "linkDown":
-      case "linkFree":
-        return;
-      default:
-        assertNever(input);
-    }
-  }
-
-  /** @throws HearsayError `ERR_META_TOO_LARGE` when the tags leave no room for the channels */
-  #start(channels: ChannelSet, now: Instant, rng: Rng): void {
-    this.channels = (channels | (this.channels & FORMING)) as ChannelSet;
-    this.self.setMeta(this.#ownMeta(this.tags));
-    this.pinger.start(rng);
-    this.prober.start(now, rng);
-    this.gossiper.start(now, rng);
-    this.pushPull.start(now, rng);
-    this.healer.start(now, rng);
-    this.claims.announceSelf();
-  }
-
-  #handleMessage(message: ReceivedMessage, from: Address, peer: PeerId): void {
-    const { claims } = this;
-    switch (message.type) {
-      case "alive":
-        return claims.handleAlive(message, { via: "gossip", address: from });
-      case "ping":
-        return this.pinger.handlePing(message, from, peer);
-      case "ack":
-        return this.#handleAck(message.seq, message.payload);
-      case "suspect":
-        if (claims.answerRefuted(message, from)) return;
-        return claims.handleSuspect(message, { via: "gossip", address: from });
-      case "dead":
-        if (claims.answerRefuted(message, from)) return;
-        return claims.handleDead(message, { via: "gossip", address: from });
-      case "indirectPing":
-        return this.pinger.handleIndirectPing(message, from);
-      case "nack":
-        return this.prober.handleNack(message.seq, from);
-      case "addressee":
-        return;
-      default:
-        assertNever(message);
-    }
-  }
-
-  /** Finds the part that has sent the ping. */
-  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
-    const { now, effects } = this.#call;
-    const { pinger } = this;
-    if (this.prober.handleAck(seq, payload, now, pinger)) return;
-    if (pinger.relay.handleAck(seq, pinger)) return;
-    if (this.claims.handleAck(seq)) return;
-    if (this.healer.handleAck(seq, now, this.#partEffects)) return;
-    if (this.pings.handleAck(seq, payload, now)) return;
-    if (pinger.udpWatch.handleAck(seq, now, effects)) return;
-    if (this.pathTrials.handleAck(seq, now)) return;
-    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
-  }
-
-  #handleStream(input: ExchangeInput, now: Instant): void {
-    const { effects } = this.#call;
-    const { tcpPinger } = this.pinger;
-    if (!tcpPinger.owns(input.exchange)) return this.pushPull.handleExchange(input, now, effects);
-    const pinged = tcpPinger.handleExchange(input, effects);
-    if (pinged === undefined) return;
-    const { seq, result } = pinged;
-    if (this.prober.handleTcpPinged(seq, result, now)) return;
-    if (this.pathTrials.handleTcpPinged(seq, result)) return;
-    if (result === "answered") this.#handleAck(seq, undefined);
-    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
-  }
-
-  #handleSignal(signal: NodeSignal, now: Instant): void {
-    if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
-    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
-    if (signal.type !== "backlog" && signal.type !== "processExited") return;
-    const member = this.table.byPeer(signal.peer);
-    if (member === undefined) return;
-    if (signal.type === "processExited") {
-      const { incarnation = 0, hasLeft = false } = signal;
-      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
-    }
-    if (signal.isStale === true)
-      this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
-    else this.pinger.fetchNews(member);
-  }
-
-  /** The application reports that a dead member has in fact left. */
-  #handleDeparted(name: string, now: Instant, prune = false): void {
-    const { lost, gone } = this.claims;
-    const member = this.table.get(name);
-    const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
-    if (isDead && !this.self.isLeaving) this.claims.declareLeft(name);
-    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
-  }
-
-  // Timers. A part with a deadline must be in both methods.
-
-  #earliestOfOthers(): Instant {
-    return Math.min(
-      this.pinger.relay.deadline,
-      this.claims.suspicions.deadline,
-      this.claims.takeovers.deadline,
-      this.gossiper.deadline,
-      this.pushPull.deadline,
-      this.healer.deadline,
-      this.joins.deadline,
-      this.pings.deadline,
-      this.pathTrials.deadline,
-      this.leaves.deadline,
-      this.updates.deadline,
-    ) as Instant;
-  }
-
-  /** Runs the timers that are due. Commands are settled after every input instead. */
-  #handleTimeout(now: Instant, rng: Rng): void {
-    const { pinger, claims } = this;
-    pinger.relay.handleTimeout(now, pinger);
-    this.prober.handleTimeout(now, rng, pinger);
-    claims.suspicions.handleTimeout(now, claims);
-    claims.handleTakeoverTimeout();
-    this.gossiper.handleTimeout(now, rng, this.#partEffects);
-    this.pushPull.handleTimeout(now, rng, this.#call.effects);
-    this.healer.handleTimeout(now, rng, this.#partEffects);
-    this.joins.handleTimeout(now, this.#partEffects);
-    this.pings.handleTimeout(now);
-    this.pathTrials.handleTimeout(now);
-  }
-
-  /**
-   * A member that packets do not reach gets a state exchange instead. The gossip still counts as
-   * sent, or it would stay queued for ever. A suspect or dead member gets only the claim against
-   * it, because another node may have its address.
-   */
-  #gossip(target: Member): void {
-    const { now, effects } = this.#call;
-    const { name, incarnation, peer, address, state } = target;
-    if (state !== "alive") return effects.send(peer, this.self.suspicionOf(name, incarnation));
-    if (!this.pinger.getsPackets(target)) this.pushPull.exchangeEarly(address, now, effects);
-    effects.gossip(peer);
-  }
-
-  // State exchanges.
-
-  /** All known members. A join also lists the lost ones outside the table, which may have to refute. */
-  #stateRows(join: boolean): StateMember[] {
-    const members = this.table.all();
-    if (!join) return [...members];
-    const lost = this.claims.lost
-      .rows(this.self.member.versions)
-      .filter(({ aliveClaim }) => this.table.get(aliveClaim.node) === undefined);
-    return [...members, ...lost.slice(0, Math.max(0, this.#config.maxStateRows - members.length))];
-  }
-
-  #handleMerged({ rows, application }: RemoteState, from: Address, joining: boolean): void {
-    if (joining) this.claims.handleFirstState(rows, from);
-    if (joining && (this.channels & FORMING) !== 0) this.#notePartner(rows, from);
-    const peer = this.table.at(from)?.peer ?? NO_PEER;
-    const healing = joining && !this.joins.isContacting(from);
-    this.#call.effects.signal({ type: "stateMerged", peer, joining, healing, application });
-    // Streams that others have opened come from no member's address.
-    if (joining && peer !== NO_PEER) this.claims.announceToSome(from);
-  }
-
-  #notePartner(rows: RemoteState["rows"], from: Address): void {
-    const name = this.table.at(from)?.name;
-    const meta = rows.find((row) => row.name === name)?.meta;
-    if (meta !== undefined && hasFormingTag(meta)) this.formingPartners.add(from);
-    else this.formingPartners.delete(from);
-  }
-
-  #handleExchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, to: Address): void {
-    const { now, rng } = this.#call;
-    this.joins.handleExchanged(exchange, failure, now, rng, this.#partEffects);
-    this.healer.handleExchanged(exchange, failure !== undefined, now);
-    const member = namesTwoClusters(failure?.detail) ? this.table.at(to) : undefined;
-    if (member !== undefined) this.claims.handleOtherCluster(member);
-    if (failure !== undefined) return;
-    this.prober.handleJoined(now);
-    this.claims.announceToAll();
-  }
-
-  // Commands.
-
-  #handleCommand(command: MembershipCommand, now: Instant, rng: Rng): void {
-    try {
-      switch (command.type) {
-        case "join":
-          return this.#join(command.id, command.addresses);
-        case "askSeeds":
-          return this.#askSeeds(command.addresses, rng);
-        case "leave":
-          return this.#leave(command.id, now);
-        case "leaveAtExit":
-          return this.claims.leaveAtExit();
-        case "forceLeave":
-          return this.#forceLeave(command.id, command.name);
-        case "ping":
-          return this.pings.start(command.id, this.#other(command), now);
-        case "tryPath":
-          return this.pathTrials.start(command.id, this.#other(command), now, command.lessBytes);
-        case "setAckPayload":
-          return this.pinger.setAckPayload(command.payload);
-        case "setTags":
-          return this.#setTags(command.id, command.tags, now);
-        case "drain":
-          this.drainState = "draining";
-          return this.#setTags(command.id, this.tags, now);
-        case "formed":
-          return this.#formed();
-        default:
-          assertNever(command);
-      }
-    } catch (error) {
-      if (!(error instanceof HearsayError) || !("id" in command)) throw error;
-      const { code, message } = error;
-      this.#report({ type: "commandFailed", id: command.id, code, message });
-    }
-  }
-
-  #join(id: number, addresses: readonly Address[]): void {
-    this.#refuseAfterLeave("join");
-    refuseTooMany("join", this.joins.size);
-    const { maxJoinAddresses } = this.#config;
-    if (addresses.length > maxJoinAddresses) {
-      throw optionError("addresses", `at most ${maxJoinAddresses} of them`, addresses.length);
-    }
-    this.joins.start(id, this.#others(addresses), this.#partEffects);
-  }
-
-  #askSeeds(addresses: readonly Address[], rng: Rng): void {
-    if (this.self.isLeaving) return;
-    const some = this.#others(addresses).slice(0, this.#config.maxJoinAddresses);
-    this.healer.handleSeeds(some, rng, this.#partEffects);
-  }
-
-  /** Lists of seeds often contain all nodes, this one included. */
-  #others(addresses: readonly Address[]): Address[] {
-    const own = this.self.member.address;
-    return addresses.filter((address) => address !== own);
-  }
-
-  /** The member that a command names, which must not be this node. */
-  #other({ type, name }: { readonly type: string; readonly name: string }): Member {
-    const member = this.table.get(name);
-    if (member === undefined) {
-      throw new HearsayError(
-        "ERR_UNKNOWN_MEMBER",
-        `${type}: no member is named ${shortenedValue(name)}`,
-      );
-    }
-    if (member === this.self.member)
-      throw optionError("name", "a member other than this node", name);
-    return member;
-  }
-
-  #leave(id: number, now: Instant): void {
-    refuseTooMany("leave", this.leaves.ids.length);
-    if (!this.self.isLeaving) {
-      // A node that leaves suspects and contacts no members.
-      this.prober.stop();
-      this.pushPull.stop();
-      this.healer.stop();
-      this.claims.leave();
-    } else if (this.leaves.ids.length === 0) {
-      return this.#report({ type: "leaveDone", id, complete: true });
-    }
-    this.leaves.ids.push(id);
-    this.leaves.deadline = later(now, this.#config.leaveTimeoutMs);
-  }
-
-  #forceLeave(id: number, name: string): void {
-    this.#refuseAfterLeave("forceLeave");
-    if (this.table.get(name)?.state === "alive") {
-      const advice = "stop its process first, and wait until it is suspected";
-      throw new HearsayError("ERR_STATE", `forceLeave: ${name} is alive: ${advice}`);
-    }
-    this.claims.declareLeft(name);
-    this.#report({ type: "forcedOut", id });
-  }
-
-  #setTags(id: number, tags: Tags, now: Instant): void {
-    this.#refuseAfterLeave("setTags");
-    refuseTooMany("setTags", this.updates.ids.length);
-    if (!this.claims.updateSelf(this.#ownMeta(tags))) {
-      throw new HearsayError("ERR_STATE", "tags: the incarnation has reached its maximum");
-    }
-    this.tags = new Map(tags);
-    this.updates.ids.push(id);
-    this.updates.deadline = later(now, this.#config.updateTimeoutMs);
-  }
-
-  #formed(): void {
-    if (this.self.isLeaving || (this.channels & FORMING) === 0) return;
-    this.formingPartners.clear();
-    this.channels = (this.channels & ~FORMING) as ChannelSet;
-    this.claims.updateSelf(this.#ownMeta(this.tags));
-  }
-
-  #refuseAfterLeave(command: string): void {
-    if (!this.self.isLeaving) return;
-    const advice = "create a new node to rejoin the cluster";
-    throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
-  }
-
-  /** Finishes the waiting commands if their news is sent, no other member is alive, or time is up. */
-  #settleCommands(now: Instant): void {
-    if (this.leaves.ids.length === 0 && this.updates.ids.length === 0) return;
-    if (this.claims.hasSentOwnClaim || this.table.living === 1) return this.#finishWaiting();
-    if (this.updates.deadline <= now) this.#finishUpdates();
-    if (this.leaves.deadline <= now) this.#finishLeaves(false);
-  }
-
-  #finishWaiting(): void {
-    this.#finishUpdates();
-    this.#finishLeaves(true);
-  }
-
-  #finishUpdates(): void {
-    this.updates.deadline = NEVER;
-    for (const id of this.updates.ids.splice(0)) this.#report({ type: "tagsSet", id });
-  }
-
-  #finishLeaves(complete: boolean): void {
-    this.leaves.deadline = NEVER;
-    for (const id of this.leaves.ids.splice(0)) this.#report({ type: "leaveDone", id, complete });
-  }
-
-  #report(outcome: MembershipOutcome): void {
-    this.#call.effects.notify(outcome);
   }
 }
 
