@@ -269,11 +269,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
         summaries.onChange(message);
         return changes.onChange(message, peer, context);
       case "changeWave":
-        return changes.onWave(message, peer, context);
+        return changes.onMulticast(message, peer, context);
       case "changeEcho":
-        return changes.waves.onEcho(message, peer, context);
+        return changes.multicasts.onAck(message, peer, context);
       case "news":
-        return changes.onNews(message, peer, context);
+        return changes.onUpdate(message, peer, context);
       case "offer":
         return changes.onOffer(message, peer, isPosted, context);
       case "confirmed":
@@ -288,10 +288,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       // Step 4: the sync request and response of a new replica, and hand-overs.
       case "seek":
         this.#checkClock(message, peer, context.now);
-        return searches.onSeek(message, peer, isPosted, context);
+        return searches.onSyncRequest(message, peer, isPosted, context);
       case "sought":
         this.#checkClock(message, peer, context.now);
-        return searches.onSought(message, peer, isPosted, context);
+        return searches.onSyncResponse(message, peer, isPosted, context);
       case "handOver":
         return this.handOverAnswers.onHandOver(message, peer, context);
       case "handOverAnswer":
@@ -387,10 +387,10 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const { id, store, peers = 1, peer, pullFrom } = command;
     const { succession } = this.hosted.find(store).comparison;
     if (pullFrom !== undefined) {
-      const words = succession?.pull(pullFrom, this.#turn(store, context));
+      const payload = succession?.pull(pullFrom, this.#turn(store, context));
       const from = this.#replicas.named(pullFrom);
       if (from !== undefined)
-        this.throttled.sendParts([{ store, step: 0, words }], from, true, context.effects);
+        this.throttled.sendParts([{ store, step: 0, words: payload }], from, true, context.effects);
       return notifyApplication(context, { type: "reconciling", id, store, peers: 1 });
     }
     const isNamed = peer !== undefined && this.#peers.has(peer) && !this.#replicas.isTooOld(peer);
@@ -416,11 +416,11 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
       const room = this.#config.packetBytes - ENVELOPE_BYTES - 3 * store.length;
       const turn = this.#turn(store, context, room);
       const { comparison } = this.hosted.find(store);
-      const words =
+      const payload =
         comparison.beginWith === undefined
           ? comparison.begin(turn)
           : comparison.beginWith(this.#peers.channelsOf(peer), turn);
-      if (words !== undefined) parts.push({ store, step: 0, words });
+      if (payload !== undefined) parts.push({ store, step: 0, words: payload });
     }
     this.throttled.sendParts(parts, peer, isPosted, context.effects);
   }
@@ -444,7 +444,7 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
    * `count` answers. Returns `undefined` if the comparison ends.
    */
   #answersTo(
-    { store, step, words }: TalkPart,
+    { store, step, words: payload }: TalkPart,
     context: InputContext,
     poster: PeerId = NO_PEER,
     count?: number,
@@ -457,9 +457,9 @@ export class AntiEntropy implements Tenant<AntiEntropyMessage, AntiEntropyComman
     const turn = this.#turn(store, context, this.#config.packetBytes, step);
     const answers = guarded(context, () => {
       if (count !== undefined && comparison.answerOrdered !== undefined) {
-        return comparison.answerOrdered(bytesOf(words), turn, count);
+        return comparison.answerOrdered(bytesOf(payload), turn, count);
       }
-      const answer = comparison.answer(bytesOf(words), turn);
+      const answer = comparison.answer(bytesOf(payload), turn);
       return answer && [answer];
     });
     this.searches.review(store, context);

@@ -3,7 +3,7 @@
  * Demers's direct mail; anti-entropy rounds repair what it loses. A _ticket_ is the id of a change
  * whose writer waits for a confirmation, and an _offer_ is a `news` message with a ticket.
  *
- *     change ──▶ relayed within its reach ──▶ merge          between listed replicas: `ChangeTree`, `ChangeWaves`
+ *     change ──▶ relayed within its reach ──▶ merge          between listed replicas: `ChangeTree`, `ChangeMulticasts`
  *     news ────▶ merge ──▶ relayed, if it was new            without a directory: `ChangeSender`
  *
  *     either with a ticket ──▶ confirmed     this node has the change, and keeps running
@@ -17,7 +17,7 @@ import { earlier, NEVER, NO_PEER } from "../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, SessionInput } from "../../core/kernel/index.ts";
 import { ChangeSender, isPeerGone } from "./change-sender.ts";
 import { ChangeTree } from "./change-tree.ts";
-import { ChangeWaves } from "./change-waves.ts";
+import { ChangeMulticasts } from "./change-multicasts.ts";
 import { guarded, reportUnknown } from "./input-context.ts";
 import type { InputContext } from "./input-context.ts";
 import type { Change, ChangeWave, Confirmed, Declined, News, Offer } from "./messages.ts";
@@ -34,7 +34,7 @@ import { bytesOf, NO_TICKET } from "./wire.ts";
 const MAX_DECLINED = 64;
 
 export class Changes {
-  readonly waves: ChangeWaves;
+  readonly multicasts: ChangeMulticasts;
   readonly #parts: AntiEntropyParts;
   readonly #searches: Searches;
   private readonly sender: ChangeSender;
@@ -48,12 +48,12 @@ export class Changes {
     this.#searches = searches;
     this.sender = new ChangeSender(parts);
     this.tree = new ChangeTree(parts, this.sender);
-    this.waves = new ChangeWaves(parts, this.sender, searches);
+    this.multicasts = new ChangeMulticasts(parts, this.sender, searches);
     this.offers = new Offers(parts, this.sender, this.tree);
   }
 
   get deadline(): Instant {
-    return earlier(earlier(this.offers.deadline, this.tree.deadline), this.waves.deadline);
+    return earlier(earlier(this.offers.deadline, this.tree.deadline), this.multicasts.deadline);
   }
 
   opened(store: string, context: InputContext): void {
@@ -68,14 +68,14 @@ export class Changes {
   closed(store: string): void {
     this.offers.closed(store);
     this.tree.early.delete(store);
-    this.waves.closed(store);
+    this.multicasts.closed(store);
   }
 
   /** Resumes the changes that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     for (const store of this.tree.early.keys()) this.sendEarly(store, context);
     this.offers.settled(context);
-    this.waves.resume(context);
+    this.multicasts.resume(context);
   }
 
   /** Sends the changes from before the replicas were known. A closing store does not wait for its snapshot, which may come too late. */
@@ -104,7 +104,7 @@ export class Changes {
     const { config, replicas } = this.#parts;
     const { sender, tree, offers } = this;
     if (wanted?.isForAll === true) {
-      this.waves.start(store, delta, wanted.ticket, context);
+      this.multicasts.start(store, delta, wanted.ticket, context);
       if (wanted.copies === 0) return replicas.of(store).length;
     } else if (!this.#searches.knowsReplicas(store) && replicas.hasDirectory) {
       if (config.newsFanout > 0) tree.keep(store, delta);
@@ -112,8 +112,8 @@ export class Changes {
     if (wanted === undefined) {
       if (config.newsFanout === 0) return 0;
       const { size } = tree.start(store, delta, undefined, context);
-      const news: News = { type: "news", store, hops, delta };
-      return size + sender.gossip(news, sender.fanout, NO_PEER, isOneOfMany, context);
+      const update: News = { type: "news", store, hops, delta };
+      return size + sender.gossip(update, sender.fanout, NO_PEER, isOneOfMany, context);
     }
     const offer: Offer = { type: "offer", store, hops, delta, ticket: wanted.ticket };
     if (offers.awaits(store, wanted.ticket))
@@ -138,23 +138,23 @@ export class Changes {
     );
   }
 
-  onWave(wave: ChangeWave, from: PeerId, context: InputContext): void {
-    const { store, delta } = wave;
+  onMulticast(multicast: ChangeWave, from: PeerId, context: InputContext): void {
+    const { store, delta } = multicast;
     const isRefused = (): boolean => {
       this.#merge(store, delta, context);
       if (this.#parts.stores.get(store) === undefined) return false;
       const answer = this.#answerTo({ store, delta, ticket: NO_TICKET }, context);
       return answer.type === "declined" && !answer.isEnding;
     };
-    this.waves.onWave(wave, from, isRefused, context);
+    this.multicasts.onMulticast(multicast, from, isRefused, context);
   }
 
   /** Merges a change, and relays it if it was new and has hops left. */
-  onNews({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
+  onUpdate({ store, hops, delta }: News | Offer, from: PeerId, context: InputContext): void {
     const hopsLeft = Math.min(hops, this.#parts.config.newsHops) - 1;
     if (!this.#merge(store, delta, context) || hopsLeft < 0) return;
-    const news: News = { type: "news", store, hops: hopsLeft, delta };
-    this.sender.gossip(news, this.sender.fanout, from, false, context);
+    const update: News = { type: "news", store, hops: hopsLeft, delta };
+    this.sender.gossip(update, this.sender.fanout, from, false, context);
   }
 
   /**
@@ -164,7 +164,7 @@ export class Changes {
   onOffer(offer: Offer, from: PeerId, isPosted: boolean, context: InputContext): void {
     const { store } = offer;
     const { stores, throttled } = this.#parts;
-    this.onNews(offer, from, context);
+    this.onUpdate(offer, from, context);
     const isOpen = stores.get(store) !== undefined;
     if (!isOpen && !this.declined.some(([name, peer]) => name === store && peer === from)) {
       this.declined = [...this.declined.slice(1 - MAX_DECLINED), [store, from]];
@@ -184,7 +184,7 @@ export class Changes {
     const { peers, replicas, stores, turn } = this.#parts;
     if (isPosted) this.sender.answered(from, context.now);
     const isListed = replicas.lists(from);
-    if (!isListed) this.waves.onUnlisted(store, from, ticket, context);
+    if (!isListed) this.multicasts.onUnlisted(store, from, ticket, context);
     if (answer.type === "declined") {
       if (isListed) this.tree.markUnreliable(from, context.now);
       return this.offers.answered(
@@ -208,7 +208,7 @@ export class Changes {
   /** An unlisted member begins a comparison of a store, or answers the first message of one. */
   onUnlistedReplica(store: string, peer: PeerId, context: InputContext): void {
     this.offers.heard(store, peer, context);
-    this.waves.onUnlisted(store, peer, undefined, context);
+    this.multicasts.onUnlisted(store, peer, undefined, context);
   }
 
   /** A member has opened or closed a store, or has joined or left while the store was open. */
@@ -225,7 +225,7 @@ export class Changes {
     if (type === "peerDown") {
       this.sender.forget(peer);
       this.tree.forget(peer);
-      this.waves.onGone(peer, context);
+      this.multicasts.onGone(peer, context);
       for (const store of stores.names) this.offers.lost(store, peer, "declined", context);
     } else if (this.offers.deadline !== NEVER && this.sender.partners.includes(peer)) {
       for (const store of stores.names) this.offers.appeared(store, peer, ["declined"], context);
@@ -235,7 +235,7 @@ export class Changes {
   onSession(input: SessionInput, context: InputContext): void {
     this.sender.onSession(input);
     this.tree.onSession(input, context.now);
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     const { peer } = input;
     const { replicas, stores } = this.#parts;
     if (input.type === "sessionFree") {
@@ -259,7 +259,7 @@ export class Changes {
 
   timeout(context: InputContext): void {
     if (context.now >= this.tree.deadline) this.tree.release(context);
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     this.offers.timeout(context);
   }
 

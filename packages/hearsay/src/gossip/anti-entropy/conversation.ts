@@ -41,12 +41,12 @@ export function converse(from: Comparison, to: Comparison, options: Conversation
   const { maxSteps = 100_000, onWords } = options;
   const turn = turnOf(options);
   let [sender, receiver] = [from, to];
-  let words: Uint8Array | undefined = sender.begin(turn);
+  let payload: Uint8Array | undefined = sender.begin(turn);
   let steps = 0;
-  while (words !== undefined) {
-    onWords?.(words);
+  while (payload !== undefined) {
+    onWords?.(payload);
     if (++steps >= maxSteps) break;
-    words = receiver.answer(words, turn);
+    payload = receiver.answer(payload, turn);
     [sender, receiver] = [receiver, sender];
   }
   return steps;

@@ -169,7 +169,7 @@ export class HandOverAnswers {
     const { store } = question;
     asker.hasPulled = true;
     const { stores, throttled, turn } = this.#parts;
-    const words = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
-    throttled.sendParts([{ store, step: 0, words }], peer, true, context.effects);
+    const payload = stores.get(store)?.comparison.succession?.pull(name, turn(store, context));
+    throttled.sendParts([{ store, step: 0, words: payload }], peer, true, context.effects);
   }
 }

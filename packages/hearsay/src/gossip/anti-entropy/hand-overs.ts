@@ -70,7 +70,7 @@ interface HandOverState {
   /** Whether a multicast is in flight. */
   isAsking: boolean;
   /** For each replica that was asked, the id that its acknowledgement must have. */
-  readonly echoes: Map<PeerId, number>;
+  readonly ackIds: Map<PeerId, number>;
   /** The commands that wait. */
   readonly ids: number[];
   /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
@@ -91,7 +91,7 @@ interface Question {
  * The longest wait for one multicast. Five multicasts reach 256 replicas within the 250 ms of
  * `stop`.
  */
-const WAVE_MS = 50;
+const MULTICAST_MS = 50;
 /**
  * Replicas that a closing replica asks whether they already have its contents: the partner of its
  * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
@@ -115,7 +115,7 @@ export class HandOvers {
   readonly #parts: AntiEntropyParts;
   readonly #searches: Searches;
   private readonly states = new LazyMap<string, HandOverState>();
-  private readonly waves: Waves<Question, never, InputContext>;
+  private readonly multicasts: Waves<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
   /** The latest members, which may be too new to be listed; the earliest first. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
@@ -126,19 +126,19 @@ export class HandOvers {
   constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
     this.#searches = searches;
-    this.waves = new Waves(
+    this.multicasts = new Waves(
       parts.peers,
       {
         treeOf: ({ replicas }) => new MulticastTree(replicas),
         send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
-        echo: (_origin, ticket, _findings, { now }) => this.#onWaveEnded(ticket, now),
+        echo: (_origin, ticket, _findings, { now }) => this.#onMulticastEnded(ticket, now),
       },
-      { probeAfterMs: WAVE_MS, probeMs: 0 },
+      { probeAfterMs: MULTICAST_MS, probeMs: 0 },
     );
   }
 
   get deadline(): Instant {
-    return earlier(this.due.next, this.waves.deadline);
+    return earlier(this.due.next, this.multicasts.deadline);
   }
 
   /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
@@ -181,7 +181,7 @@ export class HandOvers {
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
     const handOver = this.states.get(store);
     if (handOver?.ticket !== ticket) return;
-    this.waves.onEcho(peer, handOver.echoes.get(peer) ?? 0, [], context);
+    this.multicasts.onEcho(peer, handOver.ackIds.get(peer) ?? 0, [], context);
     this.#answered(store, peer, state, context);
   }
 
@@ -199,7 +199,7 @@ export class HandOvers {
   onSignal(signal: NodeSignal, context: InputContext): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { now } = context;
-    if (signal.type === "peerDown") this.waves.onGone(signal.peer, context);
+    if (signal.type === "peerDown") this.multicasts.onGone(signal.peer, context);
     const others = this.joined.filter(([peer]) => peer !== signal.peer);
     if (signal.type === "peerUp") others.push([signal.peer, now]);
     else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
@@ -215,7 +215,7 @@ export class HandOvers {
   }
 
   onSession(input: SessionInput, context: InputContext): void {
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     for (const [store, { answers }] of this.states) {
@@ -224,13 +224,13 @@ export class HandOvers {
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
       else if (this.#isRunning(store)) {
         answers.delete(peer);
-        this.due.set(store, earlier(this.due.get(store), later(context.now, WAVE_MS)));
+        this.due.set(store, earlier(this.due.get(store), later(context.now, MULTICAST_MS)));
       }
     }
   }
 
   timeout(context: InputContext): void {
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       this.#advance(store, context);
     }
@@ -275,7 +275,7 @@ export class HandOvers {
       stalledAt: now,
       isDeferred: running?.isDeferred ?? false,
       isAsking: false,
-      echoes: new Map(),
+      ackIds: new Map(),
       ids: running?.ids ?? [],
       isOver: false,
       named: "",
@@ -332,7 +332,7 @@ export class HandOvers {
       context.effects.flush(waiting, PROBE_TICKET);
     }
     // Candidates can appear at any time.
-    const reviewAt = later(now, WAVE_MS);
+    const reviewAt = later(now, MULTICAST_MS);
     const mayAccept = (peer: PeerId): boolean =>
       answers.get(peer) !== "refused" && answers.get(peer) !== "full";
     const isCopying = has("comparing") || has("searching");
@@ -365,13 +365,13 @@ export class HandOvers {
     state.isDeferred =
       succession.isLoading() && (hasCandidates || this.#searches.isUndecided(store));
     if (state.isDeferred && now < state.copyingUntil) {
-      this.due.set(store, earlier(state.copyingUntil, later(now, WAVE_MS)));
+      this.due.set(store, earlier(state.copyingUntil, later(now, MULTICAST_MS)));
     } else if (state.isDeferred) {
       this.#end(store, state, !this.#isProbablySlow(store, state, now), context);
     } else if (wasDeferred && !succession.isNeeded()) {
       this.#end(store, state, false, context, false);
       return true;
-    } else if (wasDeferred && state.echoes.size === 0) {
+    } else if (wasDeferred && state.ackIds.size === 0) {
       // The replicas get their time to answer from now on.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
@@ -430,7 +430,7 @@ export class HandOvers {
     return at !== undefined && wroteAt > at - DETECTION_MS;
   }
 
-  /** Whether the news that this member has joined is still on its way. */
+  /** Whether the gossip about this member's join is still in flight. */
   #isUnheardOf(name: string): boolean {
     const isMember = this.#parts.replicas.named(name) !== undefined;
     return name !== "" && !isMember && !this.gone.has(name);
@@ -469,7 +469,11 @@ export class HandOvers {
     if (replicas.length === 0) return;
     state.isAsking = true;
     const source = { peer: NO_PEER, id: ticket, reach: EACH_MEMBER };
-    this.waves.finish(this.waves.begin(source, { store, ticket, replicas }, context), [], context);
+    this.multicasts.finish(
+      this.multicasts.begin(source, { store, ticket, replicas }, context),
+      [],
+      context,
+    );
   }
 
   #send({ store, ticket }: Question, peer: PeerId, id: number, { effects }: InputContext): void {
@@ -477,11 +481,11 @@ export class HandOvers {
     if (state?.ticket !== ticket || state.isOver) return;
     const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
     state.answers.set(peer, "waiting");
-    state.echoes.set(peer, id);
+    state.ackIds.set(peer, id);
     effects.post(peer, { type: "handOver", store, ticket, high, low });
   }
 
-  #onWaveEnded(ticket: number, now: Instant): void {
+  #onMulticastEnded(ticket: number, now: Instant): void {
     for (const [store, state] of this.states) {
       if (state.ticket !== ticket) continue;
       state.isAsking = false;

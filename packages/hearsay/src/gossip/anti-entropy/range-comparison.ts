@@ -159,9 +159,9 @@ export class RangeComparison<E> {
     if (backlog === undefined) return this.#reply(this.#read(message), turn, takes, true);
     const brought = this.receive(message, turn, takes, backlog);
     const answer = this.#answerBacklog(backlog, turn);
-    const words = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
+    const payload = answer.isEmpty && backlog.isEmpty ? undefined : this.#write(answer, true);
     const isComplete = answer.wants && !answer.isOpen && backlog.isEmpty;
-    return { words, isComplete, gives: answer.gives, brought };
+    return { words: payload, isComplete, gives: answer.gives, brought };
   }
 
   /**
@@ -224,9 +224,9 @@ export class RangeComparison<E> {
       }
     }
     if (ships) this.#shipOrWait([...shipped, ...heard.rest], heard, answer);
-    const words = answer.isEmpty ? undefined : this.#write(answer, isCompact);
+    const payload = answer.isEmpty ? undefined : this.#write(answer, isCompact);
     const isComplete = answer.wants && !answer.isOpen;
-    return { words, isComplete, gives: answer.gives, brought: heard.entries.length };
+    return { words: payload, isComplete, gives: answer.gives, brought: heard.entries.length };
   }
 
   #questionsOf({ ask, have, sums }: RangeMessage<E>): RangeQuestion[] {

@@ -41,18 +41,18 @@ export class ListedReplicas {
     return directory === undefined || (directory.isComplete && directory.unheard.length === 0);
   }
 
-  /** The other living members that have the store open. */
+  /** The other live members that have the store open. */
   of(store: string): readonly PeerId[] {
     return this.#directory?.membersWith("store", store) ?? NONE;
   }
 
-  /** The other living members that run anti-entropy with a directory, suspects included. Each may have any store open. */
+  /** The other live members that run anti-entropy with a directory, suspects included. Each may have any store open. */
   candidates(): PeerId[] {
     const members = [...(this.#directory?.members ?? NONE)];
     return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
   }
 
-  /** Whether the peer is a living member with a directory. */
+  /** Whether the peer is a live member with a directory. */
   isMember(peer: PeerId): boolean {
     return this.#peers.has(peer) && this.named(this.#peers.nameOf(peer)) === peer;
   }
@@ -95,7 +95,7 @@ export class ListedReplicas {
     return this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL);
   }
 
-  /** The living member with this name, if it has a directory. */
+  /** The live member with this name, if it has a directory. */
   named(name: string): PeerId | undefined {
     return this.#directory?.member(name);
   }

@@ -29,7 +29,7 @@ test("a root does not ask a replica that has closed the store while it waited fo
   const asked = () => effects.take().map((one) => one.type === "send" && one.peer);
   const answer = (peer: number): void => {
     const sought = { type: "sought", store: "m", state: "searching", rows: 0, gap: "" } as const;
-    searches.onSought(sought, peer as PeerId, false, context);
+    searches.onSyncResponse(sought, peer as PeerId, false, context);
   };
 
   searches.opened("m");

@@ -17,7 +17,7 @@
  * that has a snapshot of the store opens it before it answers. An unreadable snapshot is reported
  * to every searching node as a `SearchGap`. A newcomer does not learn of suspects, so a member that
  * suspects a replica confirms nothing until the suspicion ends. An overloaded node may declare a
- * living member dead, so it draws no conclusion until it has recovered.
+ * live member dead, so it draws no conclusion until it has recovered.
  * @see docs/protocols/anti-entropy.md#searches
  * @module
  */
@@ -220,8 +220,8 @@ export class Searches {
     if (this.states.get(store)?.phase === "loading") this.review(store, context);
   }
 
-  onSeek(seek: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
-    const { store, isChosen, gap } = seek;
+  onSyncRequest(request: Seek, peer: PeerId, isPosted: boolean, context: InputContext): void {
+    const { store, isChosen, gap } = request;
     const state = this.states.get(store);
     state?.askers.add(peer);
     if (this.saved.has(store) && this.#parts.stores.get(store) === undefined) {
@@ -233,7 +233,7 @@ export class Searches {
     this.#send(peer, this.#answer(store, peer, context), context, isPosted);
   }
 
-  onSought(
+  onSyncResponse(
     { store, gap, rows, state: said }: Sought,
     peer: PeerId,
     isPosted: boolean,
@@ -311,7 +311,7 @@ export class Searches {
       // The directory of a new node cannot say yet whether the member was a replica.
       const mayBeReplica = !replicas.isComplete || replicas.of(store).includes(peer);
       if (mayBeReplica || isOpeningSnapshot(state, peer)) noteLoss(state, peer);
-      this.onSought({ ...CLOSED, store }, peer, false, context);
+      this.onSyncResponse({ ...CLOSED, store }, peer, false, context);
     }
   }
 
@@ -413,9 +413,9 @@ export class Searches {
     isPosted: boolean,
     context: InputContext,
   ): void {
-    const seek: Seek = { type: "seek", store, isChosen: false, gap: "" };
+    const request: Seek = { type: "seek", store, isChosen: false, gap: "" };
     state.unanswered.set(peer, (state.unanswered.get(peer) ?? 0) + 1);
-    this.#send(peer, seek, context, isPosted);
+    this.#send(peer, request, context, isPosted);
   }
 
   /** If all members lack the store or search too, none has more than its snapshot and its first writes. The one with the most goes first. */
@@ -437,8 +437,8 @@ export class Searches {
     }
     state.awaited.add(richest);
     state.chosen = richest;
-    const seek: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
-    this.#send(richest, seek, context, state.tries % THOROUGH_EVERY === 0);
+    const request: Seek = { type: "seek", store, isChosen: true, gap: gapOf(state, search) ?? "" };
+    this.#send(richest, request, context, state.tries % THOROUGH_EVERY === 0);
   }
 
   #end(

@@ -361,6 +361,6 @@ export function writeTagged<T>(tag: number, field: Field<T>, value: T): Uint8Arr
 }
 
 /** Decodes a value of `field`. @throws DecodeError */
-export function readField<T>(field: Field<T>, bytes: Uint8Array): T {
-  return field.read(new Reader(bytes));
+export function readField<T>(field: Field<T>, encoded: Uint8Array): T {
+  return field.read(new Reader(encoded));
 }

@@ -21,7 +21,7 @@ function answerOf(hands: Hands, from: Address) {
   return effects.take();
 }
 
-test("a payload on acks goes to members alone: strangers learn nothing, and forged packets grow no larger", () => {
+test("a payload on acks goes to members alone: unknown peers learn nothing, and forged packets grow no larger", () => {
   const hands = new Hands("ab");
   const { address } = hands.node("a");
   hands.command("b", { type: "join", id: 1, addresses: [address] });
@@ -31,8 +31,8 @@ test("a payload on acks goes to members alone: strangers learn nothing, and forg
   expect(answerOf(hands, address)).toMatchObject([
     { type: "send", message: { type: "ack", seq: 7, payload } },
   ]);
-  const stranger = parseAddress("192.0.2.9:7946");
-  expect(answerOf(hands, stranger)).toMatchObject([
-    { type: "sendTo", address: stranger, message: { type: "ack", seq: 7, payload: undefined } },
+  const unknownPeer = parseAddress("192.0.2.9:7946");
+  expect(answerOf(hands, unknownPeer)).toMatchObject([
+    { type: "sendTo", address: unknownPeer, message: { type: "ack", seq: 7, payload: undefined } },
   ]);
 });

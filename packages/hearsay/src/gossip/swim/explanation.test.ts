@@ -106,7 +106,7 @@ test("a suspect: who said so and when, and how long it has left", () => {
   ]);
 });
 
-test("one that died, was asked for, and is forgotten: the story outlives the row", () => {
+test("one that died, was asked for, and is forgotten: the history outlives the row", () => {
   const { hands, explain } = scene();
   hands.tell("a", "c", { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "c" });
   hands.tell("a", "c", { type: "dead", incarnation: 100 as Incarnation, node: "c", from: "c" });

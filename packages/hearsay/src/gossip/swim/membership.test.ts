@@ -43,20 +43,20 @@ function requestFrom(hands: Hands, from: string, node: string, seq = 7): Indirec
   return { ...pingFrom(hands, from, node, seq), ...asked };
 }
 
-const STRANGER = parseAddress("192.0.2.9:4711");
+const UNKNOWN_PEER = parseAddress("192.0.2.9:4711");
 
 /** What `a` does about a message from an address at which it knows no member. */
-function strangerTells(hands: Hands, message: Ping): string[] {
+function unknownPeerSends(hands: Hands, message: Ping): string[] {
   return hands.handle("a", {
     type: "message",
     message,
-    from: STRANGER,
+    from: UNKNOWN_PEER,
     peer: NO_PEER,
     carrier: "datagram",
   });
 }
 
-/** Machines that know each other, with no news left to tell. */
+/** Machines that know each other, with no updates left to tell. */
 function meetOf(names: string, config = {}): Hands {
   const hands = new Hands(names, config);
   const [first, ...others] = names;
@@ -198,14 +198,14 @@ describe("answering", () => {
     const hands = meetOf("ab");
     expect(hands.tell("a", "b", pingFrom(hands, "b", "a"))).toEqual(["ack to peer b"]);
     expect(hands.tell("a", "b", pingFrom(hands, "b", ""))).toEqual(["ack to peer b"]);
-    expect(strangerTells(hands, pingFrom(hands, "b", "a"))).toEqual(["ack to peer b"]);
+    expect(unknownPeerSends(hands, pingFrom(hands, "b", "a"))).toEqual(["ack to peer b"]);
   });
 
   test("nobody has us answer to a third party: where none that we know lives, it goes back where it came from", () => {
     const hands = meetOf("ab");
     const forged = { ...pingFrom(hands, "b", "a"), sourceAddr: Uint8Array.of(10, 5, 5, 5) };
     expect(hands.tell("a", "b", forged)).toEqual(["ack to peer b"]);
-    expect(strangerTells(hands, forged)).toEqual([`ack to ${STRANGER}`]);
+    expect(unknownPeerSends(hands, forged)).toEqual([`ack to ${UNKNOWN_PEER}`]);
   });
 
   test("nobody has us ping a third party: who is asked for must be a member, else there is a nack and no ping", () => {
@@ -389,7 +389,7 @@ describe("forcing somebody out", () => {
     expect(hands.until("a", hands.now + 60_000)).toEqual([]);
   });
 
-  test("is refused for the living, for strangers, and after a leave", () => {
+  test("is refused for live members, for unknown names, and after a leave", () => {
     const hands = meetOf("ab");
     const codeOf = (name: string): unknown => {
       const [line] = hands.command("a", { type: "forceLeave", id: 7, name });
@@ -416,9 +416,9 @@ describe("leaving", () => {
     const answer = ["ack + dead a@100 by a to peer b"];
     expect(hands.tell("a", "b", pingFrom(hands, "b", "a"))).toEqual(answer);
     const bare = { ...pingFrom(hands, "b", "a"), sourceAddr: new Uint8Array(0), sourcePort: 0 };
-    expect(strangerTells(hands, bare)).toEqual([
-      `ack to ${STRANGER}`,
-      `dead a@100 by a to ${STRANGER}`,
+    expect(unknownPeerSends(hands, bare)).toEqual([
+      `ack to ${UNKNOWN_PEER}`,
+      `dead a@100 by a to ${UNKNOWN_PEER}`,
     ]);
   });
 

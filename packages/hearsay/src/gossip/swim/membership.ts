@@ -318,7 +318,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.pushPull = new PushPull(config, {
       name,
       limits: config,
-      living: () => table.living,
+      liveCount: () => table.liveCount,
       member: (other) => table.get(other),
       isStreamsOnly: () =>
         pinger.streamsOnly && table.all().some((one) => !pinger.getsPackets(one)),
@@ -414,7 +414,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
         if (input.key === this.#ownName) this.#finishWaiting();
         return;
       case "news":
-        return this.gossiper.handleNews(input.waiting, now);
+        return this.gossiper.handleQueueChanged(input.waiting, now);
       case "command":
         return this.#handleCommand(input.command, now, rng);
       case "signal":
@@ -636,7 +636,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       if (isRaised) effects.signal({ type: "incarnationRaised", peer });
       else effects.drop("incarnationsExhausted");
     }
-    if (!declarations.settle(this.table.living)) return;
+    if (!declarations.settle(this.table.liveCount)) return;
     effects.signal({ type: "degradedChanged", peer });
     effects.notify({ type: "degradedChanged" });
   }
@@ -655,7 +655,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     }
     if (signal.isStale === true)
       this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
-    else this.pinger.fetchNews(member);
+    else this.pinger.fetchUpdates(member);
   }
 
   /** The application reports that a dead member has in fact left. */
@@ -797,7 +797,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   /** Finishes the waiting commands if their update is sent, no other member is alive, or time is up. */
   #settleCommands(now: Instant): void {
     if (this.leaves.ids.length === 0 && this.updates.ids.length === 0) return;
-    if (this.claims.hasSentOwnClaim || this.table.living === 1) return this.#finishWaiting();
+    if (this.claims.hasSentOwnClaim || this.table.liveCount === 1) return this.#finishWaiting();
     if (this.updates.deadline <= now) this.#finishUpdates();
     if (this.leaves.deadline <= now) this.#finishLeaves(false);
   }
@@ -940,7 +940,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
       .sort();
   }
 
-  /** The other living members, for discovery. @internal */
+  /** The other live members, for discovery. @internal */
   livingPeers(): {
     readonly address: Address;
     readonly isForming: boolean;

@@ -281,8 +281,8 @@ export class Claims implements SuspicionEffects {
     if (member === this.#local.member) {
       return this.#verify({ claim, claimed, asked: claimed, source });
     }
-    const isNews = claim.incarnation > member.incarnation;
-    const refusal = isNews ? this.#refusalOf(claim, claimed) : undefined;
+    const isUpdate = claim.incarnation > member.incarnation;
+    const refusal = isUpdate ? this.#refusalOf(claim, claimed) : undefined;
     if (refusal !== undefined) return this.drop(refusal);
     if (this.#mayMove(member, claim)) {
       return this.#move(member, claim, claimed, source);
@@ -393,7 +393,7 @@ export class Claims implements SuspicionEffects {
   }
 
   /**
-   * The sender has missed the news of an exit, and no node would confirm its suspicion. A death by
+   * The sender has missed the gossip about an exit, and no node would confirm its suspicion. A death by
    * timeout is not repeated, because that member may be alive and must get time to refute.
    */
   #repeatExit({ node, incarnation }: Suspect, { address }: ClaimSource): void {
@@ -406,7 +406,7 @@ export class Claims implements SuspicionEffects {
 
   /**
    * A state exchange reports that `claim.node` is suspect or dead. Both count as a suspicion by
-   * this node, so that a living member gets time to refute.
+   * this node, so that a live member gets time to refute.
    */
   handleStateRow(
     claim: Pick<Suspect, "node" | "incarnation">,
@@ -568,12 +568,12 @@ export class Claims implements SuspicionEffects {
   updateSelf(meta: Uint8Array): boolean {
     const self = this.#local.member;
     if (!this.#local.raiseAbove(0)) return false;
-    const isNews = !isSilentChange(self.meta, meta);
+    const isUpdate = !isSilentChange(self.meta, meta);
     this.#local.setMeta(meta);
     this.#declarations?.handleMember(self);
     this.#learnFeatures(self);
     this.#spread(self.aliveClaim);
-    if (isNews) this.#emit("update", self, { type: "tagsSet" });
+    if (isUpdate) this.#emit("update", self, { type: "tagsSet" });
     return true;
   }
 
@@ -663,7 +663,7 @@ export class Claims implements SuspicionEffects {
     this.#countEvicted(this.history.beforeChange(member));
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, "suspect", reason, this.#call.now);
-    this.suspicions.start(member, claim.from, this.#table.living, this.#call.now);
+    this.suspicions.start(member, claim.from, this.#table.liveCount, this.#call.now);
     this.#spread(claim);
     this.#call.effects.signal({ type: "peerSuspected", peer: member.peer });
     this.#emit("suspect", member, reason);
@@ -713,7 +713,7 @@ export class Claims implements SuspicionEffects {
     member.setIncarnation(claim.incarnation);
     this.#table.setState(member, state, reason, this.#call.now);
     this.#declarations?.handleMember(member);
-    this.suspicions.handleFewer(this.#table.living, this.#call.now);
+    this.suspicions.handleFewer(this.#table.liveCount, this.#call.now);
   }
 
   /** Copies the member's channels and checksum support into the peer table. */
@@ -775,16 +775,16 @@ export class Claims implements SuspicionEffects {
 
   // Dissemination.
 
-  /** Sends news to all members, in place of earlier news about the same member. */
+  /** Gossips a claim to all members, replacing any queued claim about the same member. */
   #spread(claim: Alive | Suspect | Dead): void {
     if (!this.#config.piggyback) return this.#multicast(claim);
-    const transmits = retransmitLimit(this.#config.retransmitMult, this.#table.living);
+    const transmits = retransmitLimit(this.#config.retransmitMult, this.#table.liveCount);
     this.#call.effects.offer(claim, transmits, claim.node);
   }
 
   /**
-   * SWIM without infection (§3): the node that creates a piece of news sends it to every member
-   * once. Others do not pass it on, and lost news stays lost.
+   * SWIM without infection (§3): the node that creates an update sends it to every member
+   * once. Others do not pass it on, and a lost update stays lost.
    */
   #multicast(claim: Alive | Suspect | Dead): void {
     const { name: self } = this.#local.member;

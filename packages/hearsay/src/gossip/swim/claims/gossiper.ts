@@ -32,7 +32,7 @@ export class Gossiper {
   readonly #config: GossiperConfig;
   readonly #needs: GossiperNeeds;
   private next: Instant = NEVER;
-  private newsWaits = true;
+  private hasQueuedUpdates = true;
 
   constructor(config: GossiperConfig, needs: GossiperNeeds) {
     this.#config = config;
@@ -41,7 +41,7 @@ export class Gossiper {
 
   /** When `handleTimeout` must next be called. */
   get deadline(): Instant {
-    return this.newsWaits ? this.next : NEVER;
+    return this.hasQueuedUpdates ? this.next : NEVER;
   }
 
   /** Starts the timer at a random offset within the interval. */
@@ -50,8 +50,8 @@ export class Gossiper {
   }
 
   /** `waiting` says whether the gossip queue has updates to send. */
-  handleNews(waiting: boolean, now: Instant): void {
-    this.newsWaits = waiting;
+  handleQueueChanged(waiting: boolean, now: Instant): void {
+    this.hasQueuedUpdates = waiting;
     if (!waiting || now < this.next) return;
     const { gossipIntervalMs } = this.#config;
     const missed = Math.floor((now - this.next) / gossipIntervalMs) + 1;

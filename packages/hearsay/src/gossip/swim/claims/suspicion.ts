@@ -102,12 +102,12 @@ export class Suspicions {
     return this.running.get(member);
   }
 
-  /** Begins to suspect `member`. `living` includes the suspect and this node. */
-  start(member: Member, by: string, living: number, now: Instant): void {
+  /** Begins to suspect `member`. `liveCount` includes the suspect and this node. */
+  start(member: Member, by: string, liveCount: number, now: Instant): void {
     const { suspicion, suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#config;
-    const confirmationsNeeded = this.#confirmationsNeeded(living);
+    const confirmationsNeeded = this.#confirmationsNeeded(liveCount);
     // Without suspicion, a member that does not answer has no time to refute: SWIM without §4.2.
-    const minMs = suspicion ? suspicionTimeout(suspicionMult, living, probeIntervalMs) : 0;
+    const minMs = suspicion ? suspicionTimeout(suspicionMult, liveCount, probeIntervalMs) : 0;
     const maxMs = confirmationsNeeded > 0 ? minMs * suspicionMaxTimeoutMult : minMs;
     this.running.set(member, {
       startedAt: now,
@@ -139,11 +139,11 @@ export class Suspicions {
   }
 
   /**
-   * A member is gone, and `living` are left. If too few are left to confirm, all suspicions get
+   * A member is gone, and `liveCount` are left. If too few are left to confirm, all suspicions get
    * their minimum timeout.
    */
-  handleFewer(living: number, now: Instant): void {
-    if (this.running.size === 0 || this.#confirmationsNeeded(living) > 0) return;
+  handleFewer(liveCount: number, now: Instant): void {
+    if (this.running.size === 0 || this.#confirmationsNeeded(liveCount) > 0) return;
     for (const [member, suspicion] of this.running) {
       if (suspicion.confirmationsNeeded === 0) continue;
       suspicion.confirmationsNeeded = 0;
@@ -238,10 +238,10 @@ export class Suspicions {
   }
 
   /** memberlist's rule: `suspicionMult - 2`, or none if the cluster has too few other members. */
-  #confirmationsNeeded(living: number): number {
+  #confirmationsNeeded(liveCount: number): number {
     const { confirmations, suspicionMult } = this.#config;
     const needed = suspicionMult - 2;
-    return confirmations && needed >= 1 && living - 2 >= needed ? needed : 0;
+    return confirmations && needed >= 1 && liveCount - 2 >= needed ? needed : 0;
   }
 }
 

@@ -25,10 +25,10 @@ export interface DegradedMember {
 const NO_NAMES: ReadonlySet<string> = /* @__PURE__ */ new Set();
 
 export class Declarations {
-  /** The declarations of living members. */
+  /** The declarations of live members. */
   readonly reasons: LazyMap<string, DegradedReason> = new LazyMap();
   private counted: ReadonlySet<string> | undefined;
-  /** The members that do not support declarations, and whether each is living. */
+  /** The members that do not support declarations, and whether each is live. */
   private readonly unaware = new LazyMap<string, boolean>();
   private isStale = false;
   readonly #mayDegrade: boolean;
@@ -56,10 +56,10 @@ export class Declarations {
 
   handleMember({ name, state, meta }: Pick<Member, "name" | "state" | "meta">): void {
     const condition = conditionIn(meta);
-    const isLiving = state === "alive" || state === "suspect";
-    if (condition === undefined && state !== "left") this.unaware.set(name, isLiving);
+    const isLive = state === "alive" || state === "suspect";
+    if (condition === undefined && state !== "left") this.unaware.set(name, isLive);
     else this.unaware.delete(name);
-    if (!isLiving || condition === undefined || condition === "healthy") this.reasons.delete(name);
+    if (!isLive || condition === undefined || condition === "healthy") this.reasons.delete(name);
     else this.reasons.set(name, condition);
     this.isStale = this.reasons.size > 0 || this.counted !== undefined;
   }
@@ -68,25 +68,25 @@ export class Declarations {
     this.unaware.delete(name);
   }
 
-  /** Updates `names` for this number of living members, and returns whether it has changed. */
-  settle(living: number): boolean {
+  /** Updates `names` for this number of live members, and returns whether it has changed. */
+  settle(liveCount: number): boolean {
     if (!this.isStale) return false;
     this.isStale = false;
     const { names } = this;
-    const next = [...this.unaware.values()].includes(true) ? [] : this.#capped(living);
+    const next = [...this.unaware.values()].includes(true) ? [] : this.#capped(liveCount);
     if (next.length === names.size && next.every((name) => names.has(name))) return false;
     this.counted = next.length === 0 ? undefined : new Set(next);
     return true;
   }
 
-  #capped(living: number): string[] {
+  #capped(liveCount: number): string[] {
     const { reasons } = this;
     // The whole cluster is overloaded, and moving work would make that worse. A node that is cut
     // off from all others still counts, so that its state is the same when it returns.
-    if (living > 1 && 2 * reasons.size > living) return [];
+    if (liveCount > 1 && 2 * reasons.size > liveCount) return [];
     const rank = (name: string): number => (reasons.get(name) === "network" ? 0 : 1);
     return [...reasons.keys()]
       .sort((a, b) => rank(a) - rank(b) || (a < b ? -1 : 1))
-      .slice(0, Math.max(1, Math.floor(living / 3)));
+      .slice(0, Math.max(1, Math.floor(liveCount / 3)));
   }
 }

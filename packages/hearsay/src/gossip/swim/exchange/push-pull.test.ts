@@ -25,9 +25,9 @@ interface Scene {
   readonly own?: number;
   readonly limits?: MembershipConfig;
   readonly target?: string;
-  readonly living?: number;
-  /** In place of `living`, if it changes. */
-  readonly counted?: { readonly living: number };
+  readonly liveCount?: number;
+  /** In place of `liveCount`, if it changes. */
+  readonly counted?: { readonly liveCount: number };
   readonly failure?: ExchangeFailure;
   readonly config?: Partial<MembershipConfig>;
 }
@@ -45,7 +45,7 @@ function stateOf(prefix: string, count: number, join = false): Uint8Array[] {
 function pushPullOf({
   own = 5,
   target,
-  living = 5,
+  liveCount = 5,
   counted,
   failure,
   config,
@@ -80,7 +80,7 @@ function pushPullOf({
       name: "a",
       limits,
       isStreamsOnly: () => false,
-      living: () => counted?.living ?? living,
+      liveCount: () => counted?.liveCount ?? liveCount,
       exchangeTarget: () => target as Address | undefined,
       openState: (join) => new StateWriter(members, 2, join),
       member: (name) => members.find(({ aliveClaim }) => aliveClaim.node === name),
@@ -135,14 +135,14 @@ describe("whoever dials", () => {
     [1000, [1000]],
     [1025, []],
   ])("as a newcomer merges a list at once, up to a limit: %i rows", (rows, atOnce) => {
-    const { open, chunks, merges } = pushPullOf({ living: 1, limits: MEMBERSHIP_PRESETS.lan });
+    const { open, chunks, merges } = pushPullOf({ liveCount: 1, limits: MEMBERSHIP_PRESETS.lan });
     open(0, "b:1");
     chunks(1, stateOf("b", rows));
     expect(merges).toEqual(atOnce);
   });
 
   test("merges a long list in steps, also after a reset, a pause and a restore", () => {
-    const scene = { living: 200, limits: MEMBERSHIP_PRESETS.lan };
+    const scene = { liveCount: 200, limits: MEMBERSHIP_PRESETS.lan };
     const first = pushPullOf(scene);
     first.open(0, "b:1");
     expect(first.chunks(1, stateOf("b", 1000))).toEqual(["finish 1"]);
@@ -160,7 +160,7 @@ describe("whoever dials", () => {
   });
 
   test("needs few steps for a long list without news", () => {
-    const scene = { own: 600, living: 600, limits: MEMBERSHIP_PRESETS.lan };
+    const scene = { own: 600, liveCount: 600, limits: MEMBERSHIP_PRESETS.lan };
     const { pushPull, open, chunks, timeout, merges } = pushPullOf(scene);
     open(0, "b:1");
     chunks(1, stateOf("own", 600));
@@ -316,7 +316,7 @@ describe("whoever accepts", () => {
 
 describe("the schedule", () => {
   test("asks one member at random each interval, longer in a large cluster", () => {
-    const { pushPull, timeout } = pushPullOf({ target: "c:1", living: 65 });
+    const { pushPull, timeout } = pushPullOf({ target: "c:1", liveCount: 65 });
     pushPull.start(at(0), fixedRng);
     expect(timeout(0)).toEqual(["dial c:1 as 1"]);
     expect(timeout(200)).toEqual(["abort 1", "exchanged 1: timedOut"]);
@@ -325,7 +325,7 @@ describe("the schedule", () => {
   });
 
   test("follows a join up, later each time, until both sides have known the same members twice", () => {
-    const own = { living: 4 };
+    const own = { liveCount: 4 };
     const { pushPull, open, tell, timeout } = pushPullOf({ target: "c:1", own: 0, counted: own });
     pushPull.start(at(0), { ...fixedRng, below: (most) => most - 1 });
     /** The other side answers exchange `id` with the state of so many members. */
@@ -338,7 +338,7 @@ describe("the schedule", () => {
     open(0, "b:1");
     expect(answer(1, 4, 0)).toBe(160);
     expect(timeout(160)).toEqual(["dial c:1 as 2"]);
-    own.living = 5;
+    own.liveCount = 5;
     expect(answer(2, 5, 160)).toBe(320);
     expect(timeout(480)).toEqual(["dial c:1 as 3"]);
     expect(answer(3, 4, 480)).toBe(640);
@@ -347,7 +347,7 @@ describe("the schedule", () => {
   });
 
   test("alone it asks nobody, and stopped it asks no more", () => {
-    const alone = pushPullOf({ living: 1 });
+    const alone = pushPullOf({ liveCount: 1 });
     alone.pushPull.start(at(0), fixedRng);
     expect(alone.timeout(0)).toEqual([]);
     expect(alone.pushPull.deadline).toBe(1000);

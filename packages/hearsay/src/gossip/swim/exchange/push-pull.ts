@@ -57,7 +57,7 @@ export type PushPullConfig = Pick<
 >;
 
 /**
- * How much more frequent exchanges are while gossip cannot reach some members. News then takes
+ * How much more frequent exchanges are while gossip cannot reach some members. An update then takes
  * seconds instead of half a minute.
  */
 const STREAMS_ONLY_SPEEDUP = 10;
@@ -72,9 +72,9 @@ const WHOLE_MERGE_ROWS = 128;
 // members may have come by gossip before.
 const NEWCOMER_MERGE_ROWS = 1024;
 const NEWCOMER_MEMBERS = 16;
-// Open rings read all members after each step with news, so the number of such steps must not grow with the list.
-const STEPS_WITH_NEWS = 256;
-// A row without news costs a lookup, so a regular exchange needs few steps.
+// Open rings read all members after each step with updates, so the number of such steps must not grow with the list.
+const STEPS_WITH_UPDATES = 256;
+// A row without updates costs a lookup, so a regular exchange needs few steps.
 const STEP_ROWS = 256;
 
 /** How a refused state is counted, where it is not malformed. */
@@ -104,8 +104,8 @@ export interface PushPullNeeds {
   /** The member with this name in a state. */
   member(name: string): StateMember | undefined;
   /** Living members with this node. */
-  living(): number;
-  /** Whether some members get news only by state exchanges. */
+  liveCount(): number;
+  /** Whether some members get updates only by state exchanges. */
   isStreamsOnly(): boolean;
   /** The address of an alive member, chosen at random. */
   exchangeTarget(rng: Rng): Address | undefined;
@@ -149,11 +149,11 @@ export class PushPull {
   /** Delay of the next follow-up exchange after a join; 0 if none is planned. */
   private followUpMs = 0;
   /** Living members after that exchange. */
-  private lastLiving = 0;
+  private lastLiveCount = 0;
   /** When an exchange may be hastened again. */
   private hastenAt = -Infinity as Instant;
   /** Living members that the other side of the latest exchange knew before it. */
-  private theirLiving = 0;
+  private theirLiveCount = 0;
   private inbound = 0;
   /** Received on all streams that others have opened and that are under way. */
   private inboundBytes = 0;
@@ -261,20 +261,21 @@ export class PushPull {
   }
 
   get #intervalMs(): number {
-    const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.living());
+    const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.liveCount());
     return this.#needs.isStreamsOnly() ? Math.ceil(ms / STREAMS_ONLY_SPEEDUP) : ms;
   }
 
   /**
-   * Brings the next exchange forward. Nodes that join at the same time can miss news of each other;
+   * Brings the next exchange forward. Nodes that join at the same time can miss the updates about each other;
    * further exchanges with random members repair that, until nobody has joined since the last one and
    * both sides know the same members.
    */
   #followUp({ isJoin }: Session, hasFailed: boolean, now: Instant): void {
     if (isJoin && hasFailed) return;
-    const living = this.#needs.living();
-    const isSettled = living === this.lastLiving && living === this.theirLiving && !hasFailed;
-    this.lastLiving = living;
+    const liveCount = this.#needs.liveCount();
+    const isSettled =
+      liveCount === this.lastLiveCount && liveCount === this.theirLiveCount && !hasFailed;
+    this.lastLiveCount = liveCount;
     if (isJoin) this.followUpMs = FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs;
     else this.followUpMs = isSettled ? 0 : 2 * this.followUpMs;
     if (this.followUpMs > this.#intervalMs) this.followUpMs = 0;
@@ -362,7 +363,7 @@ export class PushPull {
   #close(session: Session, now: Instant, effects: StreamEffects): void {
     effects.finish(session.id);
     const { rows } = session.received as RemoteState;
-    const isNewcomer = this.#needs.living() < NEWCOMER_MEMBERS;
+    const isNewcomer = this.#needs.liveCount() < NEWCOMER_MEMBERS;
     const wholeRows = isNewcomer ? NEWCOMER_MERGE_ROWS : WHOLE_MERGE_ROWS;
     // Only simulators pass rows as objects, and they have no event loop to hold.
     if (rows.length > wholeRows && !(rows[0] instanceof TableRow)) {
@@ -376,12 +377,12 @@ export class PushPull {
   #mergeMore(session: Session, start: number, now: Instant): void {
     const { rows } = session.received as RemoteState;
     if (start === rows.length) return this.#endMerge(session, now);
-    let newsLeft = rows.length / STEPS_WITH_NEWS;
+    let updatesLeft = rows.length / STEPS_WITH_UPDATES;
     let end = start;
-    while (end < Math.min(rows.length, start + STEP_ROWS) && newsLeft > 0) {
+    while (end < Math.min(rows.length, start + STEP_ROWS) && updatesLeft > 0) {
       const { name, incarnation, state } = rows[end++] as PushNodeState;
       const known = this.#needs.member(name);
-      if (known?.incarnation !== incarnation || NODE_STATE[known.state] !== state) newsLeft--;
+      if (known?.incarnation !== incarnation || NODE_STATE[known.state] !== state) updatesLeft--;
     }
     session.mergedRows = end;
     this.#needs.merge(rows.slice(start, end), session.address);
@@ -391,7 +392,7 @@ export class PushPull {
   #endMerge(session: Session, now: Instant): void {
     const state = session.received as RemoteState;
     this.#needs.merged(state, session.address, session.role === "dialed" && session.isJoin);
-    this.theirLiving = state.rows.filter(isLiving).length;
+    this.theirLiveCount = state.rows.filter(isLive).length;
     this.#finish(session, undefined, now);
   }
 
@@ -431,7 +432,7 @@ export class PushPull {
   }
 }
 
-function isLiving({ state }: PushNodeState): boolean {
+function isLive({ state }: PushNodeState): boolean {
   return state === NODE_STATE.alive || state === NODE_STATE.suspect;
 }
 

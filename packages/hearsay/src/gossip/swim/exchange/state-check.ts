@@ -98,7 +98,7 @@ export function checkAddressee(
 }
 
 /**
- * A failure if the node that has answered a join has left, and knows no living member but the
+ * A failure if the node that has answered a join has left, and knows no live member but the
  * joining node `self`. Otherwise `self` would take itself for the first node of its cluster.
  */
 export function checkLeft(

@@ -59,10 +59,10 @@ export class LocalMember {
     this.#updateClaim({ meta });
   }
 
-  #updateClaim(news: Partial<Alive>): void {
+  #updateClaim(changes: Partial<Alive>): void {
     const { member } = this;
     const { incarnation, node, addr, port, meta, versions } = member.aliveClaim;
-    member.setClaim(new StoredClaim({ incarnation, node, addr, port, meta, versions, ...news }));
+    member.setClaim(new StoredClaim({ incarnation, node, addr, port, meta, versions, ...changes }));
   }
 }
 

@@ -75,8 +75,8 @@ export class MemberTable implements Audience, PeerSampler {
    * left members neither confirm suspicions nor gossip, so a cluster that has shrunk behaves like a
    * small cluster.
    */
-  get living(): number {
-    return this.byState.living + 1;
+  get liveCount(): number {
+    return this.byState.liveCount + 1;
   }
 
   /** Alive members without this node. */
@@ -111,8 +111,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   hasReaders(channels: ChannelSet): boolean {
-    if (channels === NO_CHANNELS) return this.byState.living > 0;
-    return this.byState.hasLiving(({ peer }) => {
+    if (channels === NO_CHANNELS) return this.byState.liveCount > 0;
+    return this.byState.hasLive(({ peer }) => {
       return includesChannels(this.#peers.channelsOf(peer), channels);
     });
   }

@@ -25,13 +25,13 @@ export class StateOrder {
   }
 
   /** Members that are alive or suspect. */
-  get living(): number {
+  get liveCount(): number {
     return this.ends[1] as number;
   }
 
   /** Whether any alive or suspect member satisfies `passes`. */
-  hasLiving(passes: (member: Member) => boolean): boolean {
-    const end = this.living;
+  hasLive(passes: (member: Member) => boolean): boolean {
+    const end = this.liveCount;
     for (let place = 0; place < end; place++) {
       if (passes(this.members[place] as Member)) return true;
     }

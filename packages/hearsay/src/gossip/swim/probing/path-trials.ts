@@ -234,8 +234,8 @@ export class PathTrials {
   #sendLargePing(target: Member, seq: ProbeSeq, lessBytes?: number): void {
     const ping = this.#pinger.pingOf(target.name, seq);
     const marginBytes = LARGE_PING_MARGIN_BYTES + (lessBytes ?? USUAL_LESS_BYTES);
-    const spareBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
-    const payload = new Uint8Array(Math.max(0, Math.min(spareBytes, MAX_ACK_PAYLOAD_BYTES)));
+    const freeBytes = this.#packetBytes - PING.sizeOf(ping) - marginBytes;
+    const payload = new Uint8Array(Math.max(0, Math.min(freeBytes, MAX_ACK_PAYLOAD_BYTES)));
     if (lessBytes !== undefined) fillWithNoise(payload);
     const filler = { type: "ack", seq: UNUSED_SEQ, payload } as const;
     this.#call.effects.sendTo(target.address, ping, filler);
@@ -263,7 +263,7 @@ export class PathTrials {
       this.deadlines.set(trial.id, later(now, timeoutMs));
     } else {
       // The member cannot be asked, but it probes each member once a cycle.
-      const cycleMs = this.#table.living * probeIntervalMs;
+      const cycleMs = this.#table.liveCount * probeIntervalMs;
       this.deadlines.set(trial.id, later(now, Math.min(cycleMs, MAX_LISTEN_MS)));
     }
   }

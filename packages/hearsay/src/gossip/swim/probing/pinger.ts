@@ -131,8 +131,10 @@ export class Pinger implements ProberEffects, RelayEffects {
     if (!this.getsPackets(target)) return this.tcpPing(target, seq);
     const ping = this.pingOf(target.name, seq);
     const isBuddy = target.state === "suspect" && this.#config.buddy;
-    const news = isBuddy ? this.#local.suspicionOf(target.name, target.incarnation) : undefined;
-    this.#call.effects.send(target.peer, ping, news);
+    const suspicion = isBuddy
+      ? this.#local.suspicionOf(target.name, target.incarnation)
+      : undefined;
+    this.#call.effects.send(target.peer, ping, suspicion);
     if (this.udpWatch.isBlocked(target)) this.#tryDatagram(target);
   }
 
@@ -147,7 +149,7 @@ export class Pinger implements ProberEffects, RelayEffects {
    * Pings a member to fetch the gossip on its ack. The ping carries none, because that member is
    * busy.
    */
-  fetchNews(target: Member): void {
+  fetchUpdates(target: Member): void {
     if (!this.getsPackets(target)) return;
     this.#call.effects.sendTo(target.address, this.pingOf(target.name, UNUSED_SEQ), "alone");
   }

@@ -32,7 +32,7 @@ interface Payload {
   readonly delta: Uint8Array;
 }
 
-interface OwnWave extends Payload {
+interface OwnMulticast extends Payload {
   readonly ticket: number;
   /** The replicas at the start of the first multicast; `undefined` from the second multicast on. */
   first: readonly PeerId[] | undefined;
@@ -49,17 +49,17 @@ interface UnlistedWait {
  * Bytes of this node's changes in flight to all replicas. Further changes wait. The limit is half
  * of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
  */
-const MAX_WAVE_BYTES: number = 2 << 20;
+const MAX_MULTICAST_BYTES: number = 2 << 20;
 const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };
 
-export class ChangeWaves {
+export class ChangeMulticasts {
   readonly #parts: AntiEntropyParts;
   readonly #sender: ChangeSender;
   readonly #searches: Searches;
-  private readonly waves: Waves<Payload, Reached, InputContext>;
-  /** By store: the tickets of changes whose wave has not begun. */
+  private readonly multicasts: Waves<Payload, Reached, InputContext>;
+  /** By store: the tickets of changes whose multicast has not begun. */
   private readonly queues = new LazyMap<string, Set<number>>();
-  private readonly own = new LazyMap<number, OwnWave>();
+  private readonly own = new LazyMap<number, OwnMulticast>();
   /** By the same ids, the oldest first. */
   private readonly waits = new LazyMap<number, UnlistedWait>();
   /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
@@ -72,7 +72,7 @@ export class ChangeWaves {
     this.#parts = parts;
     this.#sender = sender;
     this.#searches = searches;
-    this.waves = new Waves(peers, {
+    this.multicasts = new Waves(peers, {
       treeOf: ({ store }) => replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
@@ -80,7 +80,7 @@ export class ChangeWaves {
       },
       echo: (peer, id, findings, context) => {
         const reached = sumOf(findings);
-        if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
+        if (peer === NO_PEER) this.#onOwnAck(id, reached, context);
         else {
           const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
           const { holders, refusals, answers } = reached;
@@ -100,9 +100,9 @@ export class ChangeWaves {
   }
 
   get deadline(): Instant {
-    if (this.waits.size === 0) return this.waves.deadline;
+    if (this.waits.size === 0) return this.multicasts.deadline;
     const [oldest] = this.waits.values();
-    return earlier(this.waves.deadline, (oldest as UnlistedWait).until);
+    return earlier(this.multicasts.deadline, (oldest as UnlistedWait).until);
   }
 
   /**
@@ -137,27 +137,31 @@ export class ChangeWaves {
    * Forwards a multicast. `take` merges its change on this node, and returns whether the store has
    * refused the change.
    */
-  onWave(
+  onMulticast(
     { store, delta, reach, id }: ChangeWave,
     peer: PeerId,
     take: () => boolean,
     context: InputContext,
   ): void {
-    const wave = this.waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
-    this.waves.finish(
-      wave,
+    const multicast = this.multicasts.begin(
+      { peer, id, reach },
+      { store, delta: bytesOf(delta) },
+      context,
+    );
+    this.multicasts.finish(
+      multicast,
       [{ holders: 1, refusals: Number(take()), answers: 1, silent: [] }],
       context,
     );
   }
 
-  onEcho(
+  onAck(
     { id, holders, refusals, answers, silent }: ChangeEcho,
     peer: PeerId,
     context: InputContext,
   ): void {
-    // The echo of a node of 0.3 proves only that this node has answered.
-    this.waves.onEcho(
+    // The acknowledgement of a node of 0.3 proves only that this node has answered.
+    this.multicasts.onEcho(
       peer,
       id,
       [{ holders, refusals, answers: Math.max(1, answers), silent }],
@@ -170,18 +174,19 @@ export class ChangeWaves {
   onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
     this.silent.get(store)?.delete(peer);
     for (const id of this.waits.keys()) {
-      const wave = this.own.get(id) as OwnWave;
-      if (wave.store === store && wave.ticket === ticket) this.#release(id, peer, context);
+      const multicast = this.own.get(id) as OwnMulticast;
+      if (multicast.store === store && multicast.ticket === ticket)
+        this.#release(id, peer, context);
     }
   }
 
   onSession(input: SessionInput, context: InputContext): void {
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     this.resume(context);
   }
 
   onGone(peer: PeerId, context: InputContext): void {
-    this.waves.onGone(peer, context);
+    this.multicasts.onGone(peer, context);
     for (const peers of this.silent.values()) peers.delete(peer);
     for (const id of this.waits.keys()) this.#release(id, peer, context);
     this.resume(context);
@@ -193,10 +198,10 @@ export class ChangeWaves {
   }
 
   timeout(context: InputContext): void {
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     for (const [id, { until, peers }] of this.waits) {
       if (until > context.now) break;
-      const { store } = this.own.get(id) as OwnWave;
+      const { store } = this.own.get(id) as OwnMulticast;
       this.silent.set(store, new Set([...(this.silent.get(store) ?? []), ...peers]));
       this.#end(id, UNKNOWN, context);
     }
@@ -204,7 +209,7 @@ export class ChangeWaves {
   }
 
   #mayBegin(store: string): boolean {
-    return this.bytes < MAX_WAVE_BYTES && this.#searches.knowsReplicas(store);
+    return this.bytes < MAX_MULTICAST_BYTES && this.#searches.knowsReplicas(store);
   }
 
   #begin({ store, delta }: Payload, ticket: number, context: InputContext): void {
@@ -224,21 +229,21 @@ export class ChangeWaves {
   }
 
   #send(id: number, payload: Payload, context: InputContext, reach: number = EVERY_ZONE): void {
-    const wave = this.waves.begin({ peer: NO_PEER, id, reach }, payload, context);
-    this.waves.finish(wave, [], context);
+    const multicast = this.multicasts.begin({ peer: NO_PEER, id, reach }, payload, context);
+    this.multicasts.finish(multicast, [], context);
   }
 
-  #onOwnEcho(id: number, reached: Reached, context: InputContext): void {
+  #onOwnAck(id: number, reached: Reached, context: InputContext): void {
     const { holders, answers, silent } = reached;
     const isNamed = answers + silent.length >= holders;
-    const wave = this.own.get(id) as OwnWave;
-    const { store, delta, first } = wave;
+    const multicast = this.own.get(id) as OwnMulticast;
+    const { store, delta, first } = multicast;
     const present = this.#parts.replicas.of(store);
     const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
-    if ((isAll && isNamed) || wave.isDirect) return this.#end(id, reached, context);
-    wave.isDirect = first === undefined || !isNamed;
-    wave.first = undefined;
-    this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
+    if ((isAll && isNamed) || multicast.isDirect) return this.#end(id, reached, context);
+    multicast.isDirect = first === undefined || !isNamed;
+    multicast.first = undefined;
+    this.#send(id, { store, delta }, context, multicast.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
   #release(id: number, peer: PeerId, context: InputContext): void {
@@ -247,7 +252,7 @@ export class ChangeWaves {
   }
 
   #end(id: number, { refusals, silent }: Reached, context: InputContext): void {
-    const { store, delta, ticket } = this.own.get(id) as OwnWave;
+    const { store, delta, ticket } = this.own.get(id) as OwnMulticast;
     const { lost, peers, replicas, stores, turn } = this.#parts;
     this.own.delete(id);
     this.waits.delete(id);
