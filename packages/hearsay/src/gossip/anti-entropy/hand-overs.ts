@@ -1,22 +1,28 @@
 /**
- * The hand-over of a closing store: it finds a successor, which is a replica that stays and has everything that this store has.
+ * Hand-over: before a store closes, it finds a _successor_, which is a replica that stays open and
+ * has all of the store's contents.
  *
  *     handOver ──▶ replica ─┬─ complete ─────────────────────▶ done
  *                           ├─ comparing ─▶ complete ────────▶ done
  *                           ├─ searching ─▶ complete ────────▶ done; meanwhile further replicas are asked
  *                           └─ refused, full or silent ──────▶ further replicas
  *
- * The question goes out in waves, each to three times as many replicas as were asked before. A replica's first answer is its echo, and
- * the next wave starts when every replica has echoed or is silent. No replica relays the wave, because nodes of 0.3 cannot.
+ * The request is sent in acknowledged multicasts, each to three times as many replicas as were
+ * asked before. A replica's first answer is its acknowledgement, and the next multicast starts when
+ * every replica has answered or timed out. No replica relays the request, because nodes of 0.3
+ * cannot.
  *
- * The question follows this node's changes in the same session, so the usual hand-over takes one round trip. A closing store refuses,
- * and a successor hands over in turn when it closes. So the contents move until they reach a node that stays, however many nodes close
- * at once. If all replicas refuse, the cluster is shutting down, and no failure is reported.
+ * The request follows this node's changes in the same session, so the usual hand-over takes one
+ * round trip. A closing store refuses, and a successor hands over in turn when it closes. So the
+ * contents move until they reach a node that stays, however many nodes close at once. If all
+ * replicas refuse, the cluster is shutting down, and no failure is reported.
  *
- * A store asks only when it has read and merged its snapshot. Otherwise a replica would take a part for the whole.
+ * A store asks only when it has read and merged its snapshot. Otherwise a replica would mistake a
+ * partial copy for a complete copy.
  *
- * A replica may not be listed here yet. So members that have just joined are asked too, and a store that lists no replica asks the latest
- * members, which name a replica that they know. Until the directory is complete, any member is asked.
+ * A replica may not be listed here yet. So members that have just joined are asked too, and a store
+ * that lists no replica asks the newest members, which name a replica that they know. Until the
+ * directory is complete, any member is asked.
  * @see hand-over-answers.ts
  * @module
  */
@@ -51,7 +57,7 @@ type Answer = HandOverAnswer["state"] | "waiting";
 
 interface HandOverState {
   readonly ticket: number;
-  /** The version of the store's custody that the question covers. */
+  /** The version of the store's unreplicated writes that the request covers. */
   version: number;
   readonly since: Instant;
   /** When the wait ends if no replica is copying, and if one is. */
@@ -59,12 +65,12 @@ interface HandOverState {
   copyingUntil: Instant;
   /** When further replicas are asked although one is comparing. */
   stalledAt: Instant;
-  /** Whether the question waits for the store's snapshot. */
+  /** Whether the request waits for the store's snapshot. */
   isDeferred: boolean;
-  /** Whether a wave is in flight. */
+  /** Whether a multicast is in flight. */
   isAsking: boolean;
-  /** The id in its wave of each replica that was asked. */
-  readonly echoes: Map<PeerId, number>;
+  /** For each replica that was asked, the id that its acknowledgement must have. */
+  readonly ackIds: Map<PeerId, number>;
   /** The commands that wait. */
   readonly ids: number[];
   /** Whether it has found a successor, or has run out of time. After refusals only, the next command asks further members. */
@@ -81,8 +87,11 @@ interface Question {
   readonly replicas: readonly PeerId[];
 }
 
-/** The longest wait for a wave. Five waves reach 256 replicas within the 250 ms of `stop`. */
-const WAVE_MS = 50;
+/**
+ * The longest wait for one multicast. Five multicasts reach 256 replicas within the 250 ms of
+ * `stop`.
+ */
+const MULTICAST_MS = 50;
 /**
  * Replicas that a closing replica asks whether they already have its contents: the partner of its
  * last comparison, and its successors on the ring. Each remaining replica is thus asked by its
@@ -106,7 +115,7 @@ export class HandOvers {
   readonly #parts: AntiEntropyParts;
   readonly #searches: Searches;
   private readonly states = new LazyMap<string, HandOverState>();
-  private readonly waves: Waves<Question, never, InputContext>;
+  private readonly multicasts: Waves<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
   /** The latest members, which may be too new to be listed; the earliest first. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
@@ -117,19 +126,19 @@ export class HandOvers {
   constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
     this.#searches = searches;
-    this.waves = new Waves(
+    this.multicasts = new Waves(
       parts.peers,
       {
         treeOf: ({ replicas }) => new MulticastTree(replicas),
         send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
-        echo: (_origin, ticket, _findings, { now }) => this.#onWaveEnded(ticket, now),
+        echo: (_origin, ticket, _findings, { now }) => this.#onMulticastEnded(ticket, now),
       },
-      { probeAfterMs: WAVE_MS, probeMs: 0 },
+      { probeAfterMs: MULTICAST_MS, probeMs: 0 },
     );
   }
 
   get deadline(): Instant {
-    return earlier(this.due.next, this.waves.deadline);
+    return earlier(this.due.next, this.multicasts.deadline);
   }
 
   /** Joins the hand-over in progress, or reuses a finished one, unless the store has become responsible for more contents since. */
@@ -153,13 +162,13 @@ export class HandOvers {
     else this.#run(store, state, OUTAGE_MS, OUTAGE_MS, context);
   }
 
-  /** The replicas of some stores may be known now. */
+  /** Resumes the hand-overs that have waited for the replicas of their store to be known. */
   settled(context: InputContext): void {
     for (const store of this.states.keys())
       if (this.#isRunning(store)) this.#advance(store, context);
   }
 
-  /** Ends the hand-over of a store that is closed, or that stays after all. */
+  /** Ends the hand-over of a store that has closed, or whose closing was cancelled. */
   review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
@@ -172,7 +181,7 @@ export class HandOvers {
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
     const handOver = this.states.get(store);
     if (handOver?.ticket !== ticket) return;
-    this.waves.onEcho(peer, handOver.echoes.get(peer) ?? 0, [], context);
+    this.multicasts.onEcho(peer, handOver.ackIds.get(peer) ?? 0, [], context);
     this.#answered(store, peer, state, context);
   }
 
@@ -182,7 +191,7 @@ export class HandOvers {
     state.named ||= member;
   }
 
-  /** A member has opened or closed a store, or has come or gone with it. */
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
   onReplica(store: string, peer: PeerId, isOpen: boolean, context: InputContext): void {
     this.#answered(store, peer, isOpen ? undefined : "refused", context);
   }
@@ -190,7 +199,7 @@ export class HandOvers {
   onSignal(signal: NodeSignal, context: InputContext): void {
     if (signal.type !== "peerUp" && signal.type !== "peerDown") return;
     const { now } = context;
-    if (signal.type === "peerDown") this.waves.onGone(signal.peer, context);
+    if (signal.type === "peerDown") this.multicasts.onGone(signal.peer, context);
     const others = this.joined.filter(([peer]) => peer !== signal.peer);
     if (signal.type === "peerUp") others.push([signal.peer, now]);
     else if (signal.reason === "failed") this.#parts.lost.onFailed(now);
@@ -206,7 +215,7 @@ export class HandOvers {
   }
 
   onSession(input: SessionInput, context: InputContext): void {
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     if (input.type !== "sessionDown") return;
     const { peer, reason } = input;
     for (const [store, { answers }] of this.states) {
@@ -215,13 +224,13 @@ export class HandOvers {
       if (isPeerGone(reason)) this.#answered(store, peer, "refused", context);
       else if (this.#isRunning(store)) {
         answers.delete(peer);
-        this.due.set(store, earlier(this.due.get(store), later(context.now, WAVE_MS)));
+        this.due.set(store, earlier(this.due.get(store), later(context.now, MULTICAST_MS)));
       }
     }
   }
 
   timeout(context: InputContext): void {
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     for (let store; (store = this.due.takeDue(context.now)) !== undefined;) {
       this.#advance(store, context);
     }
@@ -266,7 +275,7 @@ export class HandOvers {
       stalledAt: now,
       isDeferred: running?.isDeferred ?? false,
       isAsking: false,
-      echoes: new Map(),
+      ackIds: new Map(),
       ids: running?.ids ?? [],
       isOver: false,
       named: "",
@@ -323,7 +332,7 @@ export class HandOvers {
       context.effects.flush(waiting, PROBE_TICKET);
     }
     // Candidates can appear at any time.
-    const reviewAt = later(now, WAVE_MS);
+    const reviewAt = later(now, MULTICAST_MS);
     const mayAccept = (peer: PeerId): boolean =>
       answers.get(peer) !== "refused" && answers.get(peer) !== "full";
     const isCopying = has("comparing") || has("searching");
@@ -356,13 +365,13 @@ export class HandOvers {
     state.isDeferred =
       succession.isLoading() && (hasCandidates || this.#searches.isUndecided(store));
     if (state.isDeferred && now < state.copyingUntil) {
-      this.due.set(store, earlier(state.copyingUntil, later(now, WAVE_MS)));
+      this.due.set(store, earlier(state.copyingUntil, later(now, MULTICAST_MS)));
     } else if (state.isDeferred) {
       this.#end(store, state, !this.#isProbablySlow(store, state, now), context);
     } else if (wasDeferred && !succession.isNeeded()) {
       this.#end(store, state, false, context, false);
       return true;
-    } else if (wasDeferred && state.echoes.size === 0) {
+    } else if (wasDeferred && state.ackIds.size === 0) {
       // The replicas get their time to answer from now on.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
@@ -421,7 +430,7 @@ export class HandOvers {
     return at !== undefined && wroteAt > at - DETECTION_MS;
   }
 
-  /** Whether the news that this member has joined is still on its way. */
+  /** Whether the gossip about this member's join is still in flight. */
   #isUnheardOf(name: string): boolean {
     const isMember = this.#parts.replicas.named(name) !== undefined;
     return name !== "" && !isMember && !this.gone.has(name);
@@ -460,7 +469,11 @@ export class HandOvers {
     if (replicas.length === 0) return;
     state.isAsking = true;
     const source = { peer: NO_PEER, id: ticket, reach: EACH_MEMBER };
-    this.waves.finish(this.waves.begin(source, { store, ticket, replicas }, context), [], context);
+    this.multicasts.finish(
+      this.multicasts.begin(source, { store, ticket, replicas }, context),
+      [],
+      context,
+    );
   }
 
   #send({ store, ticket }: Question, peer: PeerId, id: number, { effects }: InputContext): void {
@@ -468,11 +481,11 @@ export class HandOvers {
     if (state?.ticket !== ticket || state.isOver) return;
     const { high, low } = (this.#successionOf(store) as StoreSuccession).fingerprint();
     state.answers.set(peer, "waiting");
-    state.echoes.set(peer, id);
+    state.ackIds.set(peer, id);
     effects.post(peer, { type: "handOver", store, ticket, high, low });
   }
 
-  #onWaveEnded(ticket: number, now: Instant): void {
+  #onMulticastEnded(ticket: number, now: Instant): void {
     for (const [store, state] of this.states) {
       if (state.ticket !== ticket) continue;
       state.isAsking = false;

@@ -1,8 +1,9 @@
 /**
- * An answer about ranges as it grows, within its bytes and rows.
+ * Builds one answer of a range comparison, within its limits on bytes and rows.
  *
- * What has no room is put off: the answer then ends with the sum of one range around all of it, and there is always room for
- * that. The other side compares this range again, so that no difference is passed over, whatever its size.
+ * Ranges that do not fit are deferred: the answer ends with the sum of one range that covers them
+ * all, for which space is reserved. The peer compares that range again, so no difference is missed,
+ * whatever its size.
  * @module
  */
 import type { Field } from "../../core/codec/index.ts";
@@ -18,12 +19,16 @@ import {
 } from "./range-wire.ts";
 import type { Range, RangeSum, RangeVersions, RangeMessage } from "./range-wire.ts";
 import type { StoreTurn } from "./store.ts";
+import { stateClass } from "../../core/kernel/index.ts";
 
-/** What a comparison by ranges needs of a store: its items in a tree of fingerprints. */
+/**
+ * The interface that a range comparison needs from a store: the store's items, indexed by a
+ * fingerprint tree.
+ */
 export interface RangeStore<E> {
   /** The positions and fingerprints of all items, by slot. */
   readonly tree: FingerprintTree;
-  /** Items on the wire. */
+  /** The wire encoding of a list of items. */
   readonly field: Field<readonly E[]>;
   /** Items in a compact message, never larger than in `field`. @default `field` @internal */
   readonly compactField?: Field<readonly E[]>;
@@ -86,18 +91,20 @@ export class RangeAnswer<E> {
     this.#rowsLeft = maxRows;
   }
 
-  /** Whether it asks for anything. */
+  /** Whether the answer requests anything from the peer. */
   get isOpen(): boolean {
     const asked = [this.#sums, this.#have, this.#ask, this.#rest];
     return this.#putOff !== undefined || asked.some((part) => part.length > 0);
   }
 
-  /** Whether it has put a range off, and has no room for another sum. */
+  /** Whether the answer has deferred a range, and has no room for another sum. */
   get isFull(): boolean {
     return this.#putOff !== undefined && !this.#fits(SUM_BYTES);
   }
 
-  /** Whether it has put nothing off, and the answer to a further question is likely to fit. */
+  /**
+   * Whether the answer has deferred nothing, and the reply to a further request is likely to fit.
+   */
   get hasRoom(): boolean {
     return this.#putOff === undefined && this.#fits(QUESTION_BYTES);
   }
@@ -149,7 +156,10 @@ export class RangeAnswer<E> {
     this.#ask.push({ from: range.from, last: range.last, versions: versions.toBytes() });
   }
 
-  /** Those of some versions that are not in a range here; `undefined` if too much was looked through for this answer. */
+  /**
+   * The given versions that this node lacks in a range; `undefined` if this answer has reached its
+   * scan limit.
+   */
   missing(range: Range, versions: ReadonlyMap<number, Fingerprint>): Fingerprint[] | undefined {
     const { tree } = this.#store;
     this.#scanned += this.sumOf(range).count;
@@ -199,14 +209,17 @@ export class RangeAnswer<E> {
     return at;
   }
 
-  /** A range is compared again later: the sum of one range around all of these ends the answer. */
+  /** Defers a range: the answer ends with the sum of one range that covers all deferred ranges. */
   putOff({ from, last }: Range): void {
     if (from > last) return;
     const known = this.#putOff ?? { from, last };
     this.#putOff = { from: Math.min(known.from, from), last: Math.max(known.last, last) };
   }
 
-  /** As much of the contents of ranges as there is room for, leaf by leaf; the others follow later. */
+  /**
+   * Adds as many items of the ranges as fit, leaf by leaf. The other items follow in later
+   * messages.
+   */
   ship(ranges: readonly Range[]): void {
     for (const [i, range] of ranges.entries()) {
       const end = this.#shipRange(range);
@@ -217,7 +230,7 @@ export class RangeAnswer<E> {
     }
   }
 
-  /** These ranges follow in later messages. */
+  /** Announces that these ranges follow in later messages. */
   later(ranges: readonly Range[]): void {
     this.#rest.push(...ranges.map(({ from, last }) => ({ from, last })));
   }
@@ -288,4 +301,52 @@ export class RangeAnswer<E> {
     this.#rowsLeft -= rows;
     return true;
   }
+}
+
+// The questions about ranges that one side of a comparison has received and not yet answered.
+//
+// The questions of the newest message come first. The comparison thus descends depth first, which keeps the backlog small.
+
+/** @internal */
+export interface RangeQuestion extends RangeVersions {
+  /** `split`: the sums differ. `ask` and `have` are the lists of a message. `rest` is what remains of a `have` that filled an answer. */
+  readonly type: "split" | "ask" | "have" | "rest";
+  /** With `rest`: the versions of the first leaf that were already sent. */
+  readonly sent?: number[];
+}
+
+/** @internal */
+export class RangeBacklog {
+  static {
+    stateClass("RangeBacklog", this);
+  }
+
+  /** Whether this side sends entries, and whether it takes them. Neither becomes true again, because ranges were skipped meanwhile. */
+  gives = true;
+  wants = true;
+  /** The approximate size of the questions. */
+  bytes = 0;
+  private readonly questions: RangeQuestion[] = [];
+
+  get isEmpty(): boolean {
+    return this.questions.length === 0;
+  }
+
+  /** Adds questions, in their order, before all others. */
+  add(questions: readonly RangeQuestion[]): void {
+    for (const question of questions.toReversed()) {
+      this.questions.push(question);
+      this.bytes += bytesOfQuestion(question);
+    }
+  }
+
+  take(): RangeQuestion | undefined {
+    const question = this.questions.pop();
+    if (question !== undefined) this.bytes -= bytesOfQuestion(question);
+    return question;
+  }
+}
+
+function bytesOfQuestion({ versions }: RangeQuestion): number {
+  return RANGE_BYTES + (versions?.length ?? 0);
 }

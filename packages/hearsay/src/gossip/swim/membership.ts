@@ -1,17 +1,43 @@
 /**
- * Membership: which nodes are in the cluster. SWIM on memberlist's wire, as one pure tenant.
+ * SWIM: tracks which nodes are in the cluster, using memberlist's wire format.
  *
- *     input                   part                     folder
- *     timer, ack, nack        Prober ─unreachable─┐    probing/    does a member answer?
- *     ping, indirect ping     Pinger, Relay       │
- *     alive, suspect, dead    Claims ◀────────────┤    claims/     which claims about members are accepted
- *     push/pull               PushPull ───merge───┘    exchange/   whole states: repair, joins, healing
- *                                                      members/    the table that all of them read
- *                                                      degradation/ which members are half-broken
+ * Each node keeps a table of members (`members/member-table.ts`). A member has a state, and an
+ * _incarnation_: a counter that only that member raises. A _claim_ is an alive, suspect or dead
+ * message about a member. A claim with an older incarnation than the known one is ignored.
  *
- * The parts have the rules and the timers. This class connects them, gives each input to its part,
- * runs the application's commands, and answers queries.
- * @see SWIM (Das, Gupta, Motivala 2002); docs/protocols/swim.md
+ *     alive ──a probe fails──▶ suspect ──the suspicion times out──▶ dead
+ *       ▲                         │                                  │
+ *       └─────────────────────────┴──the member refutes──────────────┘
+ *
+ * The algorithm, in the order of the paper. The class below has a section for each step.
+ *
+ * 1. Failure detection (§3.1). In each `probeIntervalMs`, the node pings one member, in shuffled
+ *    round-robin order (§4.3). Without an ack in `probeTimeoutMs`, it asks `indirectChecks` other
+ *    members to ping the target, and also tries TCP. The probe fails if the interval ends without
+ *    any ack.
+ *    `Prober` (probing/prober.ts) runs the round, `Pinger` (probing/pinger.ts) sends and answers
+ *    pings, and `Relay` (probing/relay.ts) pings for other members.
+ * 2. Dissemination (§4.1). Each accepted claim is queued, and piggybacked on outgoing packets
+ *    O(log n) times. As in memberlist, a timer also sends the queue to `gossipNodes` members.
+ *    `Claims.#spread` (claims/claims.ts) queues a claim, and `Gossiper` (claims/gossiper.ts) is
+ *    the timer.
+ * 3. Suspicion (§4.2). A failed probe makes the target suspect, and starts a timer. A node that
+ *    learns that it is suspected refutes the claim with a higher incarnation. If the timer expires
+ *    first, the member is declared dead.
+ *    In claims/claims.ts, `handleUnreachable` decides a suspicion, `handleSuspect` accepts another
+ *    node's suspicion, `#refute` refutes, and `expired` decides a death. The timers are in
+ *    claims/suspicion.ts.
+ *
+ * Two steps come from later work.
+ *
+ * 4. State exchange (memberlist's push/pull). To join, and periodically to repair lost gossip, two
+ *    nodes exchange their whole tables (exchange/push-pull.ts, exchange/joins.ts). Contacting dead
+ *    members and seeds heals partitions (exchange/healer.ts).
+ * 5. Lifeguard. A node that seems to be slow itself probes more slowly and extends its timeouts
+ *    (probing/local-health.ts). Independent confirmations shorten a suspicion
+ *    (claims/suspicion.ts). A node that stays unhealthy declares itself degraded (degradation/).
+ * @see SWIM (Das, Gupta, Motivala 2002); Lifeguard (Dadgar, Phillips, Currey 2018)
+ * @see docs/protocols/swim.md
  * @module
  */
 import {
@@ -67,10 +93,9 @@ import { Healer } from "./exchange/healer.ts";
 import type { HealerEffects } from "./exchange/healer.ts";
 import { Joins } from "./exchange/joins.ts";
 import type { JoinsEffects } from "./exchange/joins.ts";
-import { PushPull } from "./exchange/push-pull.ts";
+import { PushPull, mergeRows } from "./exchange/push-pull.ts";
 import { checkAddressee, checkCluster, checkLeft, checkState } from "./exchange/state-check.ts";
 import type { ExchangeFailure } from "./exchange/state-check.ts";
-import { mergeRows } from "./exchange/state-merge.ts";
 import { StateWriter } from "./exchange/state-stream.ts";
 import type { RemoteState } from "./exchange/state-stream.ts";
 import { explain } from "./explanation.ts";
@@ -81,38 +106,44 @@ import { checkIncarnation, checkName, LocalMember, ownMeta } from "./members/loc
 import { aliveClaimAt, viewOf } from "./members/member.ts";
 import type { Member, MemberState, MemberView, StateMember } from "./members/member.ts";
 import { MemberTable } from "./members/member-table.ts";
-import { LocalHealth } from "./probing/local-health.ts";
+import { LocalHealth, SelfDistrust } from "./probing/local-health.ts";
 import { PathTrials } from "./probing/path-trials.ts";
 import { Pinger, UNUSED_SEQ } from "./probing/pinger.ts";
 import { Pings } from "./probing/pings.ts";
 import { Prober } from "./probing/prober.ts";
-import { SelfDistrust } from "./probing/self-distrust.ts";
 import { channelsIn, FORMING, namesTwoClusters } from "./tags.ts";
 import type { DegradedReason, DrainState, Tags } from "./tags.ts";
 import { ownVersions } from "./versions.ts";
 import type { ApplicationVersions } from "./versions.ts";
 import { MEMBERSHIP_MESSAGES, MEMBERSHIP_STREAMS } from "./wire.ts";
-import type { MembershipMessage } from "./wire.ts";
+import type { MembershipMessage, Alive, Dead, Suspect } from "./wire.ts";
+import type { ProbeRound } from "./probing/prober.ts";
 
 /** Options of the constructor of `Membership`. */
 export interface MembershipInit extends MembershipHooks {
-  /** Unique in the cluster, 1 to 128 bytes. */
+  /** The name of this node: unique in the cluster, and 1 to 128 bytes long. */
   readonly name: string;
   /** The address at which others reach this node. */
   readonly address: Address;
   readonly peers: Peers;
-  /** Metadata for other members; without the capability tag, 512 bytes encoded. @default none */
+  /**
+   * Metadata for other members. Its encoding may have 512 bytes, excluding the capability tag.
+   * @default none
+   */
   readonly tags?: Tags;
   /** The name of this node's cluster. Nodes with another name are refused. @default none */
   readonly cluster?: string | undefined;
-  /** @default memberlist's local network */
+  /** Timings and limits. @default memberlist's preset for a local network */
   readonly config?: MembershipOptions;
   /**
    * Wall-clock seconds at boot, so that it exceeds the incarnation of an earlier run. 1..2**32-1.
    */
   readonly firstIncarnation: Incarnation;
   readonly now: Instant;
-  /** @default a Serf agent's: 2 to 5, 4 */
+  /**
+   * The versions of the application's own protocol.
+   * @default those of a Serf agent: 2 to 5, currently 4
+   */
   readonly applicationVersions?: ApplicationVersions | undefined;
   /** The highest version of memberlist's protocol that this node announces. @default 5 */
   readonly protocol?: number | undefined;
@@ -157,12 +188,12 @@ type ReceivedMessage = MembershipMessage | Addressee;
 type Input = TenantInput<ReceivedMessage, MembershipCommand>;
 
 /**
- * Commands that wait until the news of this node has been sent often enough. The gossip queue has
- * one entry for this node, and a newer claim replaces it, so all of them finish together.
+ * Commands that wait until this node's update has been gossiped often enough. The gossip queue has
+ * one entry for this node, and a newer claim replaces it, so all waiting commands finish together.
  */
 interface WaitingCommands {
   readonly ids: number[];
-  /** Each new command moves it. */
+  /** Each new command extends the deadline. */
   deadline: Instant;
 }
 
@@ -176,6 +207,7 @@ const WIRE: TenantWire<ReceivedMessage> = /* @__PURE__ */ wiring({
 
 const NOBODY_DEGRADED: DegradedMembers = { names: /* @__PURE__ */ new Set() };
 
+/** The SWIM membership protocol of one node, as a pure state machine. */
 export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   readonly name = "membership";
   readonly wire: TenantWire<ReceivedMessage> = WIRE;
@@ -253,7 +285,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
     const health = (this.health = new LocalHealth(config.awarenessMaxMultiplier));
     const pinger = new Pinger(config, init, call, table, self, (target, round) => {
-      this.claims.handleUnreachable(target, round);
+      this.#handleProbeFailed(target, round);
     });
     const nextSeq = (): ProbeSeq => pinger.nextSeq();
     this.pinger = pinger;
@@ -286,7 +318,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.pushPull = new PushPull(config, {
       name,
       limits: config,
-      living: () => table.living,
+      liveCount: () => table.liveCount,
       member: (other) => table.get(other),
       isStreamsOnly: () =>
         pinger.streamsOnly && table.all().some((one) => !pinger.getsPackets(one)),
@@ -330,181 +362,14 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     ]);
   }
 
-  /** Recent name conflicts. */
-  conflicts(): readonly Conflict[] {
-    return this.claims.conflicts();
-  }
-
-  /** Whether this node uses only streams, and no datagrams. */
-  get streamsOnly(): boolean {
-    return this.pinger.streamsOnly;
-  }
-
-  /** The alive members without this node, for protocols that need random peers. */
-  get sampler(): PeerSampler {
-    return this.table;
-  }
-
-  get audience(): Audience {
-    return this.table;
-  }
-
-  /** This node, as the others see it. */
-  get local(): MemberView {
-    return viewOf(this.self.member);
-  }
-
-  /** This node's state, without a copy of its row. */
-  get state(): MemberState {
-    return this.self.member.state;
-  }
-
-  /** This node's incarnation. */
-  get incarnation(): Incarnation {
-    return this.self.member.incarnation;
-  }
-
-  /** Lifeguard's local health score: from 0 (healthy) to `awarenessMaxMultiplier - 1`. */
-  get localHealth(): number {
-    return this.health.score;
-  }
-
-  /** Always the same object, so that other protocols can keep it. @internal */
-  get degraded(): DegradedMembers {
-    return this.declarations ?? NOBODY_DEGRADED;
-  }
-
-  /** The members that have declared themselves, and this node even if it may not, by name. @internal */
-  degradedMembers(): DegradedMember[] {
-    const reasons = new Map(this.declarations?.reasons);
-    if (this.symptoms?.reason !== undefined) reasons.set(this.#ownName, this.symptoms.reason);
-    return [...reasons]
-      .map(([name, reason]) => ({ name, reason, isAvoided: this.degraded.names.has(name) }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
-  }
-
-  /** Whether the application has set a payload for acks. */
-  get hasAckPayload(): boolean {
-    return this.pinger.ackPayload !== undefined;
-  }
-
-  /** Known members, with this node and the recently gone ones. */
-  get memberCount(): number {
-    return this.table.known;
-  }
-
-  /** Alive members, with this node until it leaves. */
-  get aliveCount(): number {
-    return this.table.size + (this.self.isLeaving ? 0 : 1);
-  }
-
-  /** Sizes of everything that can grow, and their limits: for callers that check them after every step. */
-  eachStore(visit: (what: string, size: number, most: number) => void): void {
-    const { suspicions, lost, forgotten, gone, history } = this.claims;
-    const config = this.#config;
-    visit("members", this.table.known, config.maxMembers);
-    visit("suspicions", suspicions.size, config.maxMembers);
-    visit("gone members", gone.size, config.maxGone);
-    visit("dead to be asked for", lost.size, config.maxLost);
-    visit("forgotten names", forgotten.size, config.maxForgotten);
-    visit("bytes of history", history.bytes, config.maxHistoryBytes);
-    visit("probes for others", this.pinger.relay.size, config.maxRelays);
-  }
-
-  /** Copies of all rows, ordered by name (UTF-16 units, the same everywhere). */
-  members(): MemberView[] {
-    const { gone } = this.claims;
-    const members = this.table.sorted();
-    return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
-  }
-
-  /** The names of the alive ones of `members()`, without the cost of copying their rows. @internal */
-  aliveNames(): string[] {
-    const { gone } = this.claims;
-    return this.table
-      .all()
-      .filter(({ name, state }) => state === "alive" && (gone.size === 0 || !gone.isPruned(name)))
-      .map(({ name }) => name)
-      .sort();
-  }
-
-  /** The other living members, for discovery. @internal */
-  livingPeers(): {
-    readonly address: Address;
-    readonly isForming: boolean;
-    readonly wasForming: boolean;
-  }[] {
-    const self = this.self.member;
-    return this.table
-      .all()
-      .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
-      .map(({ address, meta }) => ({
-        address,
-        isForming: hasFormingTag(meta),
-        wasForming: this.formingPartners.has(address),
-      }));
-  }
-
-  /** How many of `members()` are in each state. @internal */
-  countByState(): Record<MemberState, number> {
-    const { gone } = this.claims;
-    const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
-    for (const { name, state } of this.table.all()) {
-      if (gone.size === 0 || !gone.isPruned(name)) counts[state]++;
-    }
-    return counts;
-  }
-
-  /**
-   * Members that died or left in the last `goneMs`, also those that the table has forgotten:
-   * copies, ordered by name. `now` is the host's time.
-   */
-  gone(now: Instant): MemberView[] {
-    return this.claims.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
-  }
-
-  /** The state of the member with this name. */
-  stateOf(name: string): MemberState | undefined {
-    return this.table.get(name)?.state;
-  }
-
-  /** A copy of the row with this name. */
-  member(name: string): MemberView | undefined {
-    const member = this.table.get(name);
-    return member === undefined ? undefined : viewOf(member);
-  }
-
-  /** The stored metadata of a member: the same object until it changes. @internal */
-  metaOf(name: string): Uint8Array | undefined {
-    return this.table.get(name)?.meta;
-  }
-
-  /** Why a member has its state; `undefined` if nothing is known of it. */
-  explain(name: string, now: Instant): Explanation | undefined {
-    const view = { observer: this.#ownName, localHealth: this.health.score };
-    return explain(name, this.table.get(name), this.claims, view, now);
-  }
-
-  isForAnother(message: ReceivedMessage): boolean {
-    if (message.type === "ping") return message.node !== "" && message.node !== this.#ownName;
-    return message.type === "addressee" && message.to !== this.#ownNameHash;
-  }
-
-  save(): Saved {
-    return saveState(this);
-  }
-
-  restore(saved: Saved): void {
-    restoreState(this, saved);
-  }
-
-  // Inputs.
+  // Inputs: each message and timer goes to its step of the algorithm.
 
   handle(input: Input, now: Instant, rng: Rng, effects: TenantEffects<MembershipMessage>): void {
     const call = this.#call;
     call.now = now;
     call.rng = rng;
     call.effects = effects;
+    // Step 5: if this node was paused, extend all timeouts before any of them can expire.
     const wasLate = this.selfDistrust.handleInput(this.swimDeadline, now, effects);
     this.symptoms?.handleInput(this.selfDistrust.lateMs, now);
     if (input.type === "message") this.symptoms?.handleHeard(now);
@@ -530,47 +395,6 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.deadline = earlier(this.swimDeadline, this.symptoms?.deadline ?? NEVER);
   }
 
-  /** Announces a change of this node's condition, and reports a change of the members that count. */
-  #settleDegradation(declarations: Declarations): void {
-    const { effects } = this.#call;
-    const { peer } = this.self.member;
-    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
-    if (reason !== this.declared && !this.self.isLeaving) {
-      this.declared = reason;
-      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
-      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
-      else effects.drop("incarnationsExhausted");
-    }
-    if (!declarations.settle(this.table.living)) return;
-    effects.signal({ type: "degradedChanged", peer });
-    effects.notify({ type: "degradedChanged" });
-  }
-
-  #ownMeta(tags: Tags): Uint8Array {
-    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
-  }
-
-  /**
-   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
-   * whether nothing is left to do.
-   */
-  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
-    const isEarly = now < this.othersDeadline;
-    if (input.type === "timeout") {
-      if (!isEarly || !this.prober.isIdle) return false;
-      this.prober.handleTimeout(now, rng, this.pinger);
-      return !this.table.hasForgotten;
-    }
-    if (input.type !== "message") return false;
-    const { message } = input;
-    if (message.type === "ack") {
-      return this.prober.handleAck(message.seq, message.payload, now, this.pinger);
-    }
-    const isPing = message.type === "ping" && isEarly;
-    if (isPing) this.pinger.handlePing(message, input.from, input.peer);
-    return isPing;
-  }
-
   #dispatch(input: Input, now: Instant, rng: Rng): void {
     switch (input.type) {
       case "start":
@@ -590,7 +414,7 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
         if (input.key === this.#ownName) this.#finishWaiting();
         return;
       case "news":
-        return this.gossiper.handleNews(input.waiting, now);
+        return this.gossiper.handleQueueChanged(input.waiting, now);
       case "command":
         return this.#handleCommand(input.command, now, rng);
       case "signal":
@@ -617,24 +441,21 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
   }
 
   #handleMessage(message: ReceivedMessage, from: Address, peer: PeerId): void {
-    const { claims } = this;
     switch (message.type) {
-      case "alive":
-        return claims.handleAlive(message, { via: "gossip", address: from });
+      // Step 1: failure detection.
       case "ping":
         return this.pinger.handlePing(message, from, peer);
-      case "ack":
-        return this.#handleAck(message.seq, message.payload);
-      case "suspect":
-        if (claims.answerRefuted(message, from)) return;
-        return claims.handleSuspect(message, { via: "gossip", address: from });
-      case "dead":
-        if (claims.answerRefuted(message, from)) return;
-        return claims.handleDead(message, { via: "gossip", address: from });
       case "indirectPing":
         return this.pinger.handleIndirectPing(message, from);
+      case "ack":
+        return this.#handleAck(message.seq, message.payload);
       case "nack":
         return this.prober.handleNack(message.seq, from);
+      // Steps 2 and 3: claims that arrive by gossip.
+      case "alive":
+      case "suspect":
+      case "dead":
+        return this.#handleClaim(message, from);
       case "addressee":
         return;
       default:
@@ -642,59 +463,27 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     }
   }
 
-  /** Finds the part that has sent the ping. */
-  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
-    const { now, effects } = this.#call;
-    const { pinger } = this;
-    if (this.prober.handleAck(seq, payload, now, pinger)) return;
-    if (pinger.relay.handleAck(seq, pinger)) return;
-    if (this.claims.handleAck(seq)) return;
-    if (this.healer.handleAck(seq, now, this.#partEffects)) return;
-    if (this.pings.handleAck(seq, payload, now)) return;
-    if (pinger.udpWatch.handleAck(seq, now, effects)) return;
-    if (this.pathTrials.handleAck(seq, now)) return;
-    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
+  /** Runs the timers that are due. Commands are settled after every input instead. */
+  #handleTimeout(now: Instant, rng: Rng): void {
+    const { pinger, claims } = this;
+    // Step 1: start or continue a probe. A round without an ack ends in `#handleProbeFailed`.
+    pinger.relay.handleTimeout(now, pinger);
+    this.prober.handleTimeout(now, rng, pinger);
+    // Step 3: declare the suspects dead that have not refuted in time.
+    claims.suspicions.handleTimeout(now, claims);
+    claims.handleTakeoverTimeout();
+    // Step 2: send the queued claims to random members.
+    this.gossiper.handleTimeout(now, rng, this.#partEffects);
+    // Step 4: exchange the whole state.
+    this.pushPull.handleTimeout(now, rng, this.#call.effects);
+    this.healer.handleTimeout(now, rng, this.#partEffects);
+    this.joins.handleTimeout(now, this.#partEffects);
+    // Diagnostic pings, which never change a member's state.
+    this.pings.handleTimeout(now);
+    this.pathTrials.handleTimeout(now);
   }
 
-  #handleStream(input: ExchangeInput, now: Instant): void {
-    const { effects } = this.#call;
-    const { tcpPinger } = this.pinger;
-    if (!tcpPinger.owns(input.exchange)) return this.pushPull.handleExchange(input, now, effects);
-    const pinged = tcpPinger.handleExchange(input, effects);
-    if (pinged === undefined) return;
-    const { seq, result } = pinged;
-    if (this.prober.handleTcpPinged(seq, result, now)) return;
-    if (this.pathTrials.handleTcpPinged(seq, result)) return;
-    if (result === "answered") this.#handleAck(seq, undefined);
-    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
-  }
-
-  #handleSignal(signal: NodeSignal, now: Instant): void {
-    if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
-    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
-    if (signal.type !== "backlog" && signal.type !== "processExited") return;
-    const member = this.table.byPeer(signal.peer);
-    if (member === undefined) return;
-    if (signal.type === "processExited") {
-      const { incarnation = 0, hasLeft = false } = signal;
-      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
-    }
-    if (signal.isStale === true)
-      this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
-    else this.pinger.fetchNews(member);
-  }
-
-  /** The application reports that a dead member has in fact left. */
-  #handleDeparted(name: string, now: Instant, prune = false): void {
-    const { lost, gone } = this.claims;
-    const member = this.table.get(name);
-    const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
-    if (isDead && !this.self.isLeaving) this.claims.declareLeft(name);
-    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
-  }
-
-  // Timers. A part with a deadline must be in both methods.
-
+  /** A part with a deadline must be listed both here and in `#handleTimeout`. */
   #earliestOfOthers(): Instant {
     return Math.min(
       this.pinger.relay.deadline,
@@ -711,20 +500,44 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     ) as Instant;
   }
 
-  /** Runs the timers that are due. Commands are settled after every input instead. */
-  #handleTimeout(now: Instant, rng: Rng): void {
-    const { pinger, claims } = this;
-    pinger.relay.handleTimeout(now, pinger);
-    this.prober.handleTimeout(now, rng, pinger);
-    claims.suspicions.handleTimeout(now, claims);
-    claims.handleTakeoverTimeout();
-    this.gossiper.handleTimeout(now, rng, this.#partEffects);
-    this.pushPull.handleTimeout(now, rng, this.#call.effects);
-    this.healer.handleTimeout(now, rng, this.#partEffects);
-    this.joins.handleTimeout(now, this.#partEffects);
-    this.pings.handleTimeout(now);
-    this.pathTrials.handleTimeout(now);
+  // 1. Failure detection (§3.1).
+
+  /**
+   * Handles the inputs of an idle node: an ack to its probe, a ping, the next probe. Returns
+   * whether nothing is left to do.
+   */
+  #handleFastPath(input: Input, now: Instant, rng: Rng): boolean {
+    const isEarly = now < this.othersDeadline;
+    if (input.type === "timeout") {
+      if (!isEarly || !this.prober.isIdle) return false;
+      this.prober.handleTimeout(now, rng, this.pinger);
+      return !this.table.hasForgotten;
+    }
+    if (input.type !== "message") return false;
+    const { message } = input;
+    if (message.type === "ack") {
+      return this.prober.handleAck(message.seq, message.payload, now, this.pinger);
+    }
+    const isPing = message.type === "ping" && isEarly;
+    if (isPing) this.pinger.handlePing(message, input.from, input.peer);
+    return isPing;
   }
+
+  /** Passes an ack to the part that has sent the ping. */
+  #handleAck(seq: ProbeSeq, payload: Uint8Array | undefined): void {
+    const { now, effects } = this.#call;
+    const { pinger } = this;
+    if (this.prober.handleAck(seq, payload, now, pinger)) return;
+    if (pinger.relay.handleAck(seq, pinger)) return;
+    if (this.claims.handleAck(seq)) return;
+    if (this.healer.handleAck(seq, now, this.#partEffects)) return;
+    if (this.pings.handleAck(seq, payload, now)) return;
+    if (pinger.udpWatch.handleAck(seq, now, effects)) return;
+    if (this.pathTrials.handleAck(seq, now)) return;
+    if (seq !== UNUSED_SEQ) effects.drop("lateAck");
+  }
+
+  // 2. Dissemination (§4.1).
 
   /**
    * A member that packets do not reach gets a state exchange instead. The gossip still counts as
@@ -739,7 +552,38 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     effects.gossip(peer);
   }
 
-  // State exchanges.
+  // 3. Suspicion (§4.2).
+
+  /** No ack has arrived, directly or through a relay: this node suspects the target. */
+  #handleProbeFailed(target: Member, round: ProbeRound): void {
+    this.claims.handleUnreachable(target, round);
+  }
+
+  /** Applies a claim from another node. An accusation against this node is refuted. */
+  #handleClaim(claim: Alive | Suspect | Dead, from: Address): void {
+    const { claims } = this;
+    const source = { via: "gossip", address: from } as const;
+    if (claim.type === "alive") return claims.handleAlive(claim, source);
+    if (claims.answerRefuted(claim, from)) return;
+    if (claim.type === "suspect") claims.handleSuspect(claim, source);
+    else claims.handleDead(claim, source);
+  }
+
+  // 4. State exchange.
+
+  /** A stream carries either a state exchange or a TCP ping. */
+  #handleStream(input: ExchangeInput, now: Instant): void {
+    const { effects } = this.#call;
+    const { tcpPinger } = this.pinger;
+    if (!tcpPinger.owns(input.exchange)) return this.pushPull.handleExchange(input, now, effects);
+    const pinged = tcpPinger.handleExchange(input, effects);
+    if (pinged === undefined) return;
+    const { seq, result } = pinged;
+    if (this.prober.handleTcpPinged(seq, result, now)) return;
+    if (this.pathTrials.handleTcpPinged(seq, result)) return;
+    if (result === "answered") this.#handleAck(seq, undefined);
+    else if (result === "refused") this.claims.takeovers.handleRefused(seq, now);
+  }
 
   /** All known members. A join also lists the lost ones outside the table, which may have to refute. */
   #stateRows(join: boolean): StateMember[] {
@@ -779,7 +623,51 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.claims.announceToAll();
   }
 
-  // Commands.
+  // 5. Local health: degradation.
+
+  /** Announces a change of this node's condition, and reports a change of the avoided members. */
+  #settleDegradation(declarations: Declarations): void {
+    const { effects } = this.#call;
+    const { peer } = this.self.member;
+    const reason = declarations.isSupported ? this.symptoms?.reason : undefined;
+    if (reason !== this.declared && !this.self.isLeaving) {
+      this.declared = reason;
+      const isRaised = this.claims.updateSelf(this.#ownMeta(this.tags));
+      if (isRaised) effects.signal({ type: "incarnationRaised", peer });
+      else effects.drop("incarnationsExhausted");
+    }
+    if (!declarations.settle(this.table.liveCount)) return;
+    effects.signal({ type: "degradedChanged", peer });
+    effects.notify({ type: "degradedChanged" });
+  }
+
+  // Signals from the node's other protocols.
+
+  #handleSignal(signal: NodeSignal, now: Instant): void {
+    if (signal.type === "departed") return this.#handleDeparted(signal.name, now, signal.prune);
+    if (signal.type === "introduce") return this.claims.introduce(signal.name, signal.peer);
+    if (signal.type !== "backlog" && signal.type !== "processExited") return;
+    const member = this.table.byPeer(signal.peer);
+    if (member === undefined) return;
+    if (signal.type === "processExited") {
+      const { incarnation = 0, hasLeft = false } = signal;
+      return this.claims.handleExited(member, incarnation as Incarnation, hasLeft);
+    }
+    if (signal.isStale === true)
+      this.pushPull.exchangeEarly(member.address, now, this.#call.effects);
+    else this.pinger.fetchUpdates(member);
+  }
+
+  /** The application reports that a dead member has in fact left. */
+  #handleDeparted(name: string, now: Instant, prune = false): void {
+    const { lost, gone } = this.claims;
+    const member = this.table.get(name);
+    const isDead = member === undefined ? lost.get(name) !== undefined : member.state === "dead";
+    if (isDead && !this.self.isLeaving) this.claims.declareLeft(name);
+    if (prune && (member === undefined || member.state === "left")) gone.prune(name, member, now);
+  }
+
+  // Commands of the application.
 
   #handleCommand(command: MembershipCommand, now: Instant, rng: Rng): void {
     try {
@@ -896,16 +784,20 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
     this.claims.updateSelf(this.#ownMeta(this.tags));
   }
 
+  #ownMeta(tags: Tags): Uint8Array {
+    return ownMeta(tags, this.channels, this.#cluster, this.drainState, this.declared);
+  }
+
   #refuseAfterLeave(command: string): void {
     if (!this.self.isLeaving) return;
     const advice = "create a new node to rejoin the cluster";
     throw new HearsayError("ERR_STATE", `${command} after leave: ${advice}`);
   }
 
-  /** Finishes the waiting commands if their news is sent, no other member is alive, or time is up. */
+  /** Finishes the waiting commands if their update is sent, no other member is alive, or time is up. */
   #settleCommands(now: Instant): void {
     if (this.leaves.ids.length === 0 && this.updates.ids.length === 0) return;
-    if (this.claims.hasSentOwnClaim || this.table.living === 1) return this.#finishWaiting();
+    if (this.claims.hasSentOwnClaim || this.table.liveCount === 1) return this.#finishWaiting();
     if (this.updates.deadline <= now) this.#finishUpdates();
     if (this.leaves.deadline <= now) this.#finishLeaves(false);
   }
@@ -927,6 +819,195 @@ export class Membership implements Tenant<ReceivedMessage, MembershipCommand> {
 
   #report(outcome: MembershipOutcome): void {
     this.#call.effects.notify(outcome);
+  }
+
+  // Queries, and saved state.
+
+  /** Recent name conflicts. */
+  conflicts(): readonly Conflict[] {
+    return this.claims.conflicts();
+  }
+
+  /** Whether this node uses only streams, and no datagrams. */
+  get streamsOnly(): boolean {
+    return this.pinger.streamsOnly;
+  }
+
+  /** The alive members without this node, for protocols that need random peers. */
+  get sampler(): PeerSampler {
+    return this.table;
+  }
+
+  get audience(): Audience {
+    return this.table;
+  }
+
+  /** This node, as the others see it. */
+  get local(): MemberView {
+    return viewOf(this.self.member);
+  }
+
+  /** This node's state, without a copy of its row. */
+  get state(): MemberState {
+    return this.self.member.state;
+  }
+
+  /** This node's incarnation. */
+  get incarnation(): Incarnation {
+    return this.self.member.incarnation;
+  }
+
+  /** Lifeguard's local health score: from 0 (healthy) to `awarenessMaxMultiplier - 1`. */
+  get localHealth(): number {
+    return this.health.score;
+  }
+
+  /**
+   * The members that the cluster avoids. It is always the same object, so other protocols can keep
+   * a reference.
+   * @internal
+   */
+  get degraded(): DegradedMembers {
+    return this.declarations ?? NOBODY_DEGRADED;
+  }
+
+  /**
+   * The members that have declared themselves degraded, sorted by name. A degraded local node is
+   * included even if it may not declare that.
+   * @internal
+   */
+  degradedMembers(): DegradedMember[] {
+    const reasons = new Map(this.declarations?.reasons);
+    if (this.symptoms?.reason !== undefined) reasons.set(this.#ownName, this.symptoms.reason);
+    return [...reasons]
+      .map(([name, reason]) => ({ name, reason, isAvoided: this.degraded.names.has(name) }))
+      .sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Whether the application has set a payload for acks. */
+  get hasAckPayload(): boolean {
+    return this.pinger.ackPayload !== undefined;
+  }
+
+  /**
+   * The number of known members, including this node and members that have recently died or left.
+   */
+  get memberCount(): number {
+    return this.table.known;
+  }
+
+  /** The number of alive members, including this node until it leaves. */
+  get aliveCount(): number {
+    return this.table.size + (this.self.isLeaving ? 0 : 1);
+  }
+
+  /**
+   * Calls `visit` with the size and limit of each collection that can grow, so that a checker can
+   * verify the limits.
+   */
+  eachStore(visit: (what: string, size: number, most: number) => void): void {
+    const { suspicions, lost, forgotten, gone, history } = this.claims;
+    const config = this.#config;
+    visit("members", this.table.known, config.maxMembers);
+    visit("suspicions", suspicions.size, config.maxMembers);
+    visit("gone members", gone.size, config.maxGone);
+    visit("dead to be asked for", lost.size, config.maxLost);
+    visit("forgotten names", forgotten.size, config.maxForgotten);
+    visit("bytes of history", history.bytes, config.maxHistoryBytes);
+    visit("probes for others", this.pinger.relay.size, config.maxRelays);
+  }
+
+  /**
+   * Copies of all members, sorted by name in UTF-16 code unit order, which is the same on every
+   * platform.
+   */
+  members(): MemberView[] {
+    const { gone } = this.claims;
+    const members = this.table.sorted();
+    return members.filter(({ name }) => gone.size === 0 || !gone.isPruned(name)).map(viewOf);
+  }
+
+  /**
+   * The names of the alive members in `members()`, without the cost of copying the members.
+   * @internal
+   */
+  aliveNames(): string[] {
+    const { gone } = this.claims;
+    return this.table
+      .all()
+      .filter(({ name, state }) => state === "alive" && (gone.size === 0 || !gone.isPruned(name)))
+      .map(({ name }) => name)
+      .sort();
+  }
+
+  /** The other live members, for discovery. @internal */
+  livingPeers(): {
+    readonly address: Address;
+    readonly isForming: boolean;
+    readonly wasForming: boolean;
+  }[] {
+    const self = this.self.member;
+    return this.table
+      .all()
+      .filter((one) => one !== self && (one.state === "alive" || one.state === "suspect"))
+      .map(({ address, meta }) => ({
+        address,
+        isForming: hasFormingTag(meta),
+        wasForming: this.formingPartners.has(address),
+      }));
+  }
+
+  /** How many of `members()` are in each state. @internal */
+  countByState(): Record<MemberState, number> {
+    const { gone } = this.claims;
+    const counts = { alive: 0, suspect: 0, dead: 0, left: 0 };
+    for (const { name, state } of this.table.all()) {
+      if (gone.size === 0 || !gone.isPruned(name)) counts[state]++;
+    }
+    return counts;
+  }
+
+  /**
+   * Members that died or left in the last `goneMs`, also those that the table has forgotten:
+   * copies, ordered by name. `now` is the host's time.
+   */
+  gone(now: Instant): MemberView[] {
+    return this.claims.gone.all(now).sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** The state of the member with this name. */
+  stateOf(name: string): MemberState | undefined {
+    return this.table.get(name)?.state;
+  }
+
+  /** A copy of the member with this name. */
+  member(name: string): MemberView | undefined {
+    const member = this.table.get(name);
+    return member === undefined ? undefined : viewOf(member);
+  }
+
+  /** The stored metadata of a member: the same object until it changes. @internal */
+  metaOf(name: string): Uint8Array | undefined {
+    return this.table.get(name)?.meta;
+  }
+
+  /** Why a member has its state; `undefined` if nothing is known of it. */
+  explain(name: string, now: Instant): Explanation | undefined {
+    const view = { observer: this.#ownName, localHealth: this.health.score };
+    return explain(name, this.table.get(name), this.claims, view, now);
+  }
+
+  isForAnother(message: ReceivedMessage): boolean {
+    if (message.type === "ping") return message.node !== "" && message.node !== this.#ownName;
+    return message.type === "addressee" && message.to !== this.#ownNameHash;
+  }
+
+  save(): Saved {
+    return saveState(this);
+  }
+
+  restore(saved: Saved): void {
+    restoreState(this, saved);
   }
 }
 

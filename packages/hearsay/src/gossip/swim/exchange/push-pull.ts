@@ -1,9 +1,10 @@
 /**
- * State exchanges: from time to time, two members send each other everything that they know.
+ * State exchanges (memberlist's push/pull): periodically, two members send each other their whole
+ * member lists.
  *
- * Gossip spreads news fast and forgets it; this repairs what gossip has missed. It is also how a
- * node joins: it asks a member for its state. Every interval, longer in large clusters, one alive
- * member at random is asked; others ask us at times of their choosing.
+ * Gossip retransmits an update only a few times, and state exchanges repair what it has missed. A
+ * node also joins by a state exchange. In each interval, which is longer in large clusters, this
+ * node dials one random alive member. It accepts exchanges from other members at any time.
  *
  *     dialed      dialing ──opened──▶ writing ──▶ reading ──whole──▶ merging
  *     accepted    reading ──whole──▶ writing ──all written──▶ merging
@@ -38,10 +39,12 @@ import type { MembershipConfig } from "../config.ts";
 import { pushPullScale } from "../formulas.ts";
 import type { StateMember } from "../members/member.ts";
 import { ACK, ERROR_REPLY, NODE_STATE } from "../wire.ts";
-import type { Ping, PushNodeState } from "../wire.ts";
+import type { Ping, PushNodeState, Alive } from "../wire.ts";
 import type { ExchangeFailure } from "./state-check.ts";
 import { StreamMessageReader, TableRow } from "./state-stream.ts";
 import type { RemoteState, StateLimits, StateWriter, StreamMessage } from "./state-stream.ts";
+import type { Claims } from "../claims/claims.ts";
+import type { MemberTable } from "../members/member-table.ts";
 
 export type PushPullConfig = Pick<
   MembershipConfig,
@@ -54,7 +57,7 @@ export type PushPullConfig = Pick<
 >;
 
 /**
- * How much more frequent exchanges are while gossip cannot reach some members. News then takes
+ * How much more frequent exchanges are while gossip cannot reach some members. An update then takes
  * seconds instead of half a minute.
  */
 const STREAMS_ONLY_SPEEDUP = 10;
@@ -69,9 +72,9 @@ const WHOLE_MERGE_ROWS = 128;
 // members may have come by gossip before.
 const NEWCOMER_MERGE_ROWS = 1024;
 const NEWCOMER_MEMBERS = 16;
-// Open rings read all members after each step with news, so the number of such steps must not grow with the list.
-const STEPS_WITH_NEWS = 256;
-// A row without news costs a lookup, so a regular exchange needs few steps.
+// Open rings read all members after each step with updates, so the number of such steps must not grow with the list.
+const STEPS_WITH_UPDATES = 256;
+// A row without updates costs a lookup, so a regular exchange needs few steps.
 const STEP_ROWS = 256;
 
 /** How a refused state is counted, where it is not malformed. */
@@ -91,7 +94,7 @@ export interface PushPullNeeds {
   /** This node's name. A ping for another name gets no answer. */
   readonly name: string;
   readonly limits: StateLimits;
-  /** Our state as of now, to be written piece by piece. */
+  /** This node's current state, to be written in parts. */
   openState(join: boolean): StateWriter;
   /** Why a received state is refused, if it is. */
   check(
@@ -101,8 +104,8 @@ export interface PushPullNeeds {
   /** The member with this name in a state. */
   member(name: string): StateMember | undefined;
   /** Living members with this node. */
-  living(): number;
-  /** Whether some members get news only by state exchanges. */
+  liveCount(): number;
+  /** Whether some members get updates only by state exchanges. */
   isStreamsOnly(): boolean;
   /** The address of an alive member, chosen at random. */
   exchangeTarget(rng: Rng): Address | undefined;
@@ -110,7 +113,7 @@ export interface PushPullNeeds {
   merge(rows: readonly PushNodeState[], from: Address): void;
   /** All rows are merged. `joining`: this node has asked for them, to join. */
   merged(state: RemoteState, from: Address, joining: boolean): void;
-  /** An exchange that this node opened is over. */
+  /** An exchange that this node opened has ended. */
   exchanged(exchange: ExchangeId, failure: ExchangeFailure | undefined, address: Address): void;
 }
 
@@ -146,11 +149,11 @@ export class PushPull {
   /** Delay of the next follow-up exchange after a join; 0 if none is planned. */
   private followUpMs = 0;
   /** Living members after that exchange. */
-  private lastLiving = 0;
+  private lastLiveCount = 0;
   /** When an exchange may be hastened again. */
   private hastenAt = -Infinity as Instant;
   /** Living members that the other side of the latest exchange knew before it. */
-  private theirLiving = 0;
+  private theirLiveCount = 0;
   private inbound = 0;
   /** Received on all streams that others have opened and that are under way. */
   private inboundBytes = 0;
@@ -166,7 +169,7 @@ export class PushPull {
     return earlier(this.next, this.deadlines.next);
   }
 
-  /** Sessions under way. */
+  /** The number of exchanges in flight. */
   get size(): number {
     return this.sessions.size;
   }
@@ -245,8 +248,8 @@ export class PushPull {
   }
 
   /**
-   * This node was `lateMs` late: every exchange gets that time back, and a probe interval at
-   * least, because the other side may still wait for our next step.
+   * This node was delayed by `lateMs`. Every exchange is extended by that time, and lasts at least
+   * one more probe interval, because the peer may be waiting for this node.
    */
   extendDeadlines(lateMs: number, now: Instant): void {
     const { probeIntervalMs, streamTimeoutMs } = this.#config;
@@ -258,20 +261,21 @@ export class PushPull {
   }
 
   get #intervalMs(): number {
-    const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.living());
+    const ms = this.#config.pushPullIntervalMs * pushPullScale(this.#needs.liveCount());
     return this.#needs.isStreamsOnly() ? Math.ceil(ms / STREAMS_ONLY_SPEEDUP) : ms;
   }
 
   /**
-   * Brings the next exchange forward. Nodes that join at the same time can miss news of each other;
+   * Brings the next exchange forward. Nodes that join at the same time can miss the updates about each other;
    * further exchanges with random members repair that, until nobody has joined since the last one and
    * both sides know the same members.
    */
   #followUp({ isJoin }: Session, hasFailed: boolean, now: Instant): void {
     if (isJoin && hasFailed) return;
-    const living = this.#needs.living();
-    const isSettled = living === this.lastLiving && living === this.theirLiving && !hasFailed;
-    this.lastLiving = living;
+    const liveCount = this.#needs.liveCount();
+    const isSettled =
+      liveCount === this.lastLiveCount && liveCount === this.theirLiveCount && !hasFailed;
+    this.lastLiveCount = liveCount;
     if (isJoin) this.followUpMs = FOLLOW_UP_GOSSIPS * this.#config.gossipIntervalMs;
     else this.followUpMs = isSettled ? 0 : 2 * this.followUpMs;
     if (this.followUpMs > this.#intervalMs) this.followUpMs = 0;
@@ -359,7 +363,7 @@ export class PushPull {
   #close(session: Session, now: Instant, effects: StreamEffects): void {
     effects.finish(session.id);
     const { rows } = session.received as RemoteState;
-    const isNewcomer = this.#needs.living() < NEWCOMER_MEMBERS;
+    const isNewcomer = this.#needs.liveCount() < NEWCOMER_MEMBERS;
     const wholeRows = isNewcomer ? NEWCOMER_MERGE_ROWS : WHOLE_MERGE_ROWS;
     // Only simulators pass rows as objects, and they have no event loop to hold.
     if (rows.length > wholeRows && !(rows[0] instanceof TableRow)) {
@@ -373,12 +377,12 @@ export class PushPull {
   #mergeMore(session: Session, start: number, now: Instant): void {
     const { rows } = session.received as RemoteState;
     if (start === rows.length) return this.#endMerge(session, now);
-    let newsLeft = rows.length / STEPS_WITH_NEWS;
+    let updatesLeft = rows.length / STEPS_WITH_UPDATES;
     let end = start;
-    while (end < Math.min(rows.length, start + STEP_ROWS) && newsLeft > 0) {
+    while (end < Math.min(rows.length, start + STEP_ROWS) && updatesLeft > 0) {
       const { name, incarnation, state } = rows[end++] as PushNodeState;
       const known = this.#needs.member(name);
-      if (known?.incarnation !== incarnation || NODE_STATE[known.state] !== state) newsLeft--;
+      if (known?.incarnation !== incarnation || NODE_STATE[known.state] !== state) updatesLeft--;
     }
     session.mergedRows = end;
     this.#needs.merge(rows.slice(start, end), session.address);
@@ -388,7 +392,7 @@ export class PushPull {
   #endMerge(session: Session, now: Instant): void {
     const state = session.received as RemoteState;
     this.#needs.merged(state, session.address, session.role === "dialed" && session.isJoin);
-    this.theirLiving = state.rows.filter(isLiving).length;
+    this.theirLiveCount = state.rows.filter(isLive).length;
     this.#finish(session, undefined, now);
   }
 
@@ -428,6 +432,59 @@ export class PushPull {
   }
 }
 
-function isLiving({ state }: PushNodeState): boolean {
+function isLive({ state }: PushNodeState): boolean {
   return state === NODE_STATE.alive || state === NODE_STATE.suspect;
+}
+
+// Merges the state of another member: row by row, by the rules for single claims.
+//
+//     alive           an alive claim
+//     left            a leave
+//     suspect, dead   a rumour: the member gets time to refute
+//
+// The state was checked as a whole before: see `state-check.ts`.
+// See docs/protocols/swim.md, state exchange
+
+/** Merges some rows of the state that came from `from`. */
+export function mergeRows(
+  rows: readonly PushNodeState[],
+  from: Address,
+  table: MemberTable,
+  claims: Claims,
+): void {
+  const source = { via: "pushPull", address: from } as const;
+  for (const row of rows) {
+    if (row instanceof TableRow && isKnown(row, table)) continue;
+    const { name: node, incarnation } = row;
+    switch (row.state) {
+      case NODE_STATE.alive:
+        claims.handleAlive(claimOf(row), source);
+        break;
+      case NODE_STATE.left: {
+        const claim = { type: "dead", incarnation, node, from: node } as const;
+        claims.handleDead(claim, source);
+        break;
+      }
+      default: {
+        const rumour = row.state === NODE_STATE.dead ? "dead" : "suspect";
+        claims.handleStateRow({ node, incarnation }, rumour, source);
+      }
+    }
+  }
+}
+
+/** Whether a row repeats the very claim that the table has for an alive member. */
+function isKnown({ aliveClaim, incarnation, state, peer }: TableRow, table: MemberTable): boolean {
+  // A lookup by name would double the time. The same claim object proves that the id is right.
+  const guess = table.byPeer(peer);
+  const member = guess?.aliveClaim === aliveClaim ? guess : table.get(aliveClaim.node);
+  const isAlive = state === NODE_STATE.alive && member?.state === "alive";
+  return isAlive && member.aliveClaim === aliveClaim && incarnation <= member.incarnation;
+}
+
+/** The row as an alive claim; the member's original claim if the row has it. */
+function claimOf(row: PushNodeState): Alive {
+  const { name: node, addr, port, meta, incarnation, versions } = row;
+  if (row instanceof TableRow && row.aliveClaim.incarnation === incarnation) return row.aliveClaim;
+  return { type: "alive", incarnation, node, addr, port, meta, versions };
 }

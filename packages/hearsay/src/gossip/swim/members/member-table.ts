@@ -34,10 +34,9 @@ import type { MembershipConfig } from "../config.ts";
 import type { Reason } from "../reasons.ts";
 import { equalBytes, OWN_VERSIONS, sharedVersions } from "../versions.ts";
 import type { Alive } from "../wire.ts";
-import { Member, NO_META } from "./member.ts";
+import { Member, NO_META, StoredClaim } from "./member.ts";
 import type { MemberState } from "./member.ts";
 import { StateOrder } from "./state-order.ts";
-import { StoredClaim } from "./stored-claim.ts";
 
 export type MemberTableConfig = Pick<
   MembershipConfig,
@@ -72,11 +71,12 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   /**
-   * Alive and suspect members with this node: the n of every formula. Dead and left members confirm
-   * no suspicion and pass on no news, so a cluster that has shrunk behaves like a small one.
+   * The number of alive and suspect members, including this node: the n of every formula. Dead and
+   * left members neither confirm suspicions nor gossip, so a cluster that has shrunk behaves like a
+   * small cluster.
    */
-  get living(): number {
-    return this.byState.living + 1;
+  get liveCount(): number {
+    return this.byState.liveCount + 1;
   }
 
   /** Alive members without this node. */
@@ -88,7 +88,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows.length >= this.#config.maxMembers;
   }
 
-  /** How many others are in this state. */
+  /** The number of other members in this state. */
   othersIn(state: MemberState): number {
     return this.byState.count(state);
   }
@@ -111,8 +111,8 @@ export class MemberTable implements Audience, PeerSampler {
   }
 
   hasReaders(channels: ChannelSet): boolean {
-    if (channels === NO_CHANNELS) return this.byState.living > 0;
-    return this.byState.hasLiving(({ peer }) => {
+    if (channels === NO_CHANNELS) return this.byState.liveCount > 0;
+    return this.byState.hasLive(({ peer }) => {
       return includesChannels(this.#peers.channelsOf(peer), channels);
     });
   }
@@ -143,7 +143,7 @@ export class MemberTable implements Audience, PeerSampler {
     return this.rows;
   }
 
-  /** All, by name: in order of UTF-16 units, the same everywhere. */
+  /** All members, sorted by name in UTF-16 code unit order, which is the same on every platform. */
   sorted(): Member[] {
     return this.rows.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   }
@@ -221,7 +221,7 @@ export class MemberTable implements Audience, PeerSampler {
     return undefined;
   }
 
-  /** Whether `takeForgotten` has any to give. */
+  /** Whether `takeForgotten` would return any members. */
   get hasForgotten(): boolean {
     return this.#forgotten !== NO_MEMBERS;
   }

@@ -8,7 +8,8 @@
  *     is streamsOnly  a hearsay node      on a link
  *     is streamsOnly  a memberlist node   not at all: TCP pings, and state exchanges in place of gossip
  *
- * Composition sends packets on links, so membership only handles the last case itself.
+ * A _link_ is a TCP connection that carries packets. The node's composition layer routes packets
+ * over links, so membership only handles the last case itself.
  *
  * Source addresses can be forged, and so can addresses in messages. To prevent reflection attacks,
  * an answer goes only to the source of the packet, or to a member.
@@ -44,7 +45,7 @@ const FIRST_SEQS = 32;
  */
 const LAST_SEQ = 0xffff;
 
-/** The number of pings and acks that nothing waits for. Probe numbers never reach it. */
+/** The sequence number of pings and acks that nothing waits for. Probes never use this number. */
 export const UNUSED_SEQ = 0xffff_ffff as ProbeSeq;
 
 type ClaimedSource = Pick<Ping, "sourceAddr" | "sourcePort">;
@@ -130,8 +131,10 @@ export class Pinger implements ProberEffects, RelayEffects {
     if (!this.getsPackets(target)) return this.tcpPing(target, seq);
     const ping = this.pingOf(target.name, seq);
     const isBuddy = target.state === "suspect" && this.#config.buddy;
-    const news = isBuddy ? this.#local.suspicionOf(target.name, target.incarnation) : undefined;
-    this.#call.effects.send(target.peer, ping, news);
+    const suspicion = isBuddy
+      ? this.#local.suspicionOf(target.name, target.incarnation)
+      : undefined;
+    this.#call.effects.send(target.peer, ping, suspicion);
     if (this.udpWatch.isBlocked(target)) this.#tryDatagram(target);
   }
 
@@ -146,7 +149,7 @@ export class Pinger implements ProberEffects, RelayEffects {
    * Pings a member to fetch the gossip on its ack. The ping carries none, because that member is
    * busy.
    */
-  fetchNews(target: Member): void {
+  fetchUpdates(target: Member): void {
     if (!this.getsPackets(target)) return;
     this.#call.effects.sendTo(target.address, this.pingOf(target.name, UNUSED_SEQ), "alone");
   }

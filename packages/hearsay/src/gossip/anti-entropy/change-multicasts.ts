@@ -1,12 +1,14 @@
 /**
- * Changes that wait for all replicas: a change goes down the multicast tree, and a count of its copies comes back.
+ * Changes that wait for all replicas, sent by acknowledged multicast: a change goes down the
+ * multicast tree, and an acknowledgement with the number of copies comes back.
  *
- *     waits until the replicas are known ──▶ wave ── echo ─┬─ all replicas are counted ─────────▶ everywhere
- *                                                          └─ some are new or missing ─▶ wave ─▶ everywhere
+ *     wait for the replica list ──▶ multicast ──── ack ────┬─ all replicas are counted ──────────────▶ done
+ *                                                          └─ some are new or missing ─▶ multicast ─▶ done
  *
- * The echo names the silent replicas. If the second echo still counts too few, or a relay of 0.3 has left out those names, this node
- * sends to each replica itself. A
- * replica that this node does not know by then is not settled yet, and gets the change from the replica that it compares with.
+ * The acknowledgement names the unresponsive replicas. If the second acknowledgement still counts
+ * too few, or a relay of 0.3 has left out those names, this node sends to each replica itself. A
+ * replica that this node does not know by then is still joining, and gets the change in its first
+ * comparison.
  *
  * A machine without a directory has no tree. It offers the change to every member, and waits for
  * those that answer.
@@ -22,7 +24,7 @@ import type { AntiEntropyParts } from "./parts.ts";
 import type { Searches } from "./searches.ts";
 import { bytesOf, MAX_SILENT_NAMES } from "./wire.ts";
 
-/** What has become of a change at the replicas of a part of the tree. */
+/** The outcome of a change at the replicas in one subtree. */
 type Reached = Pick<ChangeEcho, "holders" | "refusals" | "answers" | "silent">;
 
 interface Payload {
@@ -30,9 +32,9 @@ interface Payload {
   readonly delta: Uint8Array;
 }
 
-interface OwnWave extends Payload {
+interface OwnMulticast extends Payload {
   readonly ticket: number;
-  /** The replicas at the start of the first wave; `undefined` from the second one on. */
+  /** The replicas at the start of the first multicast; `undefined` from the second multicast on. */
   first: readonly PeerId[] | undefined;
   isDirect: boolean;
 }
@@ -47,17 +49,17 @@ interface UnlistedWait {
  * Bytes of this node's changes in flight to all replicas. Further changes wait. The limit is half
  * of `MAX_POSTED_BYTES`, so that these changes do not fill a session.
  */
-const MAX_WAVE_BYTES: number = 2 << 20;
+const MAX_MULTICAST_BYTES: number = 2 << 20;
 const UNKNOWN: Reached = { holders: 0, refusals: 0, answers: 0, silent: [] };
 
-export class ChangeWaves {
+export class ChangeMulticasts {
   readonly #parts: AntiEntropyParts;
   readonly #sender: ChangeSender;
   readonly #searches: Searches;
-  private readonly waves: Waves<Payload, Reached, InputContext>;
-  /** By store: the tickets of changes whose wave has not begun. */
+  private readonly multicasts: Waves<Payload, Reached, InputContext>;
+  /** By store: the tickets of changes whose multicast has not begun. */
   private readonly queues = new LazyMap<string, Set<number>>();
-  private readonly own = new LazyMap<number, OwnWave>();
+  private readonly own = new LazyMap<number, OwnMulticast>();
   /** By the same ids, the oldest first. */
   private readonly waits = new LazyMap<number, UnlistedWait>();
   /** By store: unlisted members that were silent. They are not awaited until they show that they hold it. */
@@ -70,7 +72,7 @@ export class ChangeWaves {
     this.#parts = parts;
     this.#sender = sender;
     this.#searches = searches;
-    this.waves = new Waves(peers, {
+    this.multicasts = new Waves(peers, {
       treeOf: ({ store }) => replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
@@ -78,7 +80,7 @@ export class ChangeWaves {
       },
       echo: (peer, id, findings, context) => {
         const reached = sumOf(findings);
-        if (peer === NO_PEER) this.#onOwnEcho(id, reached, context);
+        if (peer === NO_PEER) this.#onOwnAck(id, reached, context);
         else {
           const silent = reached.silent.slice(0, MAX_SILENT_NAMES);
           const { holders, refusals, answers } = reached;
@@ -98,12 +100,15 @@ export class ChangeWaves {
   }
 
   get deadline(): Instant {
-    if (this.waits.size === 0) return this.waves.deadline;
+    if (this.waits.size === 0) return this.multicasts.deadline;
     const [oldest] = this.waits.values();
-    return earlier(this.waves.deadline, (oldest as UnlistedWait).until);
+    return earlier(this.multicasts.deadline, (oldest as UnlistedWait).until);
   }
 
-  /** A change of this node waits for all replicas. Its delta is asked for again if its wave cannot begin now. */
+  /**
+   * Sends a local change that waits for all replicas. If the multicast must wait, the delta is read
+   * from the store again later.
+   */
   start(store: string, delta: Uint8Array, ticket: number, context: InputContext): void {
     if (!this.queues.has(store) && this.#mayBegin(store)) {
       return this.#begin({ store, delta }, ticket, context);
@@ -111,7 +116,7 @@ export class ChangeWaves {
     this.queues.set(store, (this.queues.get(store) ?? new Set<number>()).add(ticket));
   }
 
-  /** Begins the waves that have waited for the replicas to be known, or for room. */
+  /** Starts the multicasts that have waited for the replica list or for the byte limit. */
   resume(context: InputContext): void {
     if (this.queues.size === 0) return;
     for (const [store, tickets] of this.queues) {
@@ -128,28 +133,35 @@ export class ChangeWaves {
     }
   }
 
-  /** Passes a wave on. `take` merges its change here, and returns whether the store has refused it. */
-  onWave(
+  /**
+   * Forwards a multicast. `take` merges its change on this node, and returns whether the store has
+   * refused the change.
+   */
+  onMulticast(
     { store, delta, reach, id }: ChangeWave,
     peer: PeerId,
     take: () => boolean,
     context: InputContext,
   ): void {
-    const wave = this.waves.begin({ peer, id, reach }, { store, delta: bytesOf(delta) }, context);
-    this.waves.finish(
-      wave,
+    const multicast = this.multicasts.begin(
+      { peer, id, reach },
+      { store, delta: bytesOf(delta) },
+      context,
+    );
+    this.multicasts.finish(
+      multicast,
       [{ holders: 1, refusals: Number(take()), answers: 1, silent: [] }],
       context,
     );
   }
 
-  onEcho(
+  onAck(
     { id, holders, refusals, answers, silent }: ChangeEcho,
     peer: PeerId,
     context: InputContext,
   ): void {
-    // The echo of a node of 0.3 proves only that this node has answered.
-    this.waves.onEcho(
+    // The acknowledgement of a node of 0.3 proves only that this node has answered.
+    this.multicasts.onEcho(
       peer,
       id,
       [{ holders, refusals, answers: Math.max(1, answers), silent }],
@@ -162,18 +174,19 @@ export class ChangeWaves {
   onUnlisted(store: string, peer: PeerId, ticket: number | undefined, context: InputContext): void {
     this.silent.get(store)?.delete(peer);
     for (const id of this.waits.keys()) {
-      const wave = this.own.get(id) as OwnWave;
-      if (wave.store === store && wave.ticket === ticket) this.#release(id, peer, context);
+      const multicast = this.own.get(id) as OwnMulticast;
+      if (multicast.store === store && multicast.ticket === ticket)
+        this.#release(id, peer, context);
     }
   }
 
   onSession(input: SessionInput, context: InputContext): void {
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     this.resume(context);
   }
 
   onGone(peer: PeerId, context: InputContext): void {
-    this.waves.onGone(peer, context);
+    this.multicasts.onGone(peer, context);
     for (const peers of this.silent.values()) peers.delete(peer);
     for (const id of this.waits.keys()) this.#release(id, peer, context);
     this.resume(context);
@@ -185,10 +198,10 @@ export class ChangeWaves {
   }
 
   timeout(context: InputContext): void {
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     for (const [id, { until, peers }] of this.waits) {
       if (until > context.now) break;
-      const { store } = this.own.get(id) as OwnWave;
+      const { store } = this.own.get(id) as OwnMulticast;
       this.silent.set(store, new Set([...(this.silent.get(store) ?? []), ...peers]));
       this.#end(id, UNKNOWN, context);
     }
@@ -196,7 +209,7 @@ export class ChangeWaves {
   }
 
   #mayBegin(store: string): boolean {
-    return this.bytes < MAX_WAVE_BYTES && this.#searches.knowsReplicas(store);
+    return this.bytes < MAX_MULTICAST_BYTES && this.#searches.knowsReplicas(store);
   }
 
   #begin({ store, delta }: Payload, ticket: number, context: InputContext): void {
@@ -216,21 +229,21 @@ export class ChangeWaves {
   }
 
   #send(id: number, payload: Payload, context: InputContext, reach: number = EVERY_ZONE): void {
-    const wave = this.waves.begin({ peer: NO_PEER, id, reach }, payload, context);
-    this.waves.finish(wave, [], context);
+    const multicast = this.multicasts.begin({ peer: NO_PEER, id, reach }, payload, context);
+    this.multicasts.finish(multicast, [], context);
   }
 
-  #onOwnEcho(id: number, reached: Reached, context: InputContext): void {
+  #onOwnAck(id: number, reached: Reached, context: InputContext): void {
     const { holders, answers, silent } = reached;
     const isNamed = answers + silent.length >= holders;
-    const wave = this.own.get(id) as OwnWave;
-    const { store, delta, first } = wave;
+    const multicast = this.own.get(id) as OwnMulticast;
+    const { store, delta, first } = multicast;
     const present = this.#parts.replicas.of(store);
     const isAll = holders >= present.length && (first === undefined || isAmong(present, first));
-    if ((isAll && isNamed) || wave.isDirect) return this.#end(id, reached, context);
-    wave.isDirect = first === undefined || !isNamed;
-    wave.first = undefined;
-    this.#send(id, { store, delta }, context, wave.isDirect ? EACH_MEMBER : EVERY_ZONE);
+    if ((isAll && isNamed) || multicast.isDirect) return this.#end(id, reached, context);
+    multicast.isDirect = first === undefined || !isNamed;
+    multicast.first = undefined;
+    this.#send(id, { store, delta }, context, multicast.isDirect ? EACH_MEMBER : EVERY_ZONE);
   }
 
   #release(id: number, peer: PeerId, context: InputContext): void {
@@ -239,7 +252,7 @@ export class ChangeWaves {
   }
 
   #end(id: number, { refusals, silent }: Reached, context: InputContext): void {
-    const { store, delta, ticket } = this.own.get(id) as OwnWave;
+    const { store, delta, ticket } = this.own.get(id) as OwnMulticast;
     const { lost, peers, replicas, stores, turn } = this.#parts;
     this.own.delete(id);
     this.waits.delete(id);

@@ -4,7 +4,7 @@ import type { Explanation } from "./explanation.ts";
 import type { Reason } from "./reasons.ts";
 import { Hands } from "./test/hands.ts";
 import { failedRound } from "./test/members.ts";
-import { explainInWords, reasonWords } from "./descriptions.ts";
+import { explainInWords, reasonWords } from "./explanation.ts";
 
 const address = "10.0.0.7:7946" as Address;
 const gossip = { via: "gossip", address, name: "b" } as const;
@@ -106,7 +106,7 @@ test("a suspect: who said so and when, and how long it has left", () => {
   ]);
 });
 
-test("one that died, was asked for, and is forgotten: the story outlives the row", () => {
+test("one that died, was asked for, and is forgotten: the history outlives the row", () => {
   const { hands, explain } = scene();
   hands.tell("a", "c", { type: "dead", incarnation: 100 as Incarnation, node: "b", from: "c" });
   hands.tell("a", "c", { type: "dead", incarnation: 100 as Incarnation, node: "c", from: "c" });

@@ -1,0 +1,200 @@
+/**
+ * The replicas of each store: the live replicas that the directory lists (none without a
+ * directory), and the replicas that were declared dead.
+ * @module
+ */
+import { HAS_DIRECTORY, DAY_MS, LazyMap } from "../../core/kernel/index.ts";
+import type {
+  DirectoryEffects,
+  DirectoryView,
+  PeerId,
+  Peers,
+  Instant,
+} from "../../core/kernel/index.ts";
+import { MulticastTree } from "../../core/multicast/index.ts";
+import type { InputContext } from "./input-context.ts";
+import { ANTI_ENTROPY_CHANNEL } from "./wire.ts";
+
+const NONE: readonly PeerId[] = [];
+
+type ByZone = readonly [near: readonly PeerId[], far: readonly PeerId[]];
+
+export class ListedReplicas {
+  readonly #peers: Peers;
+  readonly #directory: DirectoryView | undefined;
+  /** By the directory's list, which is replaced when it changes. */
+  #trees = new WeakMap<readonly PeerId[], MulticastTree>();
+  #byZone = new WeakMap<readonly PeerId[], ByZone>();
+
+  constructor(directory: DirectoryView | undefined, peers: Peers) {
+    this.#peers = peers;
+    this.#directory = directory;
+  }
+
+  get hasDirectory(): boolean {
+    return this.#directory !== undefined;
+  }
+
+  /** Whether the directory has the store names of all members. It is false right after a join. */
+  get isComplete(): boolean {
+    const directory = this.#directory;
+    return directory === undefined || (directory.isComplete && directory.unheard.length === 0);
+  }
+
+  /** The other live members that have the store open. */
+  of(store: string): readonly PeerId[] {
+    return this.#directory?.membersWith("store", store) ?? NONE;
+  }
+
+  /** The other live members that run anti-entropy with a directory, suspects included. Each may have any store open. */
+  candidates(): PeerId[] {
+    const members = [...(this.#directory?.members ?? NONE)];
+    return members.filter((peer) => this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL));
+  }
+
+  /** Whether the peer is a live member with a directory. */
+  isMember(peer: PeerId): boolean {
+    return this.#peers.has(peer) && this.named(this.#peers.nameOf(peer)) === peer;
+  }
+
+  treeOf(store: string): MulticastTree {
+    const replicas = this.of(store);
+    let tree = this.#trees.get(replicas);
+    if (tree === undefined) {
+      tree = new MulticastTree(replicas, this.#directory);
+      this.#trees.set(replicas, tree);
+    }
+    return tree;
+  }
+
+  /** The replicas in the zone of this node, and the others. */
+  byZone(store: string): ByZone {
+    const all = this.of(store);
+    let both = this.#byZone.get(all);
+    if (both === undefined) {
+      const far = all.filter((peer) => !this.isNear(peer));
+      both = [far.length === 0 ? all : all.filter((peer) => this.isNear(peer)), far];
+      this.#byZone.set(all, both);
+    }
+    return both;
+  }
+
+  /** Whether the directory says which stores this peer holds. */
+  lists(peer: PeerId): boolean {
+    const directory = this.#directory;
+    if (directory === undefined || !this.#peers.has(peer)) return false;
+    return this.#peers.understands(peer, HAS_DIRECTORY);
+  }
+
+  /**
+   * Whether the peer is too old to be a replica: this node has a directory, and the peer (0.1 or
+   * 0.2) has stores but no directory.
+   */
+  isTooOld(peer: PeerId): boolean {
+    if (this.#directory === undefined || this.lists(peer)) return false;
+    return this.#peers.understands(peer, ANTI_ENTROPY_CHANNEL);
+  }
+
+  /** The live member with this name, if it has a directory. */
+  named(name: string): PeerId | undefined {
+    return this.#directory?.member(name);
+  }
+
+  /** Whether a replica is in the zone of this node. */
+  isNear(peer: PeerId): boolean {
+    return this.#directory?.zoneOf(peer) === this.#directory?.zone;
+  }
+
+  isDegraded(peer: PeerId): boolean {
+    return this.#directory?.isDegraded?.(peer) === true;
+  }
+
+  /** Whether this node and the other replicas of a store know each other. */
+  isSettled(store: string): boolean {
+    return this.#directory?.isSettled("store", store) ?? true;
+  }
+
+  declare(name: string, isOpen: boolean, { effects }: InputContext): void {
+    if (this.#directory === undefined) return;
+    (effects as DirectoryEffects).signalDirectory({ type: "declare", kind: "store", name, isOpen });
+  }
+
+  /** Asks the directory to fetch the store names of all members. */
+  wake({ effects }: InputContext): void {
+    if (this.#directory !== undefined)
+      (effects as DirectoryEffects).signalDirectory({ type: "wake" });
+  }
+
+  zonesChanged(): void {
+    this.#trees = new WeakMap();
+    this.#byZone = new WeakMap();
+  }
+}
+
+// The replicas of each store that were declared dead. They may only be partitioned, so a node that has no other replica left names them
+// as lacking its writes. They are forgotten when the store gains a replica. A store that is not open here is _orphaned_ if its last
+// replica was declared dead, and the next search for that store reports the loss.
+
+/** A dead replica is remembered for this time. The default of `forgetAfterMs`. */
+const MISSED_MS = DAY_MS;
+
+export class LostReplicas {
+  /** By store and name, the earliest first. */
+  private readonly stores = new LazyMap<string, Map<string, Instant>>();
+  /** The same, but only its own return removes a replica: another replica does not bring its writes. */
+  private readonly absent = new LazyMap<string, Map<string, Instant>>();
+  /** Since when each store is orphaned, the earliest first. */
+  private readonly orphans = new LazyMap<string, Instant>();
+  private failedAt = -Infinity;
+
+  /** A member was declared dead. The directory reports its stores in the same input. */
+  onFailed(now: Instant): void {
+    this.failedAt = now;
+  }
+
+  /** A member has opened or closed a store, or has joined or left while the store was open. */
+  onReplica(store: string, name: string, isOpen: boolean, now: Instant): void {
+    this.absent.get(store)?.delete(name);
+    if (isOpen) this.stores.delete(store);
+    else if (now === this.failedAt) {
+      this.absent.set(store, new Map(recent(this.absent.get(store), now)).set(name, now));
+      this.stores.set(store, (this.stores.get(store) ?? new Map<string, Instant>()).set(name, now));
+    }
+  }
+
+  setOrphaned(store: string, isOrphaned: boolean, now: Instant): void {
+    this.orphans.delete(store);
+    for (const [one, at] of this.orphans) {
+      if (now - at < MISSED_MS) break;
+      this.orphans.delete(one);
+    }
+    if (isOrphaned) this.orphans.set(store, now);
+  }
+
+  isOrphaned(store: string, now: Instant): boolean {
+    return now - (this.orphans.get(store) ?? -Infinity) < MISSED_MS;
+  }
+
+  closed(store: string): void {
+    this.absent.delete(store);
+    this.stores.delete(store);
+  }
+
+  namesOf(store: string, now: Instant): string[] {
+    return recent(this.stores.get(store), now).map(([name]) => name);
+  }
+
+  /** The dead replicas that have not returned, even if the store has gained other replicas. */
+  absentNames(store: string, now: Instant): string[] {
+    return recent(this.absent.get(store), now).map(([name]) => name);
+  }
+
+  /** When the first of `namesOf` was declared dead. */
+  since(store: string, now: Instant): Instant | undefined {
+    return recent(this.stores.get(store), now)[0]?.[1];
+  }
+}
+
+function recent(deaths: Map<string, Instant> | undefined, now: Instant): [string, Instant][] {
+  return [...(deaths ?? [])].filter(([, at]) => now - at < MISSED_MS);
+}
