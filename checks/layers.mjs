@@ -26,6 +26,15 @@ import { importsOf, isTest, readTree, root } from "./sources.mjs";
  *   else they import as types, or by `import()` when they need it.
  */
 
+/** The files and folders of the agreement protocol, from the bottom up. */
+const AGREEMENT = `
+  ledger.ts quorums.ts recent-entries.ts timing.ts instance-list.ts limits.ts wire.ts claim-table.ts
+  cluster-state.ts events.ts leader-state.ts ring-state.ts
+  consensus recovery grants arbiter group
+  ring-inputs.ts agreement.ts index.ts`
+  .trim()
+  .split(/\s+/u);
+
 /**
  * The parts of the library, and the layers within each part, from the bottom up.
  * @see ARCHITECTURE.md#parts-of-the-library
@@ -71,7 +80,7 @@ const PARTS = {
     ["topics/api", "presence/api"],
   ],
   coordination: [
-    ["agreement/protocol"],
+    ...AGREEMENT.map((name) => [`agreement/protocol/${name}`]),
     ["updates/protocol", "database/protocol"],
     ["agreement/api"],
     ["rings/api"],
