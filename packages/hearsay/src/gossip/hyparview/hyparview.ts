@@ -39,7 +39,7 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../core/kernel/index.ts";
-import type { ContactMessage, ProbeReply } from "../overlay/contact-wire.ts";
+import type { ContactMessage, ProbeReply } from "../overlay/probes.ts";
 import { Contacts } from "../overlay/contacts.ts";
 import type { Contact, RememberedPeer } from "../overlay/contacts.ts";
 import { reportNeighbour } from "../overlay/events.ts";
@@ -47,7 +47,7 @@ import { entryOf } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 import { PendingRequests } from "../overlay/pending-requests.ts";
 import type { WakeCommand } from "../random-links/index.ts";
-import { Referrals } from "../overlay/referrals.ts";
+import { Referrals } from "../overlay/probes.ts";
 import { Speakers } from "../overlay/speakers.ts";
 import { View } from "../overlay/view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";

@@ -16,8 +16,8 @@ import { channelMessage, list, uint8 } from "../../core/codec/index.ts";
 import type { WireMessage } from "../../core/codec/index.ts";
 import { registeredChannel } from "../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../core/kernel/index.ts";
-import { contactMessages } from "../overlay/contact-wire.ts";
-import type { ContactMessage } from "../overlay/contact-wire.ts";
+import { contactMessages } from "../overlay/probes.ts";
+import type { ContactMessage } from "../overlay/probes.ts";
 import { PEER_ENTRY } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 

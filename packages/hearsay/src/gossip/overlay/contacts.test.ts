@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { PeerTable } from "../../core/composition/index.ts";
 import { parseAddress, RecordedEffects, Sfc32 } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
-import type { ContactMessage } from "./contact-wire.ts";
+import type { ContactMessage } from "./probes.ts";
 import { Contacts } from "./contacts.ts";
 
 test("a node stops probing a contact that is its own second address", () => {

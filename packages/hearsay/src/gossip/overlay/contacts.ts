@@ -9,7 +9,7 @@
  */
 import { checkInteger, DAY_MS, earlier, later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
 import type { Address, Instant, Peers, Rng, TenantEffects } from "../../core/kernel/index.ts";
-import type { ContactMessage, ProbeReply } from "./contact-wire.ts";
+import type { ContactMessage, ProbeReply } from "./probes.ts";
 import type { ContactAnswered, ContactReplaced } from "./events.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 

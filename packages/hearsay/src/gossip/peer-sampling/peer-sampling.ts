@@ -37,12 +37,12 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../core/kernel/index.ts";
-import type { ProbeReply } from "../overlay/contact-wire.ts";
+import type { ProbeReply } from "../overlay/probes.ts";
 import { Contacts, hasName } from "../overlay/contacts.ts";
 import type { Contact, RememberedPeer } from "../overlay/contacts.ts";
 import { entryOf } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
-import { Referrals } from "../overlay/referrals.ts";
+import { Referrals } from "../overlay/probes.ts";
 import { AgedView } from "./aged-view.ts";
 import { resolvePeerSamplingConfig } from "./config.ts";
 import type { PeerSamplingConfig, PeerSamplingOptions } from "./config.ts";

@@ -21,8 +21,8 @@ import {
 import type { Field } from "../../core/codec/index.ts";
 import { MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
 import type { Channel, MessageType } from "../../core/kernel/index.ts";
-import { contactMessages } from "../overlay/contact-wire.ts";
-import type { ContactMessage } from "../overlay/contact-wire.ts";
+import { contactMessages } from "../overlay/probes.ts";
+import type { ContactMessage } from "../overlay/probes.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 
 export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");

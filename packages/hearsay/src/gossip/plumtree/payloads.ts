@@ -7,9 +7,10 @@ import { later } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { KeptPublications } from "../broadcast/kept.ts";
 import { ageSince } from "../broadcast/publication.ts";
-import type { Publication, PublicationId, Stamped } from "../broadcast/publication.ts";
+import type { Publication, PublicationId } from "../broadcast/publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
-import type { Batch, Gossip } from "./wire.ts";
+import type { Gossip } from "./wire.ts";
+import { gossipOf } from "./wire.ts";
 
 /** A publication that peers may request. */
 export interface HeldPublication extends Publication {
@@ -52,37 +53,4 @@ export class Payloads {
     const { hops, tree, askAfterMs } = kept.publication;
     return gossipOf(kept.publication, hops, tree, askAfterMs, ageSince(kept.since, now));
   }
-}
-
-/** A payload as it is sent. */
-export function gossipOf(
-  publication: Publication & Stamped,
-  hops: number,
-  tree: string,
-  askAfterMs: number,
-  ageMs: number | undefined,
-): Gossip {
-  const { topic, origin, epoch, number, payload, stamp } = publication;
-  return {
-    type: "gossip",
-    origin,
-    epoch,
-    number,
-    topic,
-    hops,
-    payload,
-    tree,
-    askAfterMs,
-    ageMs,
-    stamp,
-  };
-}
-
-/** The publications of a batch, a message each. */
-export function singlesOf(batch: Batch): Gossip[] {
-  const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
-  return batch.payloads.map((payload, i) => {
-    const publication = { origin, epoch, number: number + i, topic, payload, stamp };
-    return gossipOf(publication, hops, tree, askAfterMs, undefined);
-  });
 }

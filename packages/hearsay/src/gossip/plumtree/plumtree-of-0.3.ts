@@ -14,12 +14,21 @@ import {
   saveState,
   SeenOrigins,
 } from "../../core/kernel/index.ts";
-import type { DirectoryView, Instant, PeerId, Peers, Rng, Saved } from "../../core/kernel/index.ts";
-import type { Tenant, TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
+import type {
+  DirectoryView,
+  Instant,
+  PeerId,
+  Peers,
+  Rng,
+  Saved,
+  Tenant,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+} from "../../core/kernel/index.ts";
 import { Neighbours } from "../broadcast/neighbours.ts";
 import { PLUMTREE_DEFAULTS } from "./config.ts";
-import { gossipOf } from "./payloads.ts";
-import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES } from "./wire.ts";
+import { gossipOf, PLUMTREE_CHANNEL, PLUMTREE_MESSAGES } from "./wire.ts";
 import type { Gossip, PlumtreeMessage } from "./wire.ts";
 import { delivered, MAX_HOPS } from "../broadcast/publication.ts";
 import { repairWire } from "../repair/wire.ts";

@@ -48,18 +48,17 @@ import type {
 import { Publisher } from "../broadcast/publisher.ts";
 import type { Sequencer } from "../broadcast/publisher.ts";
 import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
-import { Announcements } from "./announcements.ts";
+import { Announcements, OutgoingBatch } from "./batching.ts";
 import { resolvePlumtreeConfig } from "./config.ts";
 import type { PlumtreeConfig } from "./config.ts";
 import { MissingPublications } from "./missing.ts";
 import type { Announcer } from "./missing.ts";
-import { OutgoingBatch } from "./outgoing-batch.ts";
-import { gossipOf, Payloads, singlesOf } from "./payloads.ts";
+import { Payloads } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
 import { TreeShaper } from "./tree-shaper.ts";
 import { Trees } from "./trees.ts";
 import type { Tree } from "./trees.ts";
-import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS } from "./wire.ts";
+import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS, gossipOf, singlesOf } from "./wire.ts";
 import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage } from "./wire.ts";
 
 /** Options of `Plumtree`. */

@@ -14,27 +14,36 @@
  * @module
  */
 import {
+  optional,
+  text,
+  uint32,
+  bytes,
+  list,
+  uint16,
   bool,
   channelMessage,
   int,
-  list,
-  optional,
   record,
-  uint16,
-  uint32,
 } from "../../core/codec/index.ts";
-import type { WireMessage } from "../../core/codec/index.ts";
-import { registeredChannel } from "../../core/kernel/index.ts";
-import type { Channel, Message, MessageType } from "../../core/kernel/index.ts";
-import { PUBLICATION_ID_FIELDS } from "../broadcast/publication.ts";
-import type { PublicationId } from "../broadcast/publication.ts";
-import { BATCH_FIELDS, batchBody } from "./batch.ts";
-import type { Batch } from "./batch.ts";
-import { GOSSIP_FIELDS, gossipBody, TREE } from "./gossip.ts";
-import type { Gossip } from "./gossip.ts";
-
-export type { Batch } from "./batch.ts";
-export type { Gossip } from "./gossip.ts";
+import type {
+  FastBody,
+  Field,
+  Reader,
+  RecordTable,
+  Writer,
+  WireMessage,
+} from "../../core/codec/index.ts";
+import { MAX_NAME_BYTES, registeredChannel } from "../../core/kernel/index.ts";
+import type { Message, Channel, MessageType } from "../../core/kernel/index.ts";
+import {
+  PUBLICATION_FIELDS,
+  STAMP,
+  MAX_PAYLOAD_BYTES,
+  MAX_TOPIC_BYTES,
+  PAYLOADS,
+  PUBLICATION_ID_FIELDS,
+} from "../broadcast/publication.ts";
+import type { Publication, Stamped, PublicationId } from "../broadcast/publication.ts";
 
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
 /** The capability of nodes that read batches and announcements of runs. */
@@ -47,6 +56,143 @@ export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
 export const MAX_ANNOUNCED = 1024;
 /** Consecutive publications that one announcement can name. The limit equals that of a batch. */
 export const MAX_RUN = 1024;
+
+export interface Gossip extends Message, Publication, Stamped {
+  readonly type: "gossip";
+  /** Links that it has crossed when it arrives; the paper's round. */
+  readonly hops: number;
+  /** The publisher whose tree it uses; empty for its origin's. */
+  readonly tree: string;
+  /** How long a node to which it is announced waits for it, ms; 0 for the node's own option. */
+  readonly askAfterMs: number;
+  /** Its approximate age, if it answers a graft. */
+  readonly ageMs: number | undefined;
+}
+
+/** The name of the node whose tree is meant. */
+const TREE: Field<string> = text(MAX_NAME_BYTES);
+
+/** The table that `gossipBody` writes out. */
+export const GOSSIP_FIELDS: RecordTable<Gossip> = {
+  ...PUBLICATION_FIELDS,
+  tree: TREE,
+  askAfterMs: uint32(),
+  ageMs: optional(uint32()),
+  stamp: STAMP,
+};
+
+/** msgpack array headers. The longer form of each message ends with the optional stamp. */
+const ARRAY_OF_8 = 0x98;
+const ARRAY_OF_9 = 0x99;
+const ARRAY_OF_10 = 0x9a;
+
+/** @param table the generic decoder, for another number of fields */
+function gossipBody(fields: RecordTable<Gossip>, table: Field<Gossip>): FastBody<Gossip> {
+  const { origin, epoch, number, topic, hops, payload, tree, askAfterMs, ageMs } = fields;
+  return {
+    read(reader: Reader): Gossip {
+      const header = reader.left === 0 ? 0 : reader.bytes[reader.at];
+      if (header !== ARRAY_OF_9 && header !== ARRAY_OF_10) return table.read(reader);
+      reader.at++;
+      return {
+        type: "gossip",
+        origin: origin.read(reader),
+        epoch: epoch.read(reader),
+        number: number.read(reader),
+        topic: topic.read(reader),
+        hops: hops.read(reader),
+        payload: payload.read(reader),
+        tree: tree.read(reader),
+        askAfterMs: askAfterMs.read(reader),
+        ageMs: ageMs.read(reader),
+        stamp: header === ARRAY_OF_10 ? STAMP.read(reader) : undefined,
+      };
+    },
+    write(writer: Writer, gossip: Gossip): void {
+      writer.uint8(gossip.stamp === undefined ? ARRAY_OF_9 : ARRAY_OF_10);
+      origin.write(writer, gossip.origin);
+      epoch.write(writer, gossip.epoch);
+      number.write(writer, gossip.number);
+      topic.write(writer, gossip.topic);
+      hops.write(writer, gossip.hops);
+      payload.write(writer, gossip.payload);
+      tree.write(writer, gossip.tree);
+      askAfterMs.write(writer, gossip.askAfterMs);
+      ageMs.write(writer, gossip.ageMs);
+      if (gossip.stamp !== undefined) STAMP.write(writer, gossip.stamp);
+    },
+    sizeOf(gossip: Gossip): number {
+      return (
+        1 +
+        origin.sizeOf(gossip.origin) +
+        epoch.sizeOf(gossip.epoch) +
+        number.sizeOf(gossip.number) +
+        topic.sizeOf(gossip.topic) +
+        hops.sizeOf(gossip.hops) +
+        payload.sizeOf(gossip.payload) +
+        tree.sizeOf(gossip.tree) +
+        askAfterMs.sizeOf(gossip.askAfterMs) +
+        ageMs.sizeOf(gossip.ageMs) +
+        (gossip.stamp === undefined ? 0 : STAMP.sizeOf(gossip.stamp))
+      );
+    },
+  };
+}
+
+/**
+ * Publications in a message of Plumtree. A message with more is invalid (`tooMany`). The limit is
+ * far above the `MAX_BURST` that this version sends.
+ */
+const MAX_BATCHED = 1024;
+
+/** Publications of one origin on one topic, with consecutive numbers and the same stamp. */
+export interface Batch extends Message, PublicationId, Stamped {
+  readonly type: "batch";
+  readonly topic: string;
+  /** This field and the next two are as in `Gossip`. */
+  readonly hops: number;
+  readonly tree: string;
+  readonly askAfterMs: number;
+  readonly payloads: readonly (Uint8Array | undefined)[];
+}
+
+/** The table that `batchBody` writes out. */
+export const BATCH_FIELDS: RecordTable<Batch> = {
+  ...PUBLICATION_ID_FIELDS,
+  topic: text(MAX_TOPIC_BYTES),
+  hops: uint16(),
+  tree: TREE,
+  askAfterMs: uint32(),
+  payloads: list(bytes(MAX_PAYLOAD_BYTES, PAYLOADS), MAX_BATCHED),
+  stamp: STAMP,
+};
+
+/** @param table the generic decoder, for another number of fields */
+function batchBody(fields: RecordTable<Batch>, table: Field<Batch>): FastBody<Batch> {
+  const { origin, epoch, number, topic, hops, tree, askAfterMs, payloads } = fields;
+  return {
+    read(reader: Reader): Batch {
+      const header = reader.left === 0 ? 0 : reader.bytes[reader.at];
+      if (header !== ARRAY_OF_8 && header !== ARRAY_OF_9) return table.read(reader);
+      reader.at++;
+      return {
+        type: "batch",
+        origin: origin.read(reader),
+        epoch: epoch.read(reader),
+        number: number.read(reader),
+        topic: topic.read(reader),
+        hops: hops.read(reader),
+        tree: tree.read(reader),
+        askAfterMs: askAfterMs.read(reader),
+        payloads: payloads.read(reader),
+        stamp: header === ARRAY_OF_9 ? STAMP.read(reader) : undefined,
+      };
+    },
+    write: (writer: Writer, batch: Batch) => table.write(writer, batch),
+    sizeOf: (batch: Batch) => table.sizeOf(batch),
+  };
+}
+
 export interface Announcement extends PublicationId {
   /** Hops that the payload would have crossed. */
   readonly hops: number;
@@ -123,3 +269,36 @@ export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [
   channelMessage<Prune>(PLUMTREE_CHANNEL, 4, "prune", { tree: TREE }),
   BATCH,
 ];
+
+/** A payload as it is sent. */
+export function gossipOf(
+  publication: Publication & Stamped,
+  hops: number,
+  tree: string,
+  askAfterMs: number,
+  ageMs: number | undefined,
+): Gossip {
+  const { topic, origin, epoch, number, payload, stamp } = publication;
+  return {
+    type: "gossip",
+    origin,
+    epoch,
+    number,
+    topic,
+    hops,
+    payload,
+    tree,
+    askAfterMs,
+    ageMs,
+    stamp,
+  };
+}
+
+/** The publications of a batch, a message each. */
+export function singlesOf(batch: Batch): Gossip[] {
+  const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
+  return batch.payloads.map((payload, i) => {
+    const publication = { origin, epoch, number: number + i, topic, payload, stamp };
+    return gossipOf(publication, hops, tree, askAfterMs, undefined);
+  });
+}

@@ -8,8 +8,15 @@
  * The guarantee is that of `RumorMongering`.
  * @module
  */
-import { later, LazyMap, NO_PEER, RESPONSE_MS } from "../../core/kernel/index.ts";
-import { restoreState, saveState, wiring } from "../../core/kernel/index.ts";
+import {
+  later,
+  LazyMap,
+  NO_PEER,
+  RESPONSE_MS,
+  restoreState,
+  saveState,
+  wiring,
+} from "../../core/kernel/index.ts";
 import type {
   Instant,
   NodeEvent,
@@ -17,17 +24,28 @@ import type {
   Rng,
   RouteEffects,
   Saved,
+  TenantEffects,
+  TenantInput,
+  TenantWire,
+  MessageType,
 } from "../../core/kernel/index.ts";
-import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
 import type { Broadcaster } from "../broadcast/broadcaster.ts";
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
-import { keyOf } from "../broadcast/publication.ts";
+import {
+  keyOf,
+  ageSince,
+  MAX_HOPS,
+  PUBLICATION_FIELDS,
+  PUBLICATION_ID_FIELDS,
+  STAMP,
+} from "../broadcast/publication.ts";
 import type {
   Delivered,
   FetchedPublication,
   PublicationId,
   PublishCommand,
   Stamped,
+  Publication,
 } from "../broadcast/publication.ts";
 import type { Sequencer } from "../broadcast/publisher.ts";
 import { maxLinkedPayload, refuses } from "../broadcast/refusal.ts";
@@ -35,9 +53,10 @@ import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
 import { RumorMongering } from "./rumor-mongering.ts";
 import type { RumorOptions } from "./rumor-mongering.ts";
-import { transferMessages, Transfers } from "./transfers.ts";
-import type { TransferMessage } from "./transfers.ts";
 import type { RumorMessage, Rumors } from "./wire.ts";
+import { channelMessage, list, optional, record, uint32 } from "../../core/codec/index.ts";
+import { KeptPublications } from "../broadcast/kept.ts";
+import { MAX_RUMORS, RUMOR_CHANNEL } from "./wire.ts";
 
 /** Options of `LargeRumors`. */
 export interface LargeRumorsOptions extends RumorOptions {
@@ -194,5 +213,91 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
       if (this.#inRumor(payload).length === 0) this.transfers.keep(whole, now);
       effects.notify(whole);
     }).to(effects);
+  }
+}
+
+interface Want {
+  readonly type: "want";
+  readonly ids: readonly PublicationId[];
+}
+
+interface Body extends Publication, Stamped {
+  readonly type: "body";
+  readonly hops: number;
+  /** As in a rumor. */
+  readonly ageMs?: number | undefined;
+}
+
+type TransferMessage = Want | Body;
+
+function transferMessages(): readonly MessageType<TransferMessage>[] {
+  const ids = list(record<PublicationId>(PUBLICATION_ID_FIELDS), MAX_RUMORS);
+  return [
+    channelMessage<Want>(RUMOR_CHANNEL, 6, "want", { ids }),
+    channelMessage<Body>(
+      RUMOR_CHANNEL,
+      7,
+      "body",
+      { ...PUBLICATION_FIELDS, stamp: STAMP, ageMs: optional(uint32()) },
+      undefined,
+      2,
+    ),
+  ];
+}
+
+/** Peers that concurrently get large rumors. Further requests are dropped (`tooManyTransfers`). */
+const MAX_TRANSFERS = 16;
+/** Bytes of large rumors that are kept for requests. Beyond the limit, the oldest is removed. */
+const MAX_LARGE_RUMOR_BYTES: number = 16 << 20;
+/** Back-pressure: bytes that go to a link before it must drain. */
+const WINDOW_BYTES: number = 256 << 10;
+
+class Transfers {
+  private readonly kept: KeptPublications<Body>;
+  private readonly queued = new LazyMap<PeerId, PublicationId[]>();
+
+  constructor(maxKept: number) {
+    this.kept = new KeptPublications(maxKept, MAX_LARGE_RUMOR_BYTES);
+  }
+
+  keep(publication: Delivered & Stamped, now: Instant): void {
+    const { origin, epoch, number, topic, hops, payload, stamp, ageMs = 0 } = publication;
+    const next = Math.min(hops + 1, MAX_HOPS);
+    const body: Body = { type: "body", origin, epoch, number, topic, hops: next, payload, stamp };
+    this.kept.add(body, later(now, -ageMs));
+  }
+
+  onWant(ids: readonly PublicationId[], peer: PeerId, effects: Effects): void {
+    const held = ids.filter((id) => this.kept.get(id) !== undefined);
+    if (held.length === 0) return effects.drop("wantOfUnknown");
+    const queue = this.queued.get(peer);
+    const isFull =
+      queue === undefined ? this.queued.size >= MAX_TRANSFERS : queue.length >= MAX_RUMORS;
+    if (isFull) return effects.drop("tooManyTransfers");
+    if (queue !== undefined) return void queue.push(...held);
+    this.queued.set(peer, held);
+    effects.link(peer);
+  }
+
+  /** The link is up, or has drained. */
+  sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
+    const queue = this.queued.get(peer);
+    if (queue === undefined) return;
+    for (let bytes = 0; bytes < WINDOW_BYTES && queue.length > 0;) {
+      const kept = this.kept.get(queue.shift() as PublicationId);
+      if (kept === undefined) continue;
+      const { publication: body, since } = kept;
+      const ageMs = body.stamp === undefined ? undefined : ageSince(since, now);
+      effects.sendLinked(peer, { ...body, ageMs });
+      bytes += body.payload?.length ?? 0;
+    }
+    if (queue.length > 0) return effects.awaitLink(peer);
+    this.queued.delete(peer);
+    effects.unlink(peer);
+  }
+
+  /** The peer asks again when it next receives the rumor. */
+  linkDown(peer: PeerId): void {
+    this.queued.delete(peer);
   }
 }

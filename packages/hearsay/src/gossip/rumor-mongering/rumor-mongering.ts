@@ -27,6 +27,7 @@ import {
   restoreState,
   saveState,
   wiring,
+  stateClass,
 } from "../../core/kernel/index.ts";
 import type {
   Instant,
@@ -50,7 +51,6 @@ import type {
 import { Publisher } from "../broadcast/publisher.ts";
 import type { Sequencer } from "../broadcast/publisher.ts";
 import { refuses } from "../broadcast/refusal.ts";
-import { ConnectionLimit } from "./connection-limit.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
 import { HotRumors } from "./hot-rumors.ts";
@@ -380,5 +380,57 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       const known = verdict.verdict === VERDICT.excused ? undefined : hot.find(verdict);
       if (known !== undefined) hot.count(known, verdict.verdict === VERDICT.needed, rng);
     }
+  }
+}
+
+class ConnectionLimit {
+  static {
+    stateClass("ConnectionLimit", this);
+  }
+
+  private readonly config: RumorConfig;
+  private since = -Infinity as Instant;
+  private accepted = 0;
+  /** Calls without an answer so far. */
+  private called: PeerId[] = [];
+  private hunts = 0;
+
+  constructor(config: RumorConfig) {
+    this.config = config;
+  }
+
+  /** Takes one contact more, if this cycle has room for it. A cycle begins with the first contact in it. */
+  accept(now: Instant): boolean {
+    const { intervalMs, connectionLimit } = this.config;
+    if (now - this.since >= intervalMs) {
+      this.since = now;
+      this.accepted = 0;
+    }
+    if (this.accepted >= connectionLimit) return false;
+    this.accepted++;
+    return true;
+  }
+
+  /** The own cycle begins: calls without an answer are over. */
+  begin(): void {
+    this.called = [];
+    this.hunts = this.config.huntLimit;
+  }
+
+  calls(peer: PeerId): void {
+    this.called.push(peer);
+  }
+
+  /** Whether this peer was called and answers now. */
+  answers(peer: PeerId): boolean {
+    const index = this.called.indexOf(peer);
+    if (index < 0) return false;
+    this.called.splice(index, 1);
+    return true;
+  }
+
+  /** Whether another may be tried. */
+  mayHunt(): boolean {
+    return this.hunts-- > 0;
   }
 }

@@ -3,11 +3,8 @@ import { expect, test } from "vitest";
 import { channelMessage } from "../../core/codec/index.ts";
 import { encode } from "../../core/kernel/index.ts";
 import { GREATEST_STAMP, PUBLICATION_FIELDS } from "../broadcast/publication.ts";
-import { GOSSIP_FIELDS } from "./gossip.ts";
-import type { Gossip } from "./gossip.ts";
-import { BATCH_FIELDS } from "./batch.ts";
-import type { Batch } from "./batch.ts";
-import { BATCH, GOSSIP, PLUMTREE_CHANNEL } from "./wire.ts";
+import { GOSSIP_FIELDS, BATCH_FIELDS, BATCH, GOSSIP, PLUMTREE_CHANNEL } from "./wire.ts";
+import type { Gossip, Batch } from "./wire.ts";
 
 const BY_TABLE = channelMessage<Gossip>(PLUMTREE_CHANNEL, 1, "gossip", GOSSIP_FIELDS, undefined, 1);
 

@@ -9,12 +9,12 @@
  */
 import { bool, channelMessage, list, optional, text, uint32 } from "../../core/codec/index.ts";
 import { MAX_NAME_BYTES } from "../../core/kernel/index.ts";
-import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import type { Channel, MessageType, Instant, Rng } from "../../core/kernel/index.ts";
 import { PEER_ENTRY } from "./peer-entry.ts";
 import type { PeerEntry } from "./peer-entry.ts";
 
 /** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
-export const MAX_REFERRALS = 5;
+const MAX_REFERRALS = 5;
 
 export interface ContactProbe {
   readonly type: "probe";
@@ -53,4 +53,36 @@ export function contactMessages(channel: Channel): readonly MessageType<ContactM
       referrals: list(PEER_ENTRY, MAX_REFERRALS),
     }),
   ];
+}
+
+/** Senders of recent probes that a node remembers. Beyond the limit, the oldest is forgotten. */
+const MAX_VISITORS = 1024;
+/** A node that probed longer ago than this is too likely to have exited. */
+const VISITOR_MS = 5000;
+/** A contact is busy after `MAX_REFERRALS` probes within this time, which covers a join's walks. */
+const BUSY_MS = 500;
+
+export class Referrals {
+  readonly #self: PeerEntry;
+  /** The oldest first. */
+  private readonly visitors: { readonly entry: PeerEntry; readonly at: Instant }[] = [];
+
+  constructor({ name, address }: PeerEntry) {
+    this.#self = { name, address };
+  }
+
+  answer({ number, sender, target }: ContactProbe, now: Instant, rng: Rng): ProbeReply {
+    const { visitors } = this;
+    while (now - (visitors[0]?.at ?? now) > VISITOR_MS) visitors.shift();
+    const referrals = new Set<PeerEntry>();
+    for (let i = 0; i < MAX_REFERRALS; i++) {
+      const entry = visitors[rng.below(visitors.length + 1)]?.entry ?? this.#self;
+      if (entry.address !== sender.address) referrals.add(entry);
+    }
+    const isBusy = now - (visitors.at(-MAX_REFERRALS)?.at ?? -Infinity) < BUSY_MS;
+    // A probe for an earlier node at this address may come from an unrelated overlay.
+    const isVisitor = target === undefined || target === this.#self.name;
+    if (isVisitor && visitors.push({ entry: sender, at: now }) > MAX_VISITORS) visitors.shift();
+    return { type: "probeReply", number, sender: this.#self, isBusy, referrals: [...referrals] };
+  }
 }
