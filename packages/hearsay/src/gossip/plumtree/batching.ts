@@ -1,7 +1,11 @@
 /**
- * Sends announcements (IHAVE): the first to a peer at once, and those within the next
- * `announceEveryMs` in one message. Publications of one origin that follow each other are one
- * announcement, if the peer reads such runs.
+ * Combines Plumtree's outgoing messages. Neither class changes which neighbour receives what.
+ *
+ * - `Announcements` sends the first announcement to a peer immediately, and those of the next
+ *   `announceEveryMs` in one message. Consecutive publications of one origin become one range, if
+ *   the peer can decode ranges.
+ * - `OutgoingBatch` sends a single publication of this node immediately, and collects a burst until
+ *   the event-loop iteration ends. That adds no delay, because sockets do not send earlier either.
  * @module
  */
 import { later, NEVER } from "../../core/kernel/index.ts";
@@ -12,26 +16,26 @@ import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
 
 type Effects = TenantEffects<PlumtreeMessage>;
 
-/** An announcement that grows while it waits. */
-type Run = { -readonly [Field in keyof Announcement]: Announcement[Field] };
+/** An announcement that is extended while it waits to be sent. */
+type Range = { -readonly [Field in keyof Announcement]: Announcement[Field] };
 
 export class Announcements {
   readonly #everyMs: number;
-  readonly #readsRuns: (peer: PeerId) => boolean;
+  readonly #readsRanges: (peer: PeerId) => boolean;
   /** The waiting announcements for each peer that got one recently. Allocated on first use. */
-  private waiting: Map<PeerId, Run[]> | undefined;
+  private waiting: Map<PeerId, Range[]> | undefined;
   private flushAt: Instant = NEVER;
 
-  constructor(everyMs: number, readsRuns: (peer: PeerId) => boolean) {
+  constructor(everyMs: number, readsRanges: (peer: PeerId) => boolean) {
     this.#everyMs = everyMs;
-    this.#readsRuns = readsRuns;
+    this.#readsRanges = readsRanges;
   }
 
   get deadline(): Instant {
     return this.flushAt;
   }
 
-  /** @param isLate whether the publication does not travel on the tree */
+  /** @param isLate whether the publication was fetched outside the tree */
   add(
     peer: PeerId,
     message: Gossip | Batch,
@@ -39,26 +43,26 @@ export class Announcements {
     now: Instant,
     effects: Effects,
   ): void {
-    if (message.type === "batch" && !this.#readsRuns(peer)) {
+    if (message.type === "batch" && !this.#readsRanges(peer)) {
       for (const gossip of singlesOf(message)) this.add(peer, gossip, isLate, now, effects);
       return;
     }
-    const run = announcementOf(message, isLate);
-    if (this.#everyMs === 0) return send(peer, [run], effects);
+    const range = announcementOf(message, isLate);
+    if (this.#everyMs === 0) return send(peer, [range], effects);
     this.waiting ??= new Map();
     const waiting = this.waiting.get(peer);
     if (waiting === undefined) {
       this.waiting.set(peer, []);
       if (this.flushAt === NEVER) this.flushAt = later(now, this.#everyMs);
-      return send(peer, [run], effects);
+      return send(peer, [range], effects);
     }
     if (isLate) this.flushAt = now;
     const last = waiting.at(-1);
-    if (last !== undefined && follows(last, run) && this.#readsRuns(peer)) {
-      last.more += 1 + run.more;
+    if (last !== undefined && follows(last, range) && this.#readsRanges(peer)) {
+      last.more += 1 + range.more;
       return;
     }
-    waiting.push(run);
+    waiting.push(range);
     if (waiting.length >= MAX_ANNOUNCED) send(peer, waiting.splice(0), effects);
   }
 
@@ -76,25 +80,25 @@ export class Announcements {
   }
 }
 
-function announcementOf(message: Gossip | Batch, isLate: boolean): Run {
+function announcementOf(message: Gossip | Batch, isLate: boolean): Range {
   const { origin, epoch, number, hops, tree, askAfterMs } = message;
   const more = message.type === "batch" ? message.payloads.length - 1 : 0;
   const isLarge = (message.type === "gossip" && isLargePayload(message.payload)) || undefined;
   return { origin, epoch, number, hops, tree, isLate, askAfterMs, more, isLarge };
 }
 
-/** Whether `next` continues `run`. */
-function follows(run: Run, next: Run): boolean {
+/** Whether `next` continues `range`. */
+function follows(range: Range, next: Range): boolean {
   return (
-    run.number + run.more + 1 === next.number &&
-    run.origin === next.origin &&
-    run.epoch === next.epoch &&
-    run.hops === next.hops &&
-    run.tree === next.tree &&
-    run.isLate === next.isLate &&
-    run.isLarge === next.isLarge &&
-    run.askAfterMs === next.askAfterMs &&
-    run.more + 1 + next.more <= MAX_RUN
+    range.number + range.more + 1 === next.number &&
+    range.origin === next.origin &&
+    range.epoch === next.epoch &&
+    range.hops === next.hops &&
+    range.tree === next.tree &&
+    range.isLate === next.isLate &&
+    range.isLarge === next.isLarge &&
+    range.askAfterMs === next.askAfterMs &&
+    range.more + 1 + next.more <= MAX_RUN
   );
 }
 
@@ -109,7 +113,7 @@ type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
  * timers.
  */
 const BURST_MS = 1;
-/** The same after a batch of several. The next turn of a busy event loop still counts. */
+/** Replaces `BURST_MS` after a batch, so that a burst spans the iterations of a busy event loop. */
 const NEXT_BURST_MS = 20;
 /**
  * Bytes of the publications that are sent in one batch, which is half of one read from a socket. A
@@ -149,7 +153,7 @@ export class OutgoingBatch {
     this.bytes += size;
   }
 
-  /** Sends what waits. */
+  /** Sends the pending batch, if there is one. */
   release(now: Instant, effects: Effects): void {
     const batch = this.batch;
     if (batch === undefined) return;

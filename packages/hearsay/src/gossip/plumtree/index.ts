@@ -1,5 +1,5 @@
 /**
- * Plumtree: epidemic broadcast trees.
+ * Plumtree: broadcast along a spanning tree that repairs itself. Start with `plumtree.ts`.
  * @module
  */
 export { GOSSIP_PLUMTREE, PLUMTREE_DEFAULTS, resolvePlumtreeConfig } from "./config.ts";

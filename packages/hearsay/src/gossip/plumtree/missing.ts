@@ -1,11 +1,12 @@
 /**
- * Announced messages that have not arrived: when to request them, and from which neighbour.
+ * The paper's `missing` set: the announcers and the timer of each payload that has not arrived.
  *
- *     announced ── graftAfterMs ──▶ first announcer asked ── graftAgainMs ──▶ the next … until none is left
- *         │  (urgent: at once)                 │
- *         └───────────── it comes ─────────────┴───────────────────▶ forgotten
+ *     announced ── graftAfterMs ──▶ ask the first announcer ── graftAgainMs ──▶ ask the next …
+ *         │  (0 if urgent)                    │
+ *         └────────── the payload arrives ────┴──▶ forgotten, as it is when no announcer is left
  *
- * A large message is not requested while any link is in the middle of a message, which may be that message.
+ * A large payload is not requested while any link is receiving a message, because that message may
+ * be the payload.
  * @module
  */
 import { Deadlines, later, NEVER } from "../../core/kernel/index.ts";
@@ -23,9 +24,9 @@ export interface Announcer {
 
 interface Missing {
   readonly id: PublicationId;
-  /** Owner of the tree that it travels on. */
+  /** The name of the tree on which the publication travels. */
   readonly tree: string;
-  /** The first announcer. */
+  /** The first announcer, against whose share of the table the entry counts. */
   readonly owner: PeerId;
   readonly announcers: Announcer[];
   /** Whether an announcer has been asked. */
@@ -33,7 +34,7 @@ interface Missing {
   readonly isLarge: boolean;
 }
 
-/** A request for a message, and the peer for it. */
+/** A payload to request, and the announcer to ask. */
 export interface Request {
   readonly id: PublicationId;
   readonly tree: string;
@@ -41,14 +42,14 @@ export interface Request {
 }
 
 /**
- * One neighbour may fill one of so many shares of the table, so that false announcements cannot
- * fill it all. A quarter.
+ * One neighbour may fill a quarter of the table, so that its false announcements cannot fill all of
+ * it.
  */
 const NEIGHBOUR_SHARES = 4;
 
 export class MissingPublications {
   readonly #config: PlumtreeConfig;
-  /** How many each neighbour has announced first. */
+  /** The number of entries that each neighbour announced first. */
   private owned: Map<PeerId, number> | undefined;
   /** Both are allocated with the first announcement of an unknown message. */
   private missing: Map<string, Missing> | undefined;
@@ -63,9 +64,10 @@ export class MissingPublications {
   }
 
   /**
-   * `peer` has a publication that this node lacks. False when too many are missing already, of this peer's or of all.
-   * @param tree owner of the tree on which the publication travels
-   * @param isUrgent whether it will not come by the tree, and is asked for at once
+   * Records that `peer` has a publication that this node lacks. Returns false if the table, or the
+   * peer's share of it, is full.
+   * @param tree the name of the tree on which the publication travels
+   * @param isUrgent whether to request the payload immediately
    */
   announced(
     { hops, origin, epoch, number, askAfterMs, isLarge = false }: Announcement,
@@ -95,13 +97,15 @@ export class MissingPublications {
     return true;
   }
 
-  /** Asks for all that is missing without a further wait: the tree is broken. */
+  /** Makes all payloads due that have not been requested yet. */
   requestAllNow(now: Instant): void {
     for (const [key, { isAsked }] of this.missing ?? [])
       if (!isAsked) this.deadlines?.set(key, now);
   }
 
-  /** The message has arrived. Returns its announcers in order. */
+  /**
+   * Cancels the timer of a payload that has arrived. Returns its announcers, the earliest first.
+   */
   onArrived(id: PublicationId): readonly Announcer[] {
     if (this.missing === undefined || this.missing.size === 0) return NOBODY;
     const key = keyOf(id);
@@ -113,7 +117,8 @@ export class MissingPublications {
   }
 
   /**
-   * Takes a due request; nothing if none is due. A message without further announcers is given up.
+   * Returns the next due request, if any, and restarts its timer. A payload without further
+   * announcers is forgotten.
    */
   takeDue(now: Instant, links: RouteEffects): Request | undefined {
     for (;;) {

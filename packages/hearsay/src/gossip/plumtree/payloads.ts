@@ -1,6 +1,6 @@
 /**
- * The payloads that neighbours may ask for: kept here, or found in the log of a wrapper such as
- * `Repaired`.
+ * The payloads from which Plumtree answers grafts. They are stored here, or looked up in the log of
+ * a wrapper such as `Repaired`.
  * @module
  */
 import { later } from "../../core/kernel/index.ts";
@@ -14,7 +14,7 @@ import { gossipOf } from "./wire.ts";
 
 /** A publication that peers may request. */
 export interface HeldPublication extends Publication {
-  /** Links that it had crossed when it came. */
+  /** The number of links that the publication had crossed when it arrived. */
   readonly hops: number;
   /** The approximate time of its publication. */
   readonly since: Instant;
@@ -33,7 +33,7 @@ export class Payloads {
     this.#held = held;
   }
 
-  /** Whether they are kept in this object. */
+  /** Whether this object stores the payloads, instead of a wrapper. */
   get isKeptHere(): boolean {
     return this.#held === undefined;
   }
@@ -42,7 +42,7 @@ export class Payloads {
     if (this.isKeptHere) this.kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
   }
 
-  /** A payload that was asked for, with its age. */
+  /** The message that answers a graft, or `undefined` if the payload is no longer stored. */
   answerTo(wanted: PublicationId, now: Instant): Gossip | undefined {
     if (this.#held !== undefined) {
       const held = this.#held(wanted);

@@ -42,7 +42,7 @@ class Bench {
 
   put(input: TenantInput<PlumtreeMessage, PublishCommand>): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
-    return this.#effects.take().flatMap((effect) => this.#words(effect));
+    return this.#effects.take().flatMap((effect) => this.#describe(effect));
   }
 
   neighbour(type: "neighbourUp" | "neighbourDown", name: string): string[] {
@@ -85,10 +85,10 @@ class Bench {
       .join("");
   }
 
-  #words(effect: TenantEffect<PlumtreeMessage>): string[] {
+  #describe(effect: TenantEffect<PlumtreeMessage>): string[] {
     switch (effect.type) {
       case "sendLinked":
-        return [`${this.peers.nameOf(effect.peer)}: ${words(effect.message)}`];
+        return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
       case "notify":
         return [deliveredWords(effect.event)];
       case "drop":
@@ -99,7 +99,7 @@ class Bench {
   }
 }
 
-function words(message: PlumtreeMessage): string {
+function summary(message: PlumtreeMessage): string {
   switch (message.type) {
     case "gossip":
       return `gossip ${message.origin}${message.number} at ${message.hops}${of(message.tree)}`;

@@ -1,19 +1,39 @@
 /**
- * Plumtree: a spanning tree that gossip builds and repairs.
+ * Plumtree (push-lazy-push multicast tree): broadcast along a spanning tree that repairs itself.
  *
- *     eager links   carry payloads            the tree
- *     lazy links    carry announcements       they repair the tree
+ * An overlay such as HyParView supplies the neighbours. The link to each neighbour is either
  *
- *     a payload comes twice      ──▶  prune: this link is lazy from now on
- *     announced, and never came  ──▶  graft: the announcer sends it, and its link is eager from now on
+ *     eager   it carries payloads (GOSSIP); the eager links form the tree
+ *     lazy    it carries only the ids of payloads (announcements, the paper's IHAVE)
  *
- * Guarantee: every node that the overlay connects gets each publication once, as long as a
- * neighbour keeps it. A stable tree sends one copy to each node. The order is not guaranteed.
+ * The class follows the order of the paper:
  *
- * A neighbour starts as eager, so that the first message floods and leaves a tree. `trees.ts`
- * decides which tree is used.
- * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. A sender is never sent
- * its own copy back (line 30 of its algorithm 1 would).
+ * 1. Broadcast (`#publish`, `#onGossip`, `#forward`). A node delivers a new payload, sends it to its
+ *    other eager neighbours, and announces it to its lazy neighbours.
+ * 2. Tree construction (`#onDuplicate`, `#onPrune`). All links start eager, so the first payload
+ *    floods. A duplicate proves that its link is redundant: PRUNE makes the link lazy at both ends.
+ * 3. Tree repair (`#onAnnouncement`, `#graftOverdue`, `#onGraft`). An announced payload that does
+ *    not arrive in time proves that the tree is broken: GRAFT requests the payload from an
+ *    announcer, and makes that link eager at both ends.
+ * 4. Membership changes (`#onNeighbourDown`). A new neighbour is eager; a lost one is forgotten.
+ * 5. Optimization (`#optimize`). A lazy link that offers a much shorter path replaces an eager link.
+ *
+ * A node's parent is the neighbour that delivered the latest payload first. The paper has one tree
+ * for all publishers. With `trees: "each"`, every publisher has its own tree, and a node never
+ * prunes the link to its parent; the code tests `#protectsParent` for these additional rules.
+ *
+ * Guarantee: every node that the overlay connects delivers each publication once, as long as a
+ * neighbour still stores the payload. A stable tree sends one copy to each node. The order is not
+ * guaranteed.
+ *
+ *     trees.ts      the lazy set and the parent of each tree, and which tree a publisher uses
+ *     missing.ts    the announcers and the timer of each payload that has not arrived
+ *     payloads.ts   the stored payloads, from which grafts are answered
+ *     batching.ts   combines outgoing announcements, and bursts of payloads, into fewer messages
+ *     wire.ts       the messages and their codecs
+ *
+ * @see Leitão, Pereira, Rodrigues 2007, Epidemic Broadcast Trees, section 3. Unlike line 30 of its
+ * algorithm 1, a payload is never sent back to its sender.
  * @module
  */
 import {
@@ -55,40 +75,43 @@ import { MissingPublications } from "./missing.ts";
 import type { Announcer } from "./missing.ts";
 import { Payloads } from "./payloads.ts";
 import type { HeldPublication } from "./payloads.ts";
-import { TreeShaper } from "./tree-shaper.ts";
-import { Trees } from "./trees.ts";
+import { ALL_TREES, TreeBorrowing, Trees } from "./trees.ts";
 import type { Tree } from "./trees.ts";
 import { PLUMTREE_CHANNEL, PLUMTREE_MESSAGES, PLUMTREE_RUNS, gossipOf, singlesOf } from "./wire.ts";
-import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage } from "./wire.ts";
+import type { Announcement, Batch, Gossip, Graft, PlumtreeMessage, Prune } from "./wire.ts";
 
 /** Options of `Plumtree`. */
 export interface PlumtreeOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * The node's start time in seconds since 1970, which distinguishes its publications from those
+   * before a restart.
    */
   readonly epoch: number;
-  /** Name of the overlay whose links it uses. @default "hyparview" */
+  /** The name of the overlay whose links Plumtree uses. @default "hyparview" */
   readonly overlay?: string;
   /** The composition's `maxFrameBytes`, which limits the size of a payload. @default 1 MiB */
   readonly frameBytes?: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<PlumtreeConfig>;
   /**
-   * The source of the payloads that neighbours request, such as the log of an enclosing `Repaired`.
-   * The source must hold each publication from the moment of its delivery.
-   * @default the machine keeps them itself, by `maxKept` and `maxKeptBytes`
+   * Looks up the payloads that neighbours request, for example in the log of an enclosing
+   * `Repaired`. Each publication must be available from the moment of its delivery.
+   * @default Plumtree stores the payloads itself, up to `maxKept` and `maxKeptBytes`
    */
   readonly kept?: (id: PublicationId) => HeldPublication | undefined;
   /**
-   * Knows which neighbours read batches. @default none: publications of a burst travel one by one
+   * Tells which neighbours can decode batches.
+   * @default none, so each publication is sent in its own message
    */
   readonly peers?: Pick<Peers, "understands">;
 }
 
 type Effects = TenantEffects<PlumtreeMessage>;
+
+/** The fields of a received payload that shape the tree; for a batch, those of its last payload. */
+type Arrival = Pick<Gossip, "origin" | "epoch" | "number" | "hops" | "tree">;
 
 const WIRE: TenantWire<PlumtreeMessage> = {
   channel: PLUMTREE_CHANNEL,
@@ -97,7 +120,7 @@ const WIRE: TenantWire<PlumtreeMessage> = {
 };
 
 /**
- * A node with at least so many neighbours sends to all of them when it publishes on a borrowed
+ * A node with at least this many neighbours sends to all of them when it publishes on a borrowed
  * tree. In a large overlay, a shorter path is worth a few more copies.
  */
 const MIN_NEIGHBOURS_TO_FLOOD = 6;
@@ -106,16 +129,19 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
   readonly name = "plumtree";
   readonly wire: TenantWire<PlumtreeMessage> = wiring(WIRE);
   readonly #config: PlumtreeConfig;
+  readonly #self: string;
+  /** Whether each publisher has its own tree, in which the link to the parent is never pruned. */
+  readonly #protectsParent: boolean;
   readonly #maxPayloadBytes: number;
   private readonly publisher: Publisher;
   private readonly neighbours: Neighbours;
   private readonly trees: Trees;
-  private readonly shaper: TreeShaper;
+  private readonly borrowing = new TreeBorrowing();
   private readonly payloads: Payloads;
   private readonly missing: MissingPublications;
   /** Cached: the host reads it after every input, and most inputs do not change it. */
   private dueAt: Instant = NEVER;
-  /** Until then announced publications are asked for at once: a parent was lost. */
+  /** After the loss of a parent, announced payloads are requested without delay until this time. */
   private brokenUntil: Instant = 0 as Instant;
   private readonly announcements: Announcements;
   private readonly batch = new OutgoingBatch((message, now, effects) => {
@@ -127,11 +153,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const { name, epoch, overlay = "hyparview" } = options;
     const config = resolvePlumtreeConfig(options.config);
     this.#config = config;
+    this.#self = name;
+    this.#protectsParent = config.trees === "each";
     this.#maxPayloadBytes = maxLinkedPayload(options.frameBytes);
     this.publisher = new Publisher({ name, epoch, maxOrigins: config.maxOrigins });
     this.neighbours = new Neighbours(overlay);
     this.trees = new Trees(config.trees, config.maxOrigins);
-    this.shaper = new TreeShaper(name, this.trees, this.neighbours, config);
     this.payloads = new Payloads(config, options.kept);
     this.missing = new MissingPublications(config);
     this.#peers = options.peers;
@@ -144,12 +171,12 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     return this.dueAt;
   }
 
-  /** Neighbours that are sent payloads, in one tree or more. */
+  /** The neighbours that receive payloads in at least one tree. */
   get eager(): readonly PeerId[] {
     return this.neighbours.members.filter((peer) => !this.trees.isLazy(peer));
   }
 
-  /** Neighbours that are sent announcements alone. */
+  /** The neighbours that receive only announcements. */
   get lazy(): readonly PeerId[] {
     return this.neighbours.members.filter((peer) => this.trees.isLazy(peer));
   }
@@ -196,19 +223,19 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
       case "signal":
         this.publisher.onSignal(input.signal);
         if (this.neighbours.onSignal(input.signal) === "down") {
-          this.#lose(input.signal.peer, now, effects);
+          this.#onNeighbourDown(input.signal.peer, now, effects);
         }
         break;
       default:
-        // Links are the overlay's; streams and news are not used.
+        // The overlay manages the links. Plumtree uses no streams and no piggybacked gossip.
         return;
     }
     this.#rearm();
   }
 
   /**
-   * Announces the publication to all neighbours, without its payload: most have it already. The
-   * others request it at once.
+   * Delivers a publication that was fetched outside the tree, and announces it to all neighbours.
+   * Most neighbours already have the payload, and the others request it immediately.
    */
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
     const sighting = this.publisher.see(publication, now);
@@ -222,13 +249,6 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     return this.publisher.hasSeen(publication);
   }
 
-  #rearm(): void {
-    this.dueAt = earlier(
-      this.missing.deadline,
-      earlier(this.announcements.deadline, this.batch.deadline),
-    );
-  }
-
   #onMessage(message: PlumtreeMessage, from: PeerId, now: Instant, effects: Effects): void {
     switch (message.type) {
       case "gossip":
@@ -239,38 +259,54 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
         for (const announcement of message.announcements) {
           this.#onAnnouncement(announcement, from, now, effects);
         }
-        return this.#askForDue(now, effects);
+        return this.#graftOverdue(now, effects);
       case "graft":
         return this.#onGraft(message, from, now, effects);
       case "prune":
-        return this.shaper.pruned(message, from, effects);
+        return this.#onPrune(message, from, effects);
       default:
         assertNever(message);
     }
   }
 
-  /** The sender is no neighbour any more. Its payloads are still accepted. */
+  /** Accepts only payloads from a sender that is no longer a neighbour. */
   #onNonNeighbour(message: PlumtreeMessage, now: Instant, effects: Effects): void {
     if (message.type === "gossip") this.#onGossip(message, NO_PEER, now, effects);
     else if (message.type === "batch") this.#onBatch(message, NO_PEER, now, effects);
     else effects.drop("notANeighbour");
   }
 
+  #onTimeout(now: Instant, effects: Effects): void {
+    this.batch.release(now, effects);
+    this.#graftOverdue(now, effects);
+    this.announcements.flush(now, effects);
+  }
+
+  #rearm(): void {
+    this.dueAt = earlier(
+      this.missing.deadline,
+      earlier(this.announcements.deadline, this.batch.deadline),
+    );
+  }
+
+  // 1. Broadcast: eager push and lazy push (the paper's algorithm 1)
+
   #publish(command: PublishCommand, now: Instant, effects: Effects): void {
     const isTooLarge = command.payload.length > this.#maxPayloadBytes;
     if (refuses(command, isTooLarge && "payloadTooLarge", effects)) return;
     const publication = this.publisher.publish(command, now);
-    const tree = this.shaper.treeFor(publication.origin, now);
+    const tree = this.borrowing.nextTree(publication.origin, now);
     const gossip = this.#deliver(publication, tree, command.askAfterMs ?? 0, 0, now, effects);
     if (this.#peers === undefined) this.#forward(gossip, NO_PEER, now, effects);
     else this.batch.add(gossip, now, effects);
   }
 
+  /** Delivers and forwards a new payload. `from` is `NO_PEER` if the sender is not a neighbour. */
   #onGossip(message: Gossip, from: PeerId, now: Instant, effects: Effects): void {
     const sighting = this.publisher.see(message, now);
     if (sighting !== "new") {
       effects.drop(sighting);
-      if (from !== NO_PEER && sighting === "repeated") this.shaper.repeated(message, from, effects);
+      if (from !== NO_PEER && sighting === "repeated") this.#onDuplicate(message, from, effects);
       return;
     }
     const hops = Math.min(message.hops, MAX_HOPS - 1);
@@ -278,10 +314,194 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     const { tree: treeName, askAfterMs } = message;
     const gossip = this.#deliver(message, treeName, askAfterMs, hops, now, effects);
     const tree = this.#forward(gossip, from, now, effects);
-    if (from !== NO_PEER) this.shaper.onArrived(tree, message, from, announcers, now, effects);
+    if (from !== NO_PEER) this.#onFirstCopy(tree, message, from, announcers, now, effects);
   }
 
-  /** Forwards the batch whole if all its publications are new, which is the common case. */
+  /** Delivers a publication locally, and stores it for grafts. Returns the message to forward. */
+  #deliver(
+    publication: FetchedPublication,
+    tree: string,
+    askAfterMs: number,
+    hops: number,
+    now: Instant,
+    effects: Effects,
+  ): Gossip {
+    const { ageMs } = publication;
+    effects.notify(delivered(publication, hops));
+    const gossip = gossipOf(publication, hops + 1, tree, askAfterMs, ageMs);
+    this.payloads.keep(gossip, now);
+    return gossip;
+  }
+
+  /**
+   * Sends a message to the eager neighbours of its tree, and announces it to the lazy neighbours,
+   * except to `from`. Returns the tree.
+   */
+  #forward(message: Gossip | Batch, from: PeerId, now: Instant, effects: Effects): Tree {
+    const tree = this.trees.of(message);
+    const neighbours = this.neighbours.members;
+    const isOwn = message.hops === 1;
+    const floods = isOwn && message.tree !== "" && neighbours.length >= MIN_NEIGHBOURS_TO_FLOOD;
+    let singles: readonly Gossip[] | undefined;
+    for (const peer of neighbours) {
+      if (peer === from) continue;
+      if (tree.isLazy(peer) && !floods) {
+        this.announcements.add(peer, message, false, now, effects);
+      } else if (message.type === "gossip" || this.#readsBatches(peer)) {
+        effects.sendLinked(peer, message);
+      } else {
+        singles ??= singlesOf(message);
+        for (const gossip of singles) effects.sendLinked(peer, gossip);
+      }
+    }
+    return tree;
+  }
+
+  // 2. Tree construction: the link of the first copy is eager, and the links of duplicates are pruned
+
+  #onFirstCopy(
+    tree: Tree,
+    message: Arrival,
+    from: PeerId,
+    announcers: readonly Announcer[],
+    now: Instant,
+    effects: Effects,
+  ): void {
+    if (!this.#shapesTree(message)) return;
+    const wasLazy = tree.makeEager(from);
+    if (this.#protectsParent) {
+      tree.broughtBy(from, message);
+      this.borrowing.onTreeUsed(message.origin, now);
+      // The payload crossed this node's PRUNE in flight, so the sender must undo that PRUNE.
+      if (wasLazy) this.#graft(tree, from, undefined, effects);
+    } else tree.parent = from;
+    if (announcers.length > 0) this.#optimize(tree, message.hops, from, announcers, effects);
+  }
+
+  /** Prunes the link of a duplicate, unless the tree needs the link. */
+  #onDuplicate(message: Pick<Gossip, "origin" | "tree">, from: PeerId, effects: Effects): void {
+    if (!this.#shapesTree(message)) return;
+    const tree = this.trees.of(message);
+    if (this.#isProtectedParent(tree, from)) return;
+    const needsParent = this.#protectsParent && tree.parent === NO_PEER && tree.name !== this.#self;
+    if (!needsParent) return this.#prune(tree, from, effects);
+    // Without a parent, every link with a copy in flight would be pruned. Keep the first such link.
+    tree.parent = from;
+    if (tree.isLazy(from)) this.#graft(tree, from, undefined, effects);
+  }
+
+  /** Makes the link lazy at both ends. */
+  #prune(tree: Tree, peer: PeerId, effects: Effects): void {
+    tree.makeLazy(peer);
+    effects.sendLinked(peer, { type: "prune", tree: tree.name });
+  }
+
+  /** Makes the link lazy. A PRUNE from the parent is out of date, and is answered with a GRAFT. */
+  #onPrune({ tree: name }: Prune, from: PeerId, effects: Effects): void {
+    for (const tree of this.trees.named(name)) {
+      if (name !== ALL_TREES && this.#isProtectedParent(tree, from)) {
+        // Only the parent's end changes: this end stays as it is.
+        effects.sendLinked(from, { type: "graft", wanted: undefined, tree: tree.name });
+      } else tree.makeLazy(from);
+    }
+  }
+
+  /** A publication on a borrowed tree starts away from the root, so it must not change that tree. */
+  #shapesTree({ origin, tree }: Pick<Gossip, "origin" | "tree">): boolean {
+    return !this.#protectsParent || tree === "" || tree === origin;
+  }
+
+  #isProtectedParent(tree: Tree, peer: PeerId): boolean {
+    return this.#protectsParent && tree.parent === peer;
+  }
+
+  // 3. Tree repair: a payload that is announced but does not arrive causes a graft (algorithm 2)
+
+  /** Records the announcer of each unknown payload, and starts the payload's timer. */
+  #onAnnouncement(announced: Announcement, from: PeerId, now: Instant, effects: Effects): void {
+    const { origin, epoch, number: first, more } = announced;
+    for (let number = first; number <= first + more; number++) {
+      if (this.publisher.has(origin, epoch, number)) continue;
+      const tree = this.trees.of(announced);
+      // In these cases the tree will not bring the payload, so the timer expires immediately.
+      const isUrgent =
+        announced.isLate || this.#isProtectedParent(tree, from) || now < this.brokenUntil;
+      const single = { ...announced, number, more: 0 };
+      if (!this.missing.announced(single, tree.name, from, isUrgent, now)) {
+        return effects.drop("tooManyMissing");
+      }
+    }
+  }
+
+  /**
+   * Decides the grafts that repair the tree. When a payload has been missing for `graftAfterMs`,
+   * the node grafts the link to its first announcer, and after each further `graftAgainMs`, the
+   * link to the next announcer.
+   */
+  #graftOverdue(now: Instant, effects: Effects & RouteEffects): void {
+    for (;;) {
+      const request = this.missing.takeDue(now, effects);
+      if (request === undefined) return;
+      this.#graft(this.trees.get(request.tree), request.peer, request.id, effects);
+    }
+  }
+
+  /** Makes the link eager at both ends, and requests the payload `wanted`, if there is one. */
+  #graft(tree: Tree, peer: PeerId, wanted: PublicationId | undefined, effects: Effects): void {
+    tree.makeEager(peer);
+    effects.sendLinked(peer, { type: "graft", wanted, tree: tree.name });
+  }
+
+  /** Makes the link eager, and sends the requested payload if it is still stored. */
+  #onGraft({ wanted, tree: name }: Graft, from: PeerId, now: Instant, effects: Effects): void {
+    for (const tree of this.trees.named(name)) tree.makeEager(from);
+    if (wanted === undefined) return;
+    const answer = this.payloads.answerTo(wanted, now);
+    if (answer === undefined) effects.drop("graftOfUnknown");
+    else effects.sendLinked(from, answer);
+  }
+
+  // 4. Membership changes (algorithm 3). A new neighbour is in no lazy set, so it starts eager.
+
+  /**
+   * Forgets a neighbour. If the neighbour was a parent, the paper waits for announcements to repair
+   * the tree. With `replaceParent`, the node instead grafts all lazy links of that tree, and requests
+   * all missing payloads immediately.
+   */
+  #onNeighbourDown(peer: PeerId, now: Instant, effects: Effects): void {
+    this.missing.forget(peer);
+    this.announcements.forget(peer);
+    const orphaned = this.trees.forget(peer);
+    if (!this.#config.replaceParent || orphaned.length === 0) return;
+    for (const tree of orphaned) {
+      for (const neighbour of tree.lazy.splice(0)) this.#graft(tree, neighbour, undefined, effects);
+    }
+    this.brokenUntil = later(now, this.#config.graftAfterMs);
+    this.missing.requestAllNow(now);
+    this.#graftOverdue(now, effects);
+  }
+
+  // 5. Optimization (algorithm 4)
+
+  /** Replaces `parent` with an announcer whose path is at least `optimizeHops` shorter than `hops`. */
+  #optimize(
+    tree: Tree,
+    hops: number,
+    parent: PeerId,
+    announcers: readonly Announcer[],
+    effects: Effects,
+  ): void {
+    const { optimizeHops } = this.#config;
+    if (optimizeHops === 0) return;
+    const nearer = announcers.find((announcer) => hops - announcer.hops >= optimizeHops);
+    if (nearer === undefined || nearer.peer === parent || !this.neighbours.has(nearer.peer)) return;
+    this.#graft(tree, nearer.peer, undefined, effects);
+    this.#prune(tree, parent, effects);
+  }
+
+  // Batches, which the paper does not have: consecutive payloads of one publisher in one message
+
+  /** Like `#onGossip`. A batch is forwarded whole if all its publications are new. */
   #onBatch(batch: Batch, from: PeerId, now: Instant, effects: Effects): void {
     const { origin, epoch, number: first, payloads, tree: treeName, askAfterMs } = batch;
     const end = first + payloads.length;
@@ -289,7 +509,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     for (let i = first; i < end; i++) if (this.publisher.has(origin, epoch, i)) known++;
     if (known === payloads.length) {
       effects.drop("repeated");
-      if (from !== NO_PEER) this.shaper.repeated(batch, from, effects);
+      if (from !== NO_PEER) this.#onDuplicate(batch, from, effects);
       return;
     }
     if (known > 0 || this.publisher.see(batch, now) !== "new") {
@@ -310,101 +530,7 @@ export class Plumtree implements Broadcaster<PlumtreeMessage> {
     }
     const tree = this.#forward({ ...batch, hops: hops + 1 }, from, now, effects);
     const latest = { origin, epoch, number: end - 1, hops: batch.hops, tree: treeName };
-    if (from !== NO_PEER) this.shaper.onArrived(tree, latest, from, announcers, now, effects);
-  }
-
-  #onAnnouncement(announced: Announcement, from: PeerId, now: Instant, effects: Effects): void {
-    const { origin, epoch, number: first, more } = announced;
-    for (let number = first; number <= first + more; number++) {
-      if (this.publisher.has(origin, epoch, number)) continue;
-      if (!this.#miss({ ...announced, number, more: 0 }, from, now)) {
-        return effects.drop("tooManyMissing");
-      }
-    }
-  }
-
-  /** A neighbour has a publication that this node lacks. False if too many are missing. */
-  #miss(announced: Announcement, from: PeerId, now: Instant): boolean {
-    const tree = this.trees.of(announced);
-    // If the parent only announces it, no payload will come by the tree.
-    const isParent = this.shaper.isParent(tree, from);
-    const isUrgent = announced.isLate || isParent || now < this.brokenUntil;
-    return this.missing.announced(announced, tree.name, from, isUrgent, now);
-  }
-
-  #onGraft({ wanted, tree }: Graft, from: PeerId, now: Instant, effects: Effects): void {
-    for (const one of this.trees.named(tree)) one.makeEager(from);
-    if (wanted === undefined) return;
-    const answer = this.payloads.answerTo(wanted, now);
-    if (answer === undefined) effects.drop("graftOfUnknown");
-    else effects.sendLinked(from, answer);
-  }
-
-  #onTimeout(now: Instant, effects: Effects): void {
-    this.batch.release(now, effects);
-    this.#askForDue(now, effects);
-    this.announcements.flush(now, effects);
-  }
-
-  #askForDue(now: Instant, effects: Effects & RouteEffects): void {
-    for (;;) {
-      const request = this.missing.takeDue(now, effects);
-      if (request === undefined) return;
-      const { id, peer, tree } = request;
-      this.trees.get(tree).makeEager(peer);
-      effects.sendLinked(peer, { type: "graft", wanted: id, tree });
-    }
-  }
-
-  /** Delivers it here and keeps it, as it is passed on. */
-  #deliver(
-    publication: FetchedPublication,
-    tree: string,
-    askAfterMs: number,
-    hops: number,
-    now: Instant,
-    effects: Effects,
-  ): Gossip {
-    const { ageMs } = publication;
-    effects.notify(delivered(publication, hops));
-    const gossip = gossipOf(publication, hops + 1, tree, askAfterMs, ageMs);
-    this.payloads.keep(gossip, now);
-    return gossip;
-  }
-
-  /**
-   * A neighbour is gone. If it was the parent in a tree, missing messages are requested at once.
-   */
-  #lose(peer: PeerId, now: Instant, effects: Effects): void {
-    this.missing.forget(peer);
-    this.announcements.forget(peer);
-    if (!this.shaper.lose(peer, effects)) return;
-    this.brokenUntil = later(now, this.#config.graftAfterMs);
-    this.missing.requestAllNow(now);
-    this.#askForDue(now, effects);
-  }
-
-  // Payloads go to a tree's eager neighbours (eager push), and announcements to its lazy ones (lazy push).
-
-  /** Sends a message along its tree, but not back to `from`. Returns the tree. */
-  #forward(message: Gossip | Batch, from: PeerId, now: Instant, effects: Effects): Tree {
-    const tree = this.trees.of(message);
-    const neighbours = this.neighbours.members;
-    const isOwn = message.hops === 1;
-    const floods = isOwn && message.tree !== "" && neighbours.length >= MIN_NEIGHBOURS_TO_FLOOD;
-    let singles: readonly Gossip[] | undefined;
-    for (const peer of neighbours) {
-      if (peer === from) continue;
-      if (tree.isLazy(peer) && !floods) {
-        this.announcements.add(peer, message, false, now, effects);
-      } else if (message.type === "gossip" || this.#readsBatches(peer)) {
-        effects.sendLinked(peer, message);
-      } else {
-        singles ??= singlesOf(message);
-        for (const gossip of singles) effects.sendLinked(peer, gossip);
-      }
-    }
-    return tree;
+    if (from !== NO_PEER) this.#onFirstCopy(tree, latest, from, announcers, now, effects);
   }
 
   #readsBatches(peer: PeerId): boolean {

@@ -1,16 +1,16 @@
 /**
- * Plumtree's trees: which neighbours are lazy in each, and which one is this node's parent.
+ * The state of Plumtree's trees at one node: the lazy neighbours and the parent in each tree.
  *
- *     trees: "one"     the paper's: one tree for all publications
- *     trees: "each"    a tree for each origin, which only its owner's publications shape
+ *     trees: "one"     one tree for all publishers, as in the paper
+ *     trees: "each"    a tree for each publisher, which only that owner's publications change
  *
- * Two publications of different origins that travel at the same time take different ways. In one
- * tree each prunes links of the other, until parts of the cluster are connected by announcements
- * alone. With a tree for each origin that cannot happen.
+ * Concurrent publications of different publishers take different paths. In a shared tree, each
+ * prunes links that the other needs, until parts of the cluster are connected only by lazy links.
+ * A tree for each publisher prevents that. `plumtree.ts` decides when a link changes.
  * @module
  */
-import { LazyMap, NO_PEER, stateClass } from "../../core/kernel/index.ts";
-import type { PeerId } from "../../core/kernel/index.ts";
+import { later, LazyMap, NO_PEER, stateClass } from "../../core/kernel/index.ts";
+import type { Instant, PeerId } from "../../core/kernel/index.ts";
 import type { PublicationId } from "../broadcast/publication.ts";
 
 /** The name of the paper's tree. In a `graft` or `prune` it means all trees. */
@@ -24,9 +24,9 @@ export class Tree {
   readonly name: string;
   /** Neighbours that get announcements instead of payloads. */
   readonly lazy: PeerId[] = [];
-  /** The neighbour that was first to bring the latest publication. */
+  /** The neighbour that delivered the latest publication first. */
   parent: PeerId = NO_PEER;
-  /** That publication's boot and number. */
+  /** The epoch and the number of the latest publication. */
   private epoch = 0;
   private number = 0;
 
@@ -42,14 +42,14 @@ export class Tree {
     if (!this.lazy.includes(peer)) this.lazy.push(peer);
   }
 
-  /** False if it was eager. */
+  /** Returns whether the neighbour was lazy. */
   makeEager(peer: PeerId): boolean {
     const index = this.lazy.indexOf(peer);
     if (index >= 0) this.lazy.splice(index, 1);
     return index >= 0;
   }
 
-  /** `peer` was first to bring this publication of the owner. Publications may overtake each other: the latest counts. */
+  /** Makes `peer` the parent, unless a later publication of the owner has already arrived. */
   broughtBy(peer: PeerId, { epoch, number }: PublicationId): void {
     if (epoch < this.epoch || (epoch === this.epoch && number < this.number)) return;
     this.parent = peer;
@@ -61,9 +61,9 @@ export class Tree {
 export class Trees {
   readonly #kind: "one" | "each";
   readonly #max: number;
-  /** The one that was used longest ago first. */
+  /** The least recently used tree comes first. */
   private readonly byName = new LazyMap<string, Tree>();
-  /** The one that was used last, which is often used again. */
+  /** Caches the most recently used tree. */
   private last: Tree | undefined;
 
   constructor(kind: "one" | "each", max: number) {
@@ -80,7 +80,7 @@ export class Trees {
     return this.get(tree === "" ? origin : tree);
   }
 
-  /** The tree of this owner. A new one has no lazy neighbours: its first publication floods. */
+  /** The tree of this owner. A new tree has no lazy neighbours, so its first publication floods. */
   get(owner: string): Tree {
     const name = this.#kind === "one" ? ALL_TREES : owner;
     if (this.last?.name === name) return this.last;
@@ -95,19 +95,19 @@ export class Trees {
     return tree;
   }
 
-  /** Those that a `graft` or `prune` is about. */
+  /** The trees to which a `graft` or `prune` with this name applies. */
   named(name: string): Iterable<Tree> {
     return name === ALL_TREES && this.#kind === "each" ? this.all : [this.get(name)];
   }
 
-  /** Whether no payload travels to this neighbour. */
+  /** Whether the neighbour is lazy in every tree. */
   isLazy(peer: PeerId): boolean {
     if (this.byName.size === 0) return false;
     for (const tree of this.byName.values()) if (!tree.isLazy(peer)) return false;
     return true;
   }
 
-  /** A neighbour is gone. Returns the trees in which it was the parent. */
+  /** Removes a lost neighbour. Returns the trees in which it was the parent. */
   forget(peer: PeerId): readonly Tree[] {
     const orphaned: Tree[] = [];
     for (const tree of this.byName.values()) {
@@ -117,5 +117,38 @@ export class Trees {
       orphaned.push(tree);
     }
     return orphaned;
+  }
+}
+
+/**
+ * Publications that a node sends on borrowed trees before it builds its own tree. An own tree costs
+ * one flood, and shortens all later paths.
+ */
+const BORROWED_PUBLICATIONS = 8;
+/**
+ * A tree can be borrowed for this long after its owner's last publication. Only publications repair
+ * a tree, so an idle tree decays.
+ */
+const BORROW_WITHIN_MS = 10_000;
+
+/** Lets a node that publishes rarely use the tree of a recent publisher, which saves a flood. */
+export class TreeBorrowing {
+  private borrowsLeft = BORROWED_PUBLICATIONS;
+  /** The node that last published on its own tree, and until when that tree can be borrowed. */
+  private lender = "";
+  private lentUntil = 0 as Instant;
+
+  /** Records that a publication of `owner` has arrived on the owner's tree. */
+  onTreeUsed(owner: string, now: Instant): void {
+    this.lender = owner;
+    this.lentUntil = later(now, BORROW_WITHIN_MS);
+  }
+
+  /** The owner of the tree for this node's next publication; empty for this node's own tree. */
+  nextTree(self: string, now: Instant): string {
+    if (this.lender === "" || now >= this.lentUntil) this.borrowsLeft = 0;
+    if (this.borrowsLeft === 0) return "";
+    this.borrowsLeft--;
+    return this.lender === self ? "" : this.lender;
   }
 }

@@ -1,16 +1,17 @@
 /**
- * Plumtree on the wire, on links alone.
+ * Plumtree's messages, which are all sent on links.
  *
- *     08 62 01 [origin, epoch, number, topic, hops, payload, tree, ask after, age, stamp?]     gossip     eager push
- *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more, large?], …]]        announce   lazy push, the paper's IHAVE
- *     08 62 03 [[origin, epoch, number] or nil, tree]                  graft      be eager with me, and send me this
- *     08 62 04 [tree]                                                  prune      be lazy with me
- *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]      batch      eager push of several
+ *     08 62 01 [origin, epoch, number, topic, hops, payload, tree, ask after, age, stamp?]   gossip     eager push
+ *     08 62 02 [[[origin, epoch, number, hops, tree, late, ask after, more, large?], …]]     announce   lazy push, the paper's IHAVE
+ *     08 62 03 [[origin, epoch, number] or nil, tree]                                        graft      makes the link eager, and requests a payload
+ *     08 62 04 [tree]                                                                        prune      makes the link lazy
+ *     08 62 05 [origin, epoch, number, topic, hops, tree, ask after, [payload, …], stamp?]   batch      eager push of several payloads
  *
- * `tree` is the name of the node whose tree is meant. It is empty for the tree of the publication's
- * origin, and in `graft` and `prune` for all trees. The payloads of a `batch` have the numbers
- * from `number` on.
+ * `tree` is the name of the tree's owner. An empty name means the tree of the publication's origin,
+ * or all trees in `graft` and `prune`. The payloads of a `batch` are numbered from `number`.
  *
+ * The codecs of `gossip` and `batch` are written by hand, because they dominate the cost of a busy
+ * topic. `wire.test.ts` compares them with the generic codecs.
  * @module
  */
 import {
@@ -46,7 +47,7 @@ import {
 import type { Publication, Stamped, PublicationId } from "../broadcast/publication.ts";
 
 export const PLUMTREE_CHANNEL: Channel = registeredChannel("plumtree");
-/** The capability of nodes that read batches and announcements of runs. */
+/** The capability of nodes that can decode batches and announcements of ranges. */
 export const PLUMTREE_RUNS: Channel = registeredChannel("plumtreeRuns");
 
 /**
@@ -59,20 +60,23 @@ export const MAX_RUN = 1024;
 
 export interface Gossip extends Message, Publication, Stamped {
   readonly type: "gossip";
-  /** Links that it has crossed when it arrives; the paper's round. */
+  /** The number of links that the payload has crossed when it arrives; the paper's round. */
   readonly hops: number;
-  /** The publisher whose tree it uses; empty for its origin's. */
+  /** The owner of the tree on which the payload travels; empty for the origin's tree. */
   readonly tree: string;
-  /** How long a node to which it is announced waits for it, ms; 0 for the node's own option. */
+  /**
+   * Milliseconds to wait for the payload after its announcement; 0 for the receiver's
+   * `graftAfterMs`.
+   */
   readonly askAfterMs: number;
-  /** Its approximate age, if it answers a graft. */
+  /** The approximate age of the payload, if the message answers a graft. */
   readonly ageMs: number | undefined;
 }
 
-/** The name of the node whose tree is meant. */
+/** The name of a tree's owner. */
 const TREE: Field<string> = text(MAX_NAME_BYTES);
 
-/** The table that `gossipBody` writes out. */
+/** The fields that `gossipBody` encodes. */
 export const GOSSIP_FIELDS: RecordTable<Gossip> = {
   ...PUBLICATION_FIELDS,
   tree: TREE,
@@ -156,7 +160,7 @@ export interface Batch extends Message, PublicationId, Stamped {
   readonly payloads: readonly (Uint8Array | undefined)[];
 }
 
-/** The table that `batchBody` writes out. */
+/** The fields that `batchBody` encodes. */
 export const BATCH_FIELDS: RecordTable<Batch> = {
   ...PUBLICATION_ID_FIELDS,
   topic: text(MAX_TOPIC_BYTES),
@@ -198,10 +202,12 @@ export interface Announcement extends PublicationId {
   readonly hops: number;
   /** As in the payload's message. */
   readonly tree: string;
-  /** Whether it was fetched, and does not travel on the tree: a node that lacks it asks at once. */
+  /**
+   * Whether the payload was fetched outside the tree, so that a node must request it immediately.
+   */
   readonly isLate: boolean;
   readonly askAfterMs: number;
-  /** How many publications with the next numbers are announced, too. */
+  /** The number of consecutive publications after `number` that are also announced. */
   readonly more: number;
   /** Whether the payload is large, so that it may take long to arrive. */
   readonly isLarge?: boolean | undefined;
@@ -214,7 +220,7 @@ export interface Announce extends Message {
 
 export interface Graft extends Message {
   readonly type: "graft";
-  /** What to send at once; nothing when only the link is to become eager. */
+  /** The payload to send; `undefined` if the graft only makes the link eager. */
   readonly wanted: PublicationId | undefined;
   /** The tree in which the link becomes eager; empty for all. */
   readonly tree: string;
@@ -270,7 +276,7 @@ export const PLUMTREE_MESSAGES: readonly MessageType<PlumtreeMessage>[] = [
   BATCH,
 ];
 
-/** A payload as it is sent. */
+/** Builds the message that carries a publication. */
 export function gossipOf(
   publication: Publication & Stamped,
   hops: number,
@@ -294,7 +300,7 @@ export function gossipOf(
   };
 }
 
-/** The publications of a batch, a message each. */
+/** Splits a batch into one message for each publication. */
 export function singlesOf(batch: Batch): Gossip[] {
   const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
   return batch.payloads.map((payload, i) => {
