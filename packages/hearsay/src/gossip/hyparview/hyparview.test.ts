@@ -43,7 +43,7 @@ class Bench {
   put(input: TenantInput<HyParViewMessage, HyParViewCommand>): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
     this.peers.sweep();
-    return this.#effects.take().flatMap((effect) => this.#words(effect));
+    return this.#effects.take().flatMap((effect) => this.#describe(effect));
   }
 
   hears(from: string, message: HyParViewMessage): string[] {
@@ -82,7 +82,7 @@ class Bench {
     return peers.map((peer) => this.peers.nameOf(peer)).toSorted();
   }
 
-  #words(effect: TenantEffect<HyParViewMessage>): string[] {
+  #describe(effect: TenantEffect<HyParViewMessage>): string[] {
     switch (effect.type) {
       case "send":
       case "sendLinked": {
@@ -150,8 +150,8 @@ describe("a newcomer", () => {
 
   test("is taken by its contact, who sends it on a walk from each of its neighbours", () => {
     const bench = withNeighbours("abc");
-    const words = bench.hears("n", { type: "neighbour", priority: PRIORITY.join });
-    expect(words).toEqual([
+    const lines = bench.hears("n", { type: "neighbour", priority: PRIORITY.join });
+    expect(lines).toEqual([
       "link n",
       "n: accepted",
       "a: forwardJoin n 6",
@@ -160,31 +160,31 @@ describe("a newcomer", () => {
     ]);
   });
 
-  test("takes the place of somebody, who is told and becomes a spare", () => {
+  test("takes the place of somebody, who is told and becomes a passive peer", () => {
     const bench = withNeighbours("abcde");
-    const words = bench.hears("n", { type: "neighbour", priority: PRIORITY.join });
-    const dropped = words.find((line) => line.endsWith(": disconnect"))?.[0] as string;
-    expect(words).toContain(`unlink ${dropped}`);
+    const lines = bench.hears("n", { type: "neighbour", priority: PRIORITY.join });
+    const dropped = lines.find((line) => line.endsWith(": disconnect"))?.[0] as string;
+    expect(lines).toContain(`unlink ${dropped}`);
     expect(bench.active).toHaveLength(5);
     expect(bench.active).toContain("n");
     expect(bench.passive).toEqual([dropped]);
   });
 });
 
-test("a node that has lost all spares asks a member, where there is membership beside it", () => {
+test("a node that has lost all passive peers asks a member, where there is membership beside it", () => {
   const bench = new Bench({ shuffleIntervalMs: 100 }, "m");
   bench.hears("a", { type: "neighbour", priority: PRIORITY.high });
   expect(bench.down("a")).toEqual(["link m"]);
   expect(bench.up("m")).toEqual(["m: neighbour 1"]);
 });
 
-test("a full view takes a spare in somebody's place now and then, if told to: two that are full would never meet", () => {
+test("a full view takes a passive peer in somebody's place now and then, if told to: two that are full would never meet", () => {
   const bench = withNeighbours("abcde", { swapMs: 1000 });
   bench.hears("a", { type: "shuffleReply", entries: [entry("z")] });
   expect(bench.at(1000)).toEqual(["link z"]);
   expect(bench.up("z")).toEqual(["z: neighbour 1"]);
-  const words = bench.hears("z", { type: "accepted" });
-  expect(words.filter((line) => line.endsWith(": disconnect"))).toHaveLength(1);
+  const lines = bench.hears("z", { type: "accepted" });
+  expect(lines.filter((line) => line.endsWith(": disconnect"))).toHaveLength(1);
   expect(bench.active).toHaveLength(5);
   expect(bench.active).toContain("z");
 });
@@ -221,18 +221,18 @@ describe("a walk", () => {
 });
 
 describe("a neighbour that is lost", () => {
-  test("is replaced by a spare, with high priority when nobody is left", () => {
+  test("is replaced by a passive peer, with high priority when nobody is left", () => {
     const bench = withNeighbours("a");
     bench.hears("a", { type: "shuffleReply", entries: [entry("x")] });
     expect(bench.active).toEqual(["a"]);
-    // One place is taken, others are free: the spare is asked at once, politely.
+    // One place is taken, others are free: the passive peer is asked at once, politely.
     expect(bench.up("x")).toEqual(["x: neighbour 0"]);
     bench.hears("x", { type: "refused" });
     expect(bench.down("a")).toEqual([]);
     expect(bench.passive).toEqual(["x"]);
   });
 
-  test("leaves nothing behind when its link has broken, and stays a spare when it has closed", () => {
+  test("leaves nothing behind when its link has broken, and stays a passive peer when it has closed", () => {
     const broken = withNeighbours("ab");
     broken.down("a", "reset");
     expect(broken.passive).toEqual([]);
@@ -241,15 +241,15 @@ describe("a neighbour that is lost", () => {
     expect(closed.passive).toEqual(["a"]);
   });
 
-  test("asks politely where others are left, and asks each spare once until the next shuffle", () => {
+  test("asks politely where others are left, and asks each passive peer once until the next shuffle", () => {
     const bench = withNeighbours("ab", { shuffleIntervalMs: 1000, activeSize: 3 });
     bench.hears("a", { type: "shuffleReply", entries: [entry("x"), entry("y")] });
     const asked: string[] = [];
     for (let i = 0; i < 2; i++) {
-      const spare = bench.up("x").length > 0 ? "x" : "y";
-      if (spare === "y") expect(bench.up("y")).toEqual(["y: neighbour 0"]);
-      asked.push(spare);
-      bench.hears(spare, { type: "refused" });
+      const candidate = bench.up("x").length > 0 ? "x" : "y";
+      if (candidate === "y") expect(bench.up("y")).toEqual(["y: neighbour 0"]);
+      asked.push(candidate);
+      bench.hears(candidate, { type: "refused" });
     }
     expect(asked.toSorted()).toEqual(["x", "y"]);
     expect(bench.passive).toEqual(["x", "y"]);
@@ -277,15 +277,15 @@ describe("a neighbour that is lost", () => {
 describe("who wants to be a neighbour", () => {
   test("with low priority is refused when there is no place", () => {
     const bench = withNeighbours("abcde");
-    const words = bench.hears("n", { type: "neighbour", priority: PRIORITY.low });
-    expect(words).toEqual(["n: refused"]);
+    const lines = bench.hears("n", { type: "neighbour", priority: PRIORITY.low });
+    expect(lines).toEqual(["n: refused"]);
     expect(bench.active).not.toContain("n");
   });
 
   test("and is one is told so again", () => {
     const bench = withNeighbours("abcde");
-    const words = bench.hears("a", { type: "neighbour", priority: PRIORITY.low });
-    expect(words).toEqual(["link a", "a: accepted"]);
+    const lines = bench.hears("a", { type: "neighbour", priority: PRIORITY.low });
+    expect(lines).toEqual(["link a", "a: accepted"]);
   });
 
   test("while it is asked itself is a neighbour once", () => {
@@ -312,13 +312,13 @@ describe("a shuffle", () => {
 
   test("is answered sixteen times at most between two of our own", () => {
     const bench = withNeighbours("ab", { activeSize: 2 });
-    const words = Array.from({ length: 20 }, () => {
+    const lines = Array.from({ length: 20 }, () => {
       return bench.hears("a", { type: "shuffle", origin: entry("o"), hops: 1, entries });
     });
-    expect(words.flat().filter((line) => line === "drop tooManyShuffles")).toHaveLength(4);
+    expect(lines.flat().filter((line) => line === "drop tooManyShuffles")).toHaveLength(4);
   });
 
-  test("never makes a view larger than it may be, nor ourselves a spare of ours", () => {
+  test("never makes a view larger than it may be, nor ourselves a passive peer of ours", () => {
     const bench = withNeighbours("ab", { passiveSize: 4, activeSize: 2 });
     const lies = Array.from({ length: 100 }, (_, i) => entry(`liar${i}`));
     bench.hears("a", { type: "shuffleReply", entries: [entry("self"), entry("a"), ...lies] });
@@ -332,11 +332,11 @@ test("who is not known as a peer is not listened to", () => {
   const bench = withNeighbours("ab");
   const message: HyParViewMessage = { type: "disconnect" };
   const from = entry("a").address;
-  const words = bench.put({ type: "message", message, from, peer: NO_PEER, carrier: "datagram" });
-  expect(words).toEqual(["drop unknownPeer"]);
+  const lines = bench.put({ type: "message", message, from, peer: NO_PEER, carrier: "datagram" });
+  expect(lines).toEqual(["drop unknownPeer"]);
 });
 
-test("live members are spares, and fill a view that is empty", () => {
+test("live members are passive peers, and fill a view that is empty", () => {
   const bench = new Bench({ shuffleIntervalMs: 0 });
   const peer = bench.peer("m");
   bench.peers.setChannels(peer, (1 << 21) as ChannelSet);

@@ -1,18 +1,38 @@
 /**
- * HyParView: a small active view of links that are kept, a larger passive view of spares.
+ * HyParView (hybrid partial view): keeps a large overlay connected, even when most nodes fail.
  *
- *     join        contact takes the newcomer, and sends it on a walk of 6 hops from each of its neighbours
- *     walk        3 hops to go: into the passive view · 0 to go: neighbour of the newcomer
- *     failure     a spare from the passive view is asked to take the place
- *                   high priority (no neighbour left: must be accepted) · low (only if there is a free place)
- *     shuffle     parts of both views go on a walk; the last node answers with as many from its passive view
+ * No node knows all members. Each node has two partial views:
  *
- * Both nodes of a link have each other in their active views. A node that drops a neighbour informs
- * it, and keeps it as a spare. If a broken link is reported at once, as with TCP, the overlay is
- * repaired before the next message. Other tenants learn of neighbours by the signals `neighbourUp`
- * and `neighbourDown`. With membership beside it, live members are spares, and an empty view fills
- * itself.
- * @see Leitão, Pereira, Rodrigues 2007, HyParView, sections 4.1 to 4.4
+ *     active view    about 5 neighbours, each with an open link; broadcast uses these links
+ *     passive view   about 30 peers without a link, which replace failed neighbours
+ *
+ * Active views are symmetric: the two ends of a link have each other as neighbours. The class
+ * follows the order of the paper:
+ *
+ * 1. Join (`#join`, `#startWalks`, `#onForwardJoin`). A newcomer asks a contact node, which accepts
+ *    it and starts a random walk (FORWARDJOIN) at each other neighbour. The last node of each walk
+ *    becomes a neighbour of the newcomer, and one node on the way adds it to its passive view.
+ * 2. Active view management (`#onLinkDown`, `#fillActiveView`, `#onNeighbour`). A broken link reveals
+ *    a failure. The node then asks passive peers to become neighbours (NEIGHBOR), until its view is
+ *    full. The request of a node without neighbours has high priority, and is always accepted. A
+ *    request with low priority is accepted only if the view has room.
+ * 3. Passive view management (`#shuffle`, `#onShuffle`). Periodically, a node sends a sample of both
+ *    views on a random walk (SHUFFLE). The last node replies with a sample of its passive view, and
+ *    both nodes add the received peers to their passive views.
+ * 4. View updates (`#addActive`, `#addPassive`). A full view evicts a random peer. An evicted
+ *    neighbour is told (DISCONNECT), and the two nodes keep each other as passive peers.
+ * 5. Additions to the paper: heartbeats, healing after a partition, and the use of a member list.
+ *
+ * Other protocols, such as Plumtree, follow the active view through the signals `neighbourUp` and
+ * `neighbourDown`.
+ *
+ *     ../overlay/view.ts               a bounded set of peers
+ *     ../overlay/pending-requests.ts   NEIGHBOR requests that await a link or an answer
+ *     ../overlay/contacts.ts           probes the contact nodes and lost peers
+ *     keep-alive.ts                    finds neighbours that have missed their heartbeats
+ *     wire.ts                          the messages
+ *
+ * @see Leitão, Pereira, Rodrigues 2007, HyParView, section 4
  * @module
  */
 import {
@@ -46,16 +66,15 @@ import { reportNeighbour } from "../overlay/events.ts";
 import { entryOf } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 import { PendingRequests } from "../overlay/pending-requests.ts";
-import type { WakeCommand } from "../random-links/index.ts";
+import type { WakeCommand } from "../overlay/on-demand.ts";
 import { Referrals } from "../overlay/probes.ts";
 import { Speakers } from "../overlay/speakers.ts";
 import { View } from "../overlay/view.ts";
 import { HYPARVIEW, resolveHyParViewConfig } from "./config.ts";
 import type { HyParViewConfig } from "./config.ts";
 import { KeepAlive } from "./keep-alive.ts";
-import { Shuffler } from "./shuffler.ts";
 import { HYPARVIEW_CHANNEL, HYPARVIEW_MESSAGES, PRIORITY } from "./wire.ts";
-import type { ForwardJoin, HyParViewMessage } from "./wire.ts";
+import type { ForwardJoin, HyParViewMessage, Shuffle } from "./wire.ts";
 
 /** Options of `HyParView`. */
 export interface HyParViewOptions {
@@ -66,12 +85,12 @@ export interface HyParViewOptions {
   /** Options that differ from the defaults. */
   readonly config?: Partial<HyParViewConfig>;
   /**
-   * Samples the live members, if the node also runs membership. They are contacted when the passive
-   * view is empty.
+   * Samples the live members, if the node also has a member list. They are contacted when the
+   * passive view is empty.
    * @default none
    */
   readonly sampler?: PeerSampler;
-  /** With `false`, it opens no link before a command or a peer's request. @default true */
+  /** With `false`, the node opens no link before a command or a peer's request. @default true */
   readonly awake?: boolean;
   /**
    * Milliseconds between probes of contacts and lost peers, which heal the overlay after a
@@ -81,7 +100,9 @@ export interface HyParViewOptions {
   readonly rejoinMs?: number;
 }
 
-/** Joins the overlay through one of these contacts. They are tried again if all peers are lost. */
+/**
+ * Joins the overlay through one of these contacts. The node tries them again if it loses all peers.
+ */
 export type HyParViewCommand = { readonly type: "join"; readonly contacts: readonly Contact[] };
 
 type Effects = TenantEffects<HyParViewMessage>;
@@ -91,8 +112,26 @@ const WIRE: TenantWire<HyParViewMessage> = {
   messages: HYPARVIEW_MESSAGES,
 };
 
-/** The pause of a node without any peer after a failed connection, which can fail within microseconds. */
+/**
+ * A node without any peer waits this long before it reconnects, because a connection can fail
+ * within microseconds.
+ */
 const REDIAL_MS = 100;
+
+/**
+ * Shuffles that a node answers between two of its own shuffles; on average, one arrives. More are
+ * not answered (`tooManyShuffles`), so that a flood of shuffles cannot replace the view.
+ */
+const MAX_ANSWERS = 16;
+
+interface ShuffleState {
+  nextAt: Instant;
+  /** The passive peers that this node sent in its last shuffle. */
+  sent: readonly PeerId[];
+  /** The number of shuffles that this node has answered since its own last shuffle. */
+  answers: number;
+  awaitsReply: boolean;
+}
 
 export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | WakeCommand> {
   readonly name: string = HYPARVIEW;
@@ -102,7 +141,12 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   private readonly activeView: View;
   private readonly passiveView: View;
   private readonly requests: PendingRequests;
-  private readonly shuffler: Shuffler;
+  private readonly shuffler: ShuffleState = {
+    nextAt: NEVER,
+    sent: [],
+    answers: 0,
+    awaitsReply: false,
+  };
   /** Only with `keepAliveMs`. */
   private readonly keepAlive: KeepAlive | undefined;
   readonly #self: PeerEntry;
@@ -124,7 +168,6 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.activeView = new View(config.activeSize, peers);
     this.passiveView = new View(config.passiveSize, peers);
     this.requests = new PendingRequests(config, peers);
-    this.shuffler = new Shuffler(config, self, peers, this.activeView, this.passiveView);
     this.#self = self;
     const swapsWithMembers = sampler !== undefined && config.swapMs > 0;
     this.contacts = new Contacts(
@@ -140,7 +183,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     return this.dueAt;
   }
 
-  /** The neighbours: peers with a link. */
+  /** The active view: the neighbours, to which this node has links. */
   get active(): PeerSampler & { readonly members: readonly PeerId[] } {
     return this.activeView;
   }
@@ -200,7 +243,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
       case "command":
         if (input.command.type === "wake" && this.isAwake) return;
         this.#wake(now, rng);
-        if (input.command.type === "wake") this.#fill(now, rng, effects);
+        if (input.command.type === "wake") this.#fillActiveView(now, rng, effects);
         else {
           this.contacts.set(input.command.contacts, now, rng, effects);
           this.#join(now, rng, effects);
@@ -210,30 +253,13 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
         if (this.isAwake) this.#startTimers(now, rng);
         break;
       default:
-        // It uses neither exchanges nor gossip.
+        // HyParView uses no streams and no piggybacked gossip.
         return;
     }
     this.dueAt = earlier(
       earlier(this.requests.deadline, earlier(this.swapAt, this.contacts.deadline)),
-      earlier(this.shuffler.deadline, earlier(this.redialAt, this.keepAlive?.deadline ?? NEVER)),
+      earlier(this.shuffler.nextAt, earlier(this.redialAt, this.keepAlive?.deadline ?? NEVER)),
     );
-  }
-
-  #startTimers(now: Instant, rng: Rng): void {
-    const { swapMs } = this.#config;
-    this.shuffler.start(now, rng);
-    this.keepAlive?.start(now);
-    if (swapMs > 0) this.swapAt = later(now, 1 + rng.below(swapMs));
-  }
-
-  /** The spares are a fresh sample, so that nodes which wake together do not all ask the same peers. */
-  #wake(now: Instant, rng: Rng): void {
-    if (this.isAwake) return;
-    this.isAwake = true;
-    this.#startTimers(now, rng);
-    for (const peer of this.#members()?.sample(this.#config.passiveSize, NO_PEER, rng) ?? []) {
-      this.shuffler.keep(peer, rng);
-    }
   }
 
   #onMessage(
@@ -245,28 +271,20 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
   ): void {
     this.keepAlive?.heard(peer, now);
     switch (message.type) {
+      case "forwardJoin":
+        return this.#onForwardJoin(message, peer, now, rng, effects);
       case "neighbour":
         return this.#onNeighbour(message.priority, peer, rng, effects);
       case "accepted":
-        if (this.requests.end(peer)) this.#adopt(peer, now, rng, effects);
-        return;
+        return this.#onAccepted(peer, now, rng, effects);
       case "refused":
-        if (!this.requests.end(peer)) return;
-        effects.unlink(peer);
-        this.requests.backOff(peer);
-        return this.#fill(now, rng, effects);
-      case "disconnect":
-        if (!this.#drop(peer, effects)) return;
-        effects.unlink(peer);
-        this.shuffler.keep(peer, rng);
-        return this.#fill(now, rng, effects);
-      case "forwardJoin":
-        return this.#onForwardJoin(message, peer, now, rng, effects);
+        return this.#onRefused(peer, now, rng, effects);
       case "shuffle":
-        return this.shuffler.onShuffle(message, peer, rng, effects);
+        return this.#onShuffle(message, peer, rng, effects);
       case "shuffleReply":
-        this.shuffler.onReply(message.entries, rng);
-        return this.#fill(now, rng, effects);
+        return this.#onShuffleReply(message.entries, now, rng, effects);
+      case "disconnect":
+        return this.#onDisconnect(peer, now, rng, effects);
       case "beat":
         return;
       default:
@@ -274,180 +292,30 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     }
   }
 
-  #onProbeReply(reply: ProbeReply, now: Instant, rng: Rng, effects: Effects): void {
-    const outcome = this.contacts.onReply(reply, effects);
-    if (outcome === undefined) return;
-    const { sender, referrals, isBusy } = reply;
-    const isAlone = this.activeView.size === 0 && !this.requests.isWaiting;
-    this.shuffler.keepEntries(referrals, rng);
-    if (outcome === "found" || isAlone) {
-      // A contact that accepted a crowd would drop each newcomer before its walks have ended.
-      const entry = isBusy ? (referrals[0] ?? sender) : sender;
-      this.#request(entry, isAlone ? PRIORITY.join : PRIORITY.high, now, effects);
-    }
-    this.#fill(now, rng, effects);
-  }
-
-  #request({ name, address }: PeerEntry, priority: number, now: Instant, effects: Effects): void {
-    const peer = this.#peers.intern(name, address);
-    if (!this.activeView.has(peer)) this.requests.request(peer, priority, now, effects);
-    this.#peers.release(peer);
-  }
-
-  /** A peer asks for a link. */
-  #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
-    const isNew = !this.activeView.has(peer);
-    if (isNew && priority === PRIORITY.low && this.activeView.isFull) {
-      return effects.sendLinked(peer, { type: "refused" });
-    }
-    this.requests.end(peer);
-    effects.link(peer);
-    effects.sendLinked(peer, { type: "accepted" });
-    if (isNew) this.#take(peer, rng, effects);
-    if (priority === PRIORITY.join) this.#startWalks(peer, effects);
-  }
-
   #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
-    for (;;) {
-      const late = this.requests.takeLate(now);
-      if (late === NO_PEER) break;
-      this.contacts.lose(entryOf(late, this.#peers), now, rng);
-      effects.unlink(late);
-      this.passiveView.delete(late);
-    }
-    if (this.keepAlive?.isDue(now) === true) {
-      const silent = this.keepAlive.beat(this.activeView.members, now);
-      for (const peer of this.activeView.members) effects.sendLinked(peer, { type: "beat" });
-      for (const peer of silent) {
-        this.contacts.lose(entryOf(peer, this.#peers), now, rng);
-        this.#drop(peer, effects);
-        effects.unlink(peer);
-      }
-    }
-    if (this.shuffler.isDue(now)) {
+    this.#expireRequests(now, rng, effects);
+    this.#exchangeHeartbeats(now, rng, effects);
+    if (now >= this.shuffler.nextAt) {
       this.requests.clearBackoffs();
-      this.shuffler.shuffle(now, rng, effects);
+      this.#shuffle(now, rng, effects);
     }
-    const { size, limit } = this.activeView;
-    // A few nodes that are linked only to each other would be refused by all full views forever.
-    if (this.contacts.onTimeout(size === 0, now, rng, effects) && size < limit - 1) {
-      this.#insist(this.passiveView.pick(NO_PEER, rng), now, effects);
-    }
+    this.#probeContacts(now, rng, effects);
     if (now >= this.redialAt) this.redialAt = NEVER;
     if (now >= this.swapAt) this.#swap(now, rng, effects);
-    this.#fill(now, rng, effects);
+    this.#fillActiveView(now, rng, effects);
   }
 
-  /** Replaces a neighbour by a spare. If the view is not full, `#fill` asks one anyway. */
-  #swap(now: Instant, rng: Rng, effects: Effects): void {
-    this.swapAt = later(now, this.#config.swapMs);
-    if (!this.activeView.isFull) return;
-    // After a long partition, only membership knows the other side.
-    const [member] = this.#members()?.sample(1, NO_PEER, rng) ?? [];
-    this.#insist(member ?? this.requests.choose(this.passiveView.members, rng), now, effects);
+  #startTimers(now: Instant, rng: Rng): void {
+    const { shuffleIntervalMs, swapMs } = this.#config;
+    // Random offsets keep nodes that start together from shuffling and swapping together.
+    if (shuffleIntervalMs > 0) this.shuffler.nextAt = later(now, rng.unit() * shuffleIntervalMs);
+    this.keepAlive?.start(now);
+    if (swapMs > 0) this.swapAt = later(now, 1 + rng.below(swapMs));
   }
 
-  /** Sends a request that cannot be refused. */
-  #insist(peer: PeerId, now: Instant, effects: Effects): void {
-    if (peer === NO_PEER || this.activeView.has(peer)) return;
-    this.requests.request(peer, PRIORITY.high, now, effects);
-  }
+  // 1. Join (section 4.2). The paper's JOIN is a NEIGHBOR request with the priority `join`.
 
-  #members(): PeerSampler | undefined {
-    return this.#sampler && new Speakers(HYPARVIEW_CHANNEL, this.#peers, this.#sampler);
-  }
-
-  /** The link for a pending request is up. */
-  #onLinkUp(peer: PeerId, effects: Effects): void {
-    const priority = this.requests.linked(peer);
-    if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority });
-  }
-
-  #onLinkDown(
-    peer: PeerId,
-    reason: StreamFailure | "closed",
-    now: Instant,
-    rng: Rng,
-    effects: Effects,
-  ): void {
-    const asked = this.requests.end(peer);
-    if (!this.#drop(peer, effects) && !asked) return;
-    if (reason === "closed") this.shuffler.keep(peer, rng);
-    else {
-      this.contacts.lose(entryOf(peer, this.#peers), now, rng);
-      this.passiveView.delete(peer);
-    }
-    const hasNoPeer = this.activeView.size === 0 && this.passiveView.size === 0;
-    if (asked && hasNoPeer) this.redialAt = later(now, REDIAL_MS);
-    else this.#fill(now, rng, effects);
-  }
-
-  #onSignal(signal: NodeSignal, now: Instant, rng: Rng, effects: Effects): void {
-    switch (signal.type) {
-      case "peerUp":
-      case "channelsLearnt":
-        if (!this.#peers.understands(signal.peer, HYPARVIEW_CHANNEL)) return;
-        if (!this.passiveView.isFull) this.shuffler.keep(signal.peer, rng);
-        return this.#fill(now, rng, effects);
-      case "peerDown":
-        this.passiveView.delete(signal.peer);
-        if (this.requests.end(signal.peer) || this.#drop(signal.peer, effects)) {
-          if (signal.reason === "failed")
-            this.contacts.lose(entryOf(signal.peer, this.#peers), now, rng);
-          effects.unlink(signal.peer);
-          this.#fill(now, rng, effects);
-        }
-        return;
-      default:
-    }
-  }
-
-  /** Asks spares, one at a time, while there is a place for one. */
-  #fill(now: Instant, rng: Rng, effects: Effects): void {
-    if (this.activeView.isFull || this.requests.isWaiting) return;
-    const spare = this.requests.choose(this.passiveView.members, rng);
-    if (spare === NO_PEER) {
-      if (this.activeView.size === 0) this.#join(now, rng, effects);
-      return;
-    }
-    const priority = this.activeView.size === 0 ? PRIORITY.high : PRIORITY.low;
-    this.requests.request(spare, priority, now, effects);
-  }
-
-  /** A peer that we have asked is a neighbour now. */
-  #adopt(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (!this.activeView.has(peer)) this.#take(peer, rng, effects);
-    this.#fill(now, rng, effects);
-  }
-
-  /** Puts a peer with a link into the active view; if it is full, another one leaves. */
-  #take(peer: PeerId, rng: Rng, effects: Effects): void {
-    if (this.activeView.isFull) {
-      const dropped = this.activeView.pick(NO_PEER, rng);
-      effects.sendLinked(dropped, { type: "disconnect" });
-      this.#drop(dropped, effects);
-      this.shuffler.keep(dropped, rng);
-      effects.unlink(dropped);
-    }
-    this.activeView.add(peer);
-    this.contacts.forgetLost(this.#peers.addressOf(peer));
-    this.passiveView.delete(peer);
-    reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
-  }
-
-  /** Takes a peer out of the active view, if it is there. */
-  #drop(peer: PeerId, effects: Effects): boolean {
-    if (!this.activeView.has(peer)) return false;
-    reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
-    this.activeView.delete(peer);
-    this.keepAlive?.forget(peer);
-    return true;
-  }
-
-  // A join (section 4.2): the newcomer asks a contact, which starts a random walk at each of its
-  // neighbours. The last node of each walk becomes a neighbour of the newcomer.
-
-  /** Asks a random contact for a link. Without contacts, asks a member of the cluster. */
+  /** Asks a random contact to accept this node. Without contacts, asks a member of the cluster. */
   #join(now: Instant, rng: Rng, effects: Effects): void {
     const { requests } = this;
     const peers = this.#peers;
@@ -462,7 +330,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     this.#request(others[rng.below(others.length)] as PeerEntry, PRIORITY.join, now, effects);
   }
 
-  /** This node is the contact of `peer`. */
+  /**
+   * As the contact of the newcomer `peer`, starts a walk of `activeWalk` hops at each other
+   * neighbour.
+   */
   #startWalks(peer: PeerId, effects: Effects): void {
     const newcomer = entryOf(peer, this.#peers);
     for (const other of this.activeView.members) {
@@ -471,7 +342,10 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     }
   }
 
-  /** Ends a newcomer's walk here, or forwards it. */
+  /**
+   * Forwards a newcomer's walk to a random neighbour, and adds the newcomer to the passive view if
+   * `passiveWalk` hops remain. If the walk ends here, asks the newcomer to become a neighbour.
+   */
   #onForwardJoin(
     { newcomer, hops }: ForwardJoin,
     from: PeerId,
@@ -479,7 +353,7 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     rng: Rng,
     effects: Effects,
   ): void {
-    const { activeView: active, requests, shuffler } = this;
+    const { activeView: active, requests } = this;
     const [peers, config] = [this.#peers, this.#config];
     if (newcomer.name === this.#self.name) return;
     const peer = peers.intern(newcomer.name, newcomer.address);
@@ -487,10 +361,302 @@ export class HyParView implements Tenant<HyParViewMessage, HyParViewCommand | Wa
     if (hops === 0 || next === NO_PEER || next === peer) {
       if (!active.has(peer)) requests.request(peer, PRIORITY.high, now, effects);
     } else {
-      if (hops === config.passiveWalk) shuffler.keep(peer, rng);
+      if (hops === config.passiveWalk) this.#addPassive(peer, rng);
       const left = Math.min(hops, config.activeWalk) - 1;
       effects.sendLinked(next, { type: "forwardJoin", newcomer, hops: left });
     }
     peers.release(peer);
+  }
+
+  // 2. Active view management (section 4.3)
+
+  /**
+   * Replaces a neighbour or candidate whose link is down. It stays a passive peer only after a
+   * clean close.
+   */
+  #onLinkDown(
+    peer: PeerId,
+    reason: StreamFailure | "closed",
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const asked = this.requests.end(peer);
+    if (!this.#removeActive(peer, effects) && !asked) return;
+    if (reason === "closed") this.#addPassive(peer, rng);
+    else {
+      this.contacts.lose(entryOf(peer, this.#peers), now, rng);
+      this.passiveView.delete(peer);
+    }
+    const hasNoPeer = this.activeView.size === 0 && this.passiveView.size === 0;
+    if (asked && hasNoPeer) this.redialAt = later(now, REDIAL_MS);
+    else this.#fillActiveView(now, rng, effects);
+  }
+
+  /** Asks random passive peers to become neighbours, one at a time, while the active view has room. */
+  #fillActiveView(now: Instant, rng: Rng, effects: Effects): void {
+    if (this.activeView.isFull || this.requests.isWaiting) return;
+    const candidate = this.requests.choose(this.passiveView.members, rng);
+    if (candidate === NO_PEER) {
+      if (this.activeView.size === 0) this.#join(now, rng, effects);
+      return;
+    }
+    const priority = this.activeView.size === 0 ? PRIORITY.high : PRIORITY.low;
+    this.requests.request(candidate, priority, now, effects);
+  }
+
+  /**
+   * Opens a link to a peer that a message or a command has named. `#onLinkUp` sends the request.
+   */
+  #request({ name, address }: PeerEntry, priority: number, now: Instant, effects: Effects): void {
+    const peer = this.#peers.intern(name, address);
+    if (!this.activeView.has(peer)) this.requests.request(peer, priority, now, effects);
+    this.#peers.release(peer);
+  }
+
+  /** Sends the pending NEIGHBOR request, once its link is open. */
+  #onLinkUp(peer: PeerId, effects: Effects): void {
+    const priority = this.requests.linked(peer);
+    if (priority !== undefined) effects.sendLinked(peer, { type: "neighbour", priority });
+  }
+
+  /** Accepts a NEIGHBOR request, unless it has low priority and the active view is full. */
+  #onNeighbour(priority: number, peer: PeerId, rng: Rng, effects: Effects): void {
+    const isNew = !this.activeView.has(peer);
+    if (isNew && priority === PRIORITY.low && this.activeView.isFull) {
+      return effects.sendLinked(peer, { type: "refused" });
+    }
+    this.requests.end(peer);
+    effects.link(peer);
+    effects.sendLinked(peer, { type: "accepted" });
+    if (isNew) this.#addActive(peer, rng, effects);
+    if (priority === PRIORITY.join) this.#startWalks(peer, effects);
+  }
+
+  #onAccepted(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.requests.end(peer)) return;
+    if (!this.activeView.has(peer)) this.#addActive(peer, rng, effects);
+    this.#fillActiveView(now, rng, effects);
+  }
+
+  /** The peer stays in the passive view, but is not asked again before the next shuffle. */
+  #onRefused(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.requests.end(peer)) return;
+    effects.unlink(peer);
+    this.requests.backOff(peer);
+    this.#fillActiveView(now, rng, effects);
+  }
+
+  /** A peer that does not answer within `neighbourTimeoutMs` counts as failed. */
+  #expireRequests(now: Instant, rng: Rng, effects: Effects): void {
+    for (;;) {
+      const late = this.requests.takeLate(now);
+      if (late === NO_PEER) return;
+      this.contacts.lose(entryOf(late, this.#peers), now, rng);
+      effects.unlink(late);
+      this.passiveView.delete(late);
+    }
+  }
+
+  // 3. Passive view management (section 4.4)
+
+  /** Sends this node's own entry and a sample of both views on a random walk. */
+  #shuffle(now: Instant, rng: Rng, effects: Effects): void {
+    const { shuffler } = this;
+    const { shuffleIntervalMs, shuffleActive, shufflePassive, activeWalk } = this.#config;
+    shuffler.nextAt = later(now, shuffleIntervalMs);
+    shuffler.answers = 0;
+    const next = this.activeView.pick(NO_PEER, rng);
+    if (next === NO_PEER) return;
+    shuffler.awaitsReply = true;
+    shuffler.sent = this.passiveView.sample(shufflePassive, NO_PEER, rng);
+    const chosen = [...this.activeView.sample(shuffleActive, next, rng), ...shuffler.sent];
+    const entries = chosen.map((peer) => entryOf(peer, this.#peers));
+    effects.sendLinked(next, { type: "shuffle", origin: this.#self, hops: activeWalk, entries });
+  }
+
+  /** Forwards a shuffle. The last node of the walk replies to the origin with as many passive peers. */
+  #onShuffle(shuffle: Shuffle, from: PeerId, rng: Rng, effects: Effects): void {
+    const { origin, entries } = shuffle;
+    if (origin.name === this.#self.name) return;
+    const hops = Math.min(shuffle.hops, this.#config.activeWalk) - 1;
+    const next = hops > 0 ? this.activeView.pick(from, rng) : NO_PEER;
+    if (next !== NO_PEER) {
+      return effects.sendLinked(next, { type: "shuffle", origin, hops, entries });
+    }
+    if (this.shuffler.answers >= MAX_ANSWERS) return effects.drop("tooManyShuffles");
+    this.shuffler.answers++;
+    const sent = this.passiveView.sample(entries.length, NO_PEER, rng);
+    const peer = this.#peers.intern(origin.name, origin.address);
+    const reply = sent.map((one) => entryOf(one, this.#peers));
+    effects.send(peer, { type: "shuffleReply", entries: reply });
+    this.#peers.release(peer);
+    this.#mergePassive([origin, ...entries], sent, rng);
+  }
+
+  #onShuffleReply(entries: readonly PeerEntry[], now: Instant, rng: Rng, effects: Effects): void {
+    this.#mergePassive(entries, this.shuffler.sent, rng);
+    this.shuffler.sent = [];
+    this.shuffler.awaitsReply = false;
+    this.#fillActiveView(now, rng, effects);
+  }
+
+  /** Received peers replace the `sent` peers first, so that entries are exchanged, not copied. */
+  #mergePassive(entries: readonly PeerEntry[], sent: readonly PeerId[], rng: Rng): void {
+    const evictFirst = [...sent];
+    for (const { name, address } of entries) {
+      if (name === this.#self.name) continue;
+      const peer = this.#peers.intern(name, address);
+      this.#addPassive(peer, rng, evictFirst);
+      this.#peers.release(peer);
+    }
+  }
+
+  // 4. View updates (section 4.5)
+
+  /** Adds a linked peer to the active view. A full view first evicts a random neighbour. */
+  #addActive(peer: PeerId, rng: Rng, effects: Effects): void {
+    if (this.activeView.isFull) {
+      const dropped = this.activeView.pick(NO_PEER, rng);
+      effects.sendLinked(dropped, { type: "disconnect" });
+      this.#removeActive(dropped, effects);
+      this.#addPassive(dropped, rng);
+      effects.unlink(dropped);
+    }
+    this.activeView.add(peer);
+    this.contacts.forgetLost(this.#peers.addressOf(peer));
+    this.passiveView.delete(peer);
+    reportNeighbour("neighbourUp", HYPARVIEW, peer, this.#peers, effects);
+  }
+
+  /** A live neighbour has evicted this node from its active view. */
+  #onDisconnect(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.#removeActive(peer, effects)) return;
+    effects.unlink(peer);
+    this.#addPassive(peer, rng);
+    this.#fillActiveView(now, rng, effects);
+  }
+
+  /** Removes a peer from the active view. Returns whether the peer was a neighbour. */
+  #removeActive(peer: PeerId, effects: Effects): boolean {
+    if (!this.activeView.has(peer)) return false;
+    reportNeighbour("neighbourDown", HYPARVIEW, peer, this.#peers, effects);
+    this.activeView.delete(peer);
+    this.keepAlive?.forget(peer);
+    return true;
+  }
+
+  /** Adds a peer that is in neither view. A full view evicts one of `evictFirst`, or a random peer. */
+  #addPassive(peer: PeerId, rng: Rng, evictFirst: PeerId[] = []): void {
+    const { activeView: active, passiveView: passive } = this;
+    if (active.has(peer) || passive.has(peer)) return;
+    if (passive.isFull) {
+      let evicted = evictFirst.pop();
+      while (evicted !== undefined && !passive.has(evicted)) evicted = evictFirst.pop();
+      passive.delete(evicted ?? passive.pick(NO_PEER, rng));
+    }
+    passive.add(peer);
+  }
+
+  // 5. Additions to the paper
+
+  /** Sends the heartbeats that are due, and removes the neighbours that have been silent. */
+  #exchangeHeartbeats(now: Instant, rng: Rng, effects: Effects): void {
+    if (this.keepAlive?.isDue(now) !== true) return;
+    const silent = this.keepAlive.beat(this.activeView.members, now);
+    for (const peer of this.activeView.members) effects.sendLinked(peer, { type: "beat" });
+    for (const peer of silent) {
+      this.contacts.lose(entryOf(peer, this.#peers), now, rng);
+      this.#removeActive(peer, effects);
+      effects.unlink(peer);
+    }
+  }
+
+  /** Probes contacts and lost peers, so that the two sides of a healed partition find each other. */
+  #probeContacts(now: Instant, rng: Rng, effects: Effects): void {
+    const { size, limit } = this.activeView;
+    const isNewRound = this.contacts.onTimeout(size === 0, now, rng, effects);
+    // A few nodes that are linked only to each other would be refused by all full views forever.
+    if (isNewRound && size < limit - 1) {
+      this.#requestHighPriority(this.passiveView.pick(NO_PEER, rng), now, effects);
+    }
+  }
+
+  /** Links to a peer that may be in a separate overlay, or joins if this node has no neighbour. */
+  #onProbeReply(reply: ProbeReply, now: Instant, rng: Rng, effects: Effects): void {
+    const outcome = this.contacts.onReply(reply, effects);
+    if (outcome === undefined) return;
+    const { sender, referrals, isBusy } = reply;
+    const isAlone = this.activeView.size === 0 && !this.requests.isWaiting;
+    this.#mergePassive(referrals, [], rng);
+    if (outcome === "found" || isAlone) {
+      // A busy contact would evict each newcomer before its walks end, so join through a referral.
+      const entry = isBusy ? (referrals[0] ?? sender) : sender;
+      this.#request(entry, isAlone ? PRIORITY.join : PRIORITY.high, now, effects);
+    }
+    this.#fillActiveView(now, rng, effects);
+  }
+
+  /**
+   * Replaces a random neighbour every `swapMs`, which connects separate overlays whose views are
+   * all full. If the view has room, `#fillActiveView` asks a peer anyway.
+   */
+  #swap(now: Instant, rng: Rng, effects: Effects): void {
+    this.swapAt = later(now, this.#config.swapMs);
+    if (!this.activeView.isFull) return;
+    // After a long partition, only membership knows the other side.
+    const [member] = this.#members()?.sample(1, NO_PEER, rng) ?? [];
+    this.#requestHighPriority(
+      member ?? this.requests.choose(this.passiveView.members, rng),
+      now,
+      effects,
+    );
+  }
+
+  /** Sends a NEIGHBOR request that cannot be refused. */
+  #requestHighPriority(peer: PeerId, now: Instant, effects: Effects): void {
+    if (peer === NO_PEER || this.activeView.has(peer)) return;
+    this.requests.request(peer, PRIORITY.high, now, effects);
+  }
+
+  /**
+   * With a member list, live members become passive peers, and departed members leave both views.
+   */
+  #onSignal(signal: NodeSignal, now: Instant, rng: Rng, effects: Effects): void {
+    switch (signal.type) {
+      case "peerUp":
+      case "channelsLearnt":
+        if (!this.#peers.understands(signal.peer, HYPARVIEW_CHANNEL)) return;
+        if (!this.passiveView.isFull) this.#addPassive(signal.peer, rng);
+        return this.#fillActiveView(now, rng, effects);
+      case "peerDown":
+        this.passiveView.delete(signal.peer);
+        if (this.requests.end(signal.peer) || this.#removeActive(signal.peer, effects)) {
+          if (signal.reason === "failed")
+            this.contacts.lose(entryOf(signal.peer, this.#peers), now, rng);
+          effects.unlink(signal.peer);
+          this.#fillActiveView(now, rng, effects);
+        }
+        return;
+      default:
+    }
+  }
+
+  /**
+   * Starts a node that was created with `awake: false`. Its passive view is a fresh sample of the
+   * members, so that nodes which wake together do not all ask the same peers.
+   */
+  #wake(now: Instant, rng: Rng): void {
+    if (this.isAwake) return;
+    this.isAwake = true;
+    this.#startTimers(now, rng);
+    for (const peer of this.#members()?.sample(this.#config.passiveSize, NO_PEER, rng) ?? []) {
+      this.#addPassive(peer, rng);
+    }
+  }
+
+  /** Samples the members that run HyParView, if the node has a member list. */
+  #members(): PeerSampler | undefined {
+    return this.#sampler && new Speakers(HYPARVIEW_CHANNEL, this.#peers, this.#sampler);
   }
 }

@@ -1,3 +1,7 @@
+/**
+ * HyParView: an overlay of symmetric links that needs no member list. Start with `hyparview.ts`.
+ * @module
+ */
 export {
   GOSSIP_HYPARVIEW,
   HYPARVIEW,

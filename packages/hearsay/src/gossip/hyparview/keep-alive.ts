@@ -6,7 +6,7 @@
 import { later, NEVER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
 
-/** Beats that a neighbour may miss. A short pause does not drop a link. */
+/** Heartbeats that a neighbour may miss, so that a short pause does not close its link. */
 const MISSED_BEATS = 3;
 
 export class KeepAlive {
@@ -41,7 +41,8 @@ export class KeepAlive {
   }
 
   /**
-   * The neighbours that were silent for too long, without times in which this node itself was late.
+   * Starts the next period, and returns the neighbours that have been silent for too long. Time
+   * during which this node itself was paused does not count.
    */
   beat(neighbours: readonly PeerId[], now: Instant): readonly PeerId[] {
     const heardAt = this.heardAt as Map<PeerId, Instant>;

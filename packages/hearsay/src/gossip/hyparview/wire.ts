@@ -1,15 +1,14 @@
 /**
- * HyParView on the wire. All but the shuffle's reply travel on links.
+ * HyParView's messages. All except `shuffleReply` and the probes of contacts are sent on links.
  *
- *     08 76 01 [priority]                     neighbour     be my neighbour: join, high or low
- *     08 76 02 []                             accepted
- *     08 76 03 []                             refused
- *     08 76 04 []                             disconnect    you are my neighbour no more, but not dead
- *     08 76 05 [newcomer, hops]               forwardJoin   a random walk
- *     08 76 06 [origin, hops, entries]        shuffle       a random walk
- *     08 76 07 [entries]                      shuffleReply  to the origin
- *     08 76 08 []                             beat          I live
- *
+ *     08 76 01 [priority]                neighbour      asks to become a neighbour; also the paper's JOIN
+ *     08 76 02 []                        accepted
+ *     08 76 03 []                        refused
+ *     08 76 04 []                        disconnect     the sender has evicted the receiver from its active view
+ *     08 76 05 [newcomer, hops]          forwardJoin    a random walk
+ *     08 76 06 [origin, hops, entries]   shuffle        a random walk
+ *     08 76 07 [entries]                 shuffleReply   from the last node of the walk to the origin
+ *     08 76 08 []                        beat           a heartbeat
  * @module
  */
 import { channelMessage, list, uint8 } from "../../core/codec/index.ts";
@@ -29,7 +28,7 @@ export const HYPARVIEW_CHANNEL: Channel = registeredChannel("hyparview");
  */
 const MAX_SHUFFLED = 129;
 
-/** How much a neighbour is wanted. Only `LOW` may be refused. */
+/** The priority of a request to become a neighbour. Only `low` may be refused. */
 export const PRIORITY = { low: 0, high: 1, join: 2 } as const;
 
 export interface Neighbour {

@@ -1,5 +1,5 @@
 /**
- * The ways into an overlay: a node's contacts, and the peers that it has lost.
+ * Probes a node's contacts and lost peers, to join an overlay and to heal it after a partition.
  *
  * Views forget unreachable peers, so after a long partition neither side would know the other. A
  * node therefore keeps probing its contacts and a few lost peers, without a time limit. A probe also

@@ -1,5 +1,5 @@
 /**
- * Events of overlays for the application.
+ * The events that overlays report to the application.
  * @module
  */
 import type {

@@ -1,5 +1,13 @@
 /**
- * Overlays decide which nodes are linked: peer sampling, HyParView and random links.
+ * The code that overlays share. An overlay decides which peers a node knows or is linked to. The
+ * protocols are in the sibling folders:
+ *
+ *     ../hyparview/       symmetric links, without a member list
+ *     ../peer-sampling/   a changing random view without links, such as Cyclon and Newscast
+ *     ../random-links/    links to random members of a member list
+ *
+ * This folder has their views, pending link requests and events, the probes that join an overlay and
+ * heal partitions, and the inquiries that identify a seed.
  * @module
  */
 export type { Contact } from "./contacts.ts";

@@ -1,8 +1,8 @@
 /**
- * Asks the node at an address who it is, which a node without a member list needs to join a seed.
- * Between a node of 0.5 and its peers, an inquiry also asks whether a range of messages has arrived.
+ * Asks the node at an address for its identity, which a node without a member list needs to join a
+ * seed. A 0.5 node also uses an inquiry to ask whether a range of its publications has arrived.
  *
- *     [origin, epoch, first, last] ──▶      on one exchange
+ *     [origin, epoch, first, last] ──▶      on one stream
  *                            ◀── [name, address, overlay, has all, time]
  * @module
  */
@@ -54,7 +54,8 @@ export interface Inquired {
   readonly result: InquiryReply | StreamFailure | "memberNode";
 }
 
-// No letter is free. This one carries no messages elsewhere, and only nodes with a member list advertise it.
+// No channel letter is free. This channel has no other messages, and only nodes with a member list
+// advertise it.
 const CHANNEL = /* @__PURE__ */ registeredChannel("serfMulticast");
 
 const INQUIRY = /* @__PURE__ */ channelMessage<Inquiry>(CHANNEL, 1, "inquiry", {

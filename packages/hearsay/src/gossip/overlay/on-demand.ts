@@ -1,9 +1,9 @@
 /**
- * Keeps the overlay of a node asleep until floods need it.
+ * Delays the links of an overlay until some node floods a topic.
  *
  * Subscribers do not know how a topic is delivered, so a node that floods declares that in the
- * directory, and every node that learns of it opens its links. A 0.3 node floods without a
- * declaration, so a subscriber also opens its links when such a member is alive.
+ * directory, and every node that sees the declaration opens its links. A 0.3 node floods without a
+ * declaration, so a subscriber also opens its links while such a member is alive.
  * @see docs/protocols/publish-subscribe.md#the-overlay
  * @module
  */
@@ -25,6 +25,11 @@ interface FloodCommand {
   readonly type: "flood";
 }
 
+/** Makes an overlay that was created with `awake: false` start to open links. */
+export interface WakeCommand {
+  readonly type: "wake";
+}
+
 const WAKE = { type: "command", command: { type: "wake" } } as const;
 
 /** 0.4 nodes do not have this capability. */
@@ -34,7 +39,7 @@ export class OnDemandOverlay implements Tenant<Message, FloodCommand> {
   readonly #peers: Peers;
   readonly #directory: DirectoryView;
   private readonly overlay: Tenant;
-  /** The living 0.3 members that have topics. */
+  /** The live 0.3 members that have topics. */
   private readonly undeclared = new LazySet<PeerId>();
   private hasSubscribed = false;
   private phase: "unused" | "declaring" | "linking" | "started" = "unused";

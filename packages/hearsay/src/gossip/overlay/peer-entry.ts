@@ -1,5 +1,5 @@
 /**
- * Peers as they travel in the messages of overlays: by name and address.
+ * The name and address by which the messages of overlays refer to a peer.
  * @module
  */
 import { address, record, text } from "../../core/codec/index.ts";

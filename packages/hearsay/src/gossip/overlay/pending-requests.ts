@@ -1,12 +1,11 @@
 /**
- * Pending requests to become a neighbour.
+ * The pending requests of a node to become another node's neighbour.
  *
- *     begin ──▶ linking ── link is up ──▶ asked ──▶ end: accepted, refused, link lost
- *                  └────────── too late ──────────┘
+ *     begin ──▶ connecting ── link is up ──▶ request sent ──▶ end: accepted, refused, or link lost
+ *                   └───────────── timeout ──────────────┘
  *
- * A peer that has refused is not asked again until the overlay clears its backoffs (HyParView: at
- * the next shuffle), so that a node whose spares are all full asks each of them once and then
- * waits.
+ * A peer that has refused is not asked again until the overlay clears its backoffs, which HyParView
+ * does at each shuffle. If all candidates have full views, a node thus asks each once, and then waits.
  * @module
  */
 import { later, NEVER, NO_PEER } from "../../core/kernel/index.ts";
@@ -27,7 +26,7 @@ interface PendingRequest {
 }
 
 export interface PendingRequestsConfig {
-  /** Ms to wait for a new neighbour before another peer is asked. */
+  /** Milliseconds to wait for a new neighbour before another peer is asked. */
   readonly neighbourTimeoutMs: number;
 }
 
@@ -40,7 +39,7 @@ const MAX_PENDING_REQUESTS = 64;
 export class PendingRequests {
   readonly #config: PendingRequestsConfig;
   readonly #peers: Peers;
-  /** In the order in which they end: they all last equally long. */
+  /** Ordered by deadline, because all requests have the same timeout. */
   private waiting: PendingRequest[] = [];
   private backedOff: PeerId[] = [];
 
@@ -66,7 +65,7 @@ export class PendingRequests {
     return this.waiting[0]?.endsAt ?? NEVER;
   }
 
-  /** False if there are too many. A peer is not asked twice. */
+  /** Records a request, unless one to this peer is pending. Returns false if there are too many. */
   begin(peer: PeerId, priority: number, now: Instant): boolean {
     if (this.waiting.some((one) => one.peer === peer)) return true;
     if (this.waiting.length >= MAX_PENDING_REQUESTS) return false;
@@ -104,7 +103,7 @@ export class PendingRequests {
     return true;
   }
 
-  /** Takes one whose time is over, or `NO_PEER`. */
+  /** Ends a request that has timed out, and returns its peer; `NO_PEER` if there is none. */
   takeLate(now: Instant): PeerId {
     const [first] = this.waiting;
     if (first === undefined || first.endsAt > now) return NO_PEER;
@@ -120,12 +119,12 @@ export class PendingRequests {
     if (this.backedOff.length > 0) this.backedOff = [];
   }
 
-  /** A spare that has not refused recently, or `NO_PEER`. */
-  choose(spares: readonly PeerId[], rng: Rng): PeerId {
+  /** A random candidate that has not refused recently, or `NO_PEER`. */
+  choose(candidates: readonly PeerId[], rng: Rng): PeerId {
     const open =
       this.backedOff.length === 0
-        ? spares
-        : spares.filter((peer) => !this.backedOff.includes(peer));
+        ? candidates
+        : candidates.filter((peer) => !this.backedOff.includes(peer));
     return open.length === 0 ? NO_PEER : (open[rng.below(open.length)] as PeerId);
   }
 }

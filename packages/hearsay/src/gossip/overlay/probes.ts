@@ -1,5 +1,5 @@
 /**
- * Probes of contacts and lost peers on the wire: datagrams on the channel of their overlay.
+ * The probes that `contacts.ts` sends, and their replies: datagrams on the channel of their overlay.
  *
  *     08 id e0 [number, sender, target?]             probe
  *     08 id e1 [number, sender, busy, referrals]     probeReply
@@ -16,7 +16,7 @@ import type { PeerEntry } from "./peer-entry.ts";
 /** Peers that the reply to a probe names. A reply with more is invalid (`tooMany`). */
 const MAX_REFERRALS = 5;
 
-export interface ContactProbe {
+interface ContactProbe {
   readonly type: "probe";
   readonly number: number;
   readonly sender: PeerEntry;
@@ -62,9 +62,13 @@ const VISITOR_MS = 5000;
 /** A contact is busy after `MAX_REFERRALS` probes within this time, which covers a join's walks. */
 const BUSY_MS = 500;
 
+/**
+ * Answers probes, and introduces their senders to each other. Nodes that share a contact thus meet
+ * even if they are in separate overlays, and the contact does not become a hub.
+ */
 export class Referrals {
   readonly #self: PeerEntry;
-  /** The oldest first. */
+  /** The senders of recent probes, the oldest first. */
   private readonly visitors: { readonly entry: PeerEntry; readonly at: Instant }[] = [];
 
   constructor({ name, address }: PeerEntry) {

@@ -1,13 +1,13 @@
 /**
- * The members of a sampler that read a channel: in a mixed cluster, others must not get its
- * messages.
+ * A sampler that returns only the members that support a channel. In a mixed cluster, the other
+ * members must not receive the channel's messages.
  * @module
  */
 import type { Channel, PeerId, Peers, PeerSampler, Rng } from "../../core/kernel/index.ts";
 
 /**
- * The first sample has so many members for each wanted one, and at least `MIN_SAMPLE`. Enough
- * unless most members lack the channel.
+ * The first sample has this many members for each wanted member, and at least `MIN_SAMPLE`. That is
+ * enough unless most members lack the channel.
  */
 const OVERSAMPLING = 4;
 const MIN_SAMPLE = 16;
@@ -23,7 +23,7 @@ export class Speakers implements PeerSampler {
     this.#all = all;
   }
 
-  /** The greatest number to choose from: only drawn members are checked for the channel. */
+  /** An upper bound, because only sampled members are checked for the channel. */
   get size(): number {
     return this.#all.size;
   }

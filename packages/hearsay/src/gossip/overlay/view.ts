@@ -1,7 +1,7 @@
 /**
- * A bounded set of peers, each retained in the table of peers: the views of partial overlays.
+ * A partial view: a bounded set of peers, each of which is retained in the table of peers.
  *
- * A view is a handful of small integers: looking at all of them is faster than any index.
+ * A view holds a few small integers, so a linear search is faster than an index.
  * @module
  */
 import { NO_PEER } from "../../core/kernel/index.ts";
@@ -29,7 +29,7 @@ export class View implements PeerSampler {
     return this.members.includes(peer);
   }
 
-  /** Adds a peer that is not in it; there must be room. */
+  /** Adds a peer. The peer must be new, and the view must have room. */
   add(peer: PeerId): void {
     this.#peers.retain(peer);
     this.members.push(peer);
@@ -44,7 +44,7 @@ export class View implements PeerSampler {
     return true;
   }
 
-  /** One at random that is not `except`, or `NO_PEER`. */
+  /** A random member other than `except`, or `NO_PEER` if there is none. */
   pick(except: PeerId, rng: Rng): PeerId {
     const members = this.members;
     const skipped = members.indexOf(except);
@@ -59,7 +59,9 @@ export class View implements PeerSampler {
   }
 }
 
-/** Up to `count` distinct of a few `members`, uniform, without `except`, in an array of their own. */
+/**
+ * Returns a new array of up to `count` distinct, uniformly chosen `members` other than `except`.
+ */
 export function sampleOf(
   members: readonly PeerId[],
   count: number,
