@@ -1,5 +1,5 @@
 /**
- * Names the receiver of each datagram that a protocol sends unasked.
+ * Adds the intended receiver to each datagram of a protocol, except to replies.
  *
  *     08 id e3 [hash of the receiver's name] · the protocol's message
  *
@@ -34,7 +34,7 @@ interface Addressee extends Message {
   readonly hash: number;
 }
 
-/** What the addressee takes of a packet. */
+/** The bytes that the hash of the receiver adds to a packet. */
 export const ADDRESSEE_BYTES = 11;
 
 export class Addressed<C extends Command> implements Tenant<Message, C> {
@@ -81,7 +81,7 @@ export class Addressed<C extends Command> implements Tenant<Message, C> {
 
   #addresseeOf(peer: PeerId, message: Message): Addressee | undefined {
     const { peers, datagramBytes } = this.#options;
-    // An answer is for whichever run has asked.
+    // A reply is for whichever process sent the request, even if it has a new name.
     if (peers.addressOf(peer) === this.#requester) return undefined;
     // Options can make a message fill the packet, and the message matters more.
     const bytes =

@@ -7,8 +7,9 @@ import type { FetchedPublication, PublicationId, PublishCommand } from "./public
 
 export interface Broadcaster<M extends Message = Message> extends Tenant<M, PublishCommand> {
   /**
-   * Accepts a publication that came another way, such as by repair. A new one is delivered and
-   * spread, others are dropped and counted. Returns whether it is delivered, now or earlier.
+   * Accepts a publication that arrived outside the protocol, for example by repair. A new
+   * publication is delivered and spread; any other is dropped and counted. Returns whether the
+   * publication has been delivered, now or earlier.
    */
   takeUp(
     publication: FetchedPublication,
@@ -16,12 +17,15 @@ export interface Broadcaster<M extends Message = Message> extends Tenant<M, Publ
     now: Instant,
     effects: TenantEffects<M>,
   ): boolean;
-  /** Another node has this publication, perhaps from an earlier run of this node. */
+  /**
+   * Reports that another node has this publication. If this node published it before a restart,
+   * numbering continues after it.
+   */
   resume?(id: PublicationId): void;
   /**
    * Gives the protocol a test for publications that were certainly never delivered here. They count
-   * as new, however old their numbers are. @default a publication counts as seen when `SEEN_WINDOW`
-   * later ones were
+   * as new, however old their numbers are.
+   * @default a publication counts as seen once `SEEN_WINDOW` later publications have been seen
    */
   consult?(isUndelivered: (id: PublicationId) => boolean): void;
 }

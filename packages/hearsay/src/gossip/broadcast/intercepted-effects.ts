@@ -1,9 +1,8 @@
 /**
- * Effects that give an inner machine's events to a wrapper, and pass all else through.
+ * Effects that divert the events of an inner protocol to its wrapper, and forward all other effects.
  *
- *     inner machine ── notify ──▶ stage: `onEvent` ──▶ application, now, later or never
- *                   ── all else ─────────────────────▶ node
- *
+ *     inner protocol ── notify ──────────▶ the wrapper's `onEvent`, which may delay or drop the event
+ *                    ── other effects ───▶ the node
  * @module
  */
 import type {

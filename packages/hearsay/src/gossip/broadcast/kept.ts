@@ -1,6 +1,6 @@
 /**
- * Publications that are kept for requests, up to a number and bytes. Beyond it, the oldest is
- * removed.
+ * A cache of the publications that peers may request, limited by count and by bytes. The oldest
+ * publication is evicted first.
  * @module
  */
 import { Fifo } from "../../core/kernel/index.ts";
@@ -12,7 +12,7 @@ interface Kept extends PublicationId {
   readonly payload: Uint8Array | undefined;
 }
 
-/** A publication, and when it was published, about. */
+/** A publication, and the approximate time at which it was published. */
 export interface KeptPublication<P> {
   readonly publication: P;
   readonly since: Instant;
@@ -22,8 +22,8 @@ export class KeptPublications<P extends Kept> {
   readonly #maxCount: number;
   readonly #maxBytes: number;
   /**
-   * In the order in which they came. Allocated on first use: most nodes of a large experiment never
-   * see one.
+   * In order of arrival. Allocated on first use, because most nodes of a large experiment never
+   * store a publication.
    */
   private order: Fifo<KeptPublication<P>> | undefined;
   /** By origin and number. */
@@ -40,7 +40,7 @@ export class KeptPublications<P extends Kept> {
     return kept?.publication.epoch === epoch ? kept : undefined;
   }
 
-  /** Keeps it, and evicts the oldest ones beyond the limits. */
+  /** Stores a publication, and evicts the oldest publications beyond the limits. */
   add(publication: P, since: Instant): void {
     const { origin, number } = publication;
     const byOrigin = (this.byOrigin ??= new Map<string, Map<number, KeptPublication<P>>>());

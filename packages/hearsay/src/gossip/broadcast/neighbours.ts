@@ -1,5 +1,5 @@
 /**
- * The neighbours that an overlay keeps links to, learnt from its signals.
+ * Tracks a node's neighbours in an overlay, from the overlay's signals.
  * @module
  */
 import type { NodeSignal, PeerId } from "../../core/kernel/index.ts";

@@ -1,9 +1,9 @@
 /**
- * Data about an origin's publications, by number.
+ * A table of one origin's publications, indexed by sequence number.
  *
- * Numbers follow each other, so a number gives the index in an array, which is faster than a `Map`
- * for thousands of messages a second. If numbers are far apart, as with a faulty sender, a `Map`
- * takes over.
+ * The numbers are consecutive, so they index a ring buffer, which is faster than a `Map` at thousands
+ * of messages a second. If the numbers are far apart, as with a faulty sender, the table switches to
+ * a `Map`.
  * @module
  */
 import { stateClass } from "../../core/kernel/index.ts";
@@ -48,7 +48,7 @@ export class NumberTable<T extends Numbered> {
     } else this.sparse.delete(number);
   }
 
-  /** All, in no order. */
+  /** All entries, in no particular order. */
   values(): T[] {
     if (this.sparse !== undefined) return [...this.sparse.values()];
     return this.slots.filter((entry) => entry !== undefined);

@@ -1,7 +1,8 @@
 /**
- * The payloads of a run in one array, each behind its length. Relays and logs handle a run whole, and only subscribers take it apart.
+ * Packs the payloads of a batch into one array, each after its length. Relays and logs handle a batch
+ * as a whole, and only subscribers unpack it.
  *
- * A length below 128 has one byte. Others have three, big-endian, with the top bit set.
+ * A length below 128 takes one byte. Other lengths take three bytes, big-endian, with the top bit set.
  * @module
  */
 
@@ -17,7 +18,7 @@ export const LONGEST_RUN_BYTES: number = (1 << 20) + 3;
 /** The top bit of a length's first byte. It says that two more bytes follow. */
 const LONG = 0x80;
 
-/** Bytes that a payload of this length takes in a run. */
+/** The bytes that a payload of this length takes in a batch. */
 export function packedSize(length: number): number {
   return length + (length < LONG ? 1 : 3);
 }
@@ -35,7 +36,10 @@ export function packPayload(payload: Uint8Array, target: Uint8Array, offset: num
   return at + length;
 }
 
-/** Calls back with the place of each payload. Returns their number; -1 if the last one is cut off. */
+/**
+ * Calls `visit` with the bounds of each payload. Returns the number of payloads, or -1 if the last
+ * payload is truncated.
+ */
 export function unpackPayloads(
   packed: Uint8Array,
   visit?: (start: number, end: number, index: number) => void,

@@ -1,11 +1,11 @@
 /**
- * Terms that all broadcast protocols share.
+ * The types and wire fields that all broadcast protocols share.
  *
- *     command  publish { topic, payload }      ──▶  machine of one node
- *     event    delivered { topic, … payload }  ◀──  machine of every node that it reaches, its own too
+ *     command  publish { topic, payload }      ──▶  the protocol on the publishing node
+ *     event    delivered { topic, … payload }  ◀──  the protocol on every node, including the publisher
  *
- * A publication is named by its origin, the origin's boot time and a number that counts from 1. So
- * duplicates are recognised by name, and gaps in the numbers show what is missing.
+ * A publication's id consists of its origin (the publisher), the origin's start time, and a sequence
+ * number. The id reveals duplicates, and gaps in the numbers reveal missing publications.
  * @module
  */
 import { bytes, int, optional, text, uint16, uint32, traceField } from "../../core/codec/index.ts";
@@ -15,11 +15,11 @@ import type { Command, Instant, NodeEvent, OptionRow } from "../../core/kernel/i
 
 /** Identifies one publication on all nodes. */
 export interface PublicationId {
-  /** Name of the node that has published it. */
+  /** The name of the publishing node. */
   readonly origin: string;
-  /** The origin's boot, in seconds since 1970: a restarted origin counts from 1 again. */
+  /** The origin's start time in seconds since 1970. A restarted origin counts from 1 again. */
   readonly epoch: number;
-  /** Counts the origin's publications from 1. */
+  /** The origin's sequence number, which starts at 1. */
   readonly number: number;
 }
 
@@ -36,18 +36,19 @@ export interface Stamped {
 
 /** A publication that was fetched after its initial broadcast. */
 export interface FetchedPublication extends Publication {
-  /** Its approximate age. @default unknown */
+  /** The approximate age of the publication in milliseconds. @default unknown */
   readonly ageMs?: number | undefined;
 }
 
-/** Sends bytes to all nodes; `delivered` reports their arrival at each. */
+/** Broadcasts a payload. Each node reports its arrival with the event `delivered`. */
 export interface PublishCommand extends Command, Traced {
   readonly type: "publish";
   readonly topic: string;
   readonly payload: Uint8Array;
   /**
-   * Milliseconds that nodes wait for the publication after its announcement.
-   * @default their own option
+   * Milliseconds that a node waits for the payload after its announcement, before the node requests
+   * it.
+   * @default each node's `graftAfterMs`
    */
   readonly askAfterMs?: number | undefined;
 }
@@ -61,7 +62,7 @@ export interface Delivered extends NodeEvent, Traced {
   readonly number: number;
   /** May be part of a larger buffer. */
   readonly payload: Uint8Array;
-  /** Links that it has crossed; 0 at its origin. */
+  /** The number of links that the publication has crossed; 0 at its origin. */
   readonly hops: number;
   /** The approximate age of a publication that was fetched after its initial broadcast. */
   readonly ageMs?: number;
@@ -138,10 +139,10 @@ export function isLargePayload(payload: Uint8Array | undefined): boolean {
   return payload !== undefined && payload.length > LARGE_BYTES;
 }
 
-/** What a stored publication costs in memory beside its payload. An estimate. */
+/** The estimated memory of a stored publication without its payload. */
 const OVERHEAD_BYTES = 200;
 
-/** What a stored publication counts toward a limit of bytes. */
+/** The bytes that a stored publication counts toward a memory limit. */
 export function storedSizeOf(payload: Uint8Array | undefined): number {
   return OVERHEAD_BYTES + (payload?.length ?? 0);
 }

@@ -1,5 +1,5 @@
 /**
- * Numbers a node's own publications, and detects duplicates of those of others.
+ * Numbers a node's own publications, and detects duplicates among received publications.
  * @module
  */
 import { SeenOrigins } from "../../core/kernel/index.ts";
@@ -10,11 +10,11 @@ export interface PublisherOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * The node's start time in seconds since 1970, which distinguishes its publications from those
+   * before a restart.
    */
   readonly epoch: number;
-  /** Senders that are remembered. */
+  /** The maximum number of tracked publishers. */
   readonly maxOrigins: number;
 }
 
@@ -32,7 +32,7 @@ export class Publisher {
   readonly #name: string;
   private epoch: number;
   readonly #maxOrigins: number;
-  /** Made when the first publication comes: most nodes of a large experiment never see one. */
+  /** Allocated on first use, because most nodes of a large experiment never see a publication. */
   private seen: SeenOrigins | undefined;
   private published = 0;
   /** Overrides the windows of seen numbers, which count all older numbers as seen. */
@@ -67,8 +67,8 @@ export class Publisher {
   }
 
   /**
-   * Another node has this publication. If it is of an earlier run of this node with the same epoch,
-   * numbering continues after it. Reused numbers would look like duplicates.
+   * Continues the numbering after a publication that this node made before a restart within the
+   * same epoch. Reused numbers would look like duplicates.
    */
   resume({ origin, epoch, number }: PublicationId): void {
     const isOurs = origin === this.#name && epoch === this.epoch;
@@ -76,8 +76,8 @@ export class Publisher {
   }
 
   /**
-   * An earlier run of this node had the same epoch or a later one: numbering restarts in a new
-   * epoch.
+   * Restarts the numbering in a new epoch, if this node had the same or a later epoch before a
+   * restart.
    */
   onSignal(signal: NodeSignal): void {
     if (signal.type !== "outdated" || signal.epoch <= this.epoch) return;

@@ -1,5 +1,5 @@
 /**
- * Origins that are unique to one run of a node.
+ * Publisher names that are unique to one run of a node, from its start to its exit.
  *
  * A restarted node numbers its publications from 1 again, so they look like duplicates unless its
  * epoch is higher. A clock cannot guarantee that, and only membership can correct an epoch.

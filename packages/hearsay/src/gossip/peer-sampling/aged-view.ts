@@ -1,11 +1,12 @@
 /**
- * A view whose entries have ages, for peer sampling.
+ * The view of peer sampling, in which each entry has an age.
  *
- *     arrange   in random order, the H oldest behind        ▒▒▒▒▒▒▒▒▒▒▒▒▒▒ ░░░░░░░░
- *     send      from the front                              └─ sent ─┘       oldest
- *     merge     what came is added; of those too many go    H oldest · S of those sent · any
+ *     arrange   shuffles the view, and moves the H oldest entries to the end
+ *     entries   takes the entries to send from the front
+ *     merge     adds the received entries, then removes the surplus: H oldest, S sent, then random
  *
- * There is one entry for each address, the youngest: invented names for one address take one place.
+ * The view keeps only the youngest entry for each address, so that a peer cannot fill the view with
+ * invented names.
  * @see Jelasity et al. 2007, section 2.2
  * @module
  */
@@ -15,12 +16,12 @@ import type { PeerEntry } from "../overlay/peer-entry.ts";
 import { OLDEST } from "./wire.ts";
 import type { AgedEntry } from "./wire.ts";
 
-/** How a view gets rid of entries that are too many. */
+/** The options that decide which surplus entries a view removes. */
 export interface ViewSelection {
   readonly viewSize: number;
-  /** H. */
+  /** H: the number of oldest entries that are removed first. */
   readonly healing: number;
-  /** S. */
+  /** S: the number of sent entries that are removed next. */
   readonly swapping: number;
   readonly maxAge: number;
 }
@@ -29,7 +30,7 @@ export class AgedView implements PeerSampler {
   readonly #selection: ViewSelection;
   readonly #peers: Peers;
   readonly members: PeerId[] = [];
-  /** Index: as in `members`. */
+  /** The age of the member at the same index. */
   private readonly ages: number[] = [];
 
   constructor(selection: ViewSelection, peers: Peers) {
@@ -54,18 +55,18 @@ export class AgedView implements PeerSampler {
     return sampleOf(this.members, count, except, rng);
   }
 
-  /** Any member; there must be one. */
+  /** A random member. The view must not be empty. */
   any(rng: Rng): PeerId {
     return this.members[rng.below(this.members.length)] as PeerId;
   }
 
-  /** The member of the greatest age; there must be one. */
+  /** The oldest member. The view must not be empty. */
   oldest(): PeerId {
     return this.members[this.#oldestBefore(this.members.length)] as PeerId;
   }
 
   /** Ages all entries by one exchange, and removes those beyond `maxAge`. */
-  grow(): void {
+  increaseAge(): void {
     const ages = this.ages;
     for (let i = ages.length - 1; i >= 0; i--) {
       if ((ages[i] as number) < OLDEST) ages[i] = (ages[i] as number) + 1;
@@ -89,9 +90,7 @@ export class AgedView implements PeerSampler {
     return this.#placeOf(address) >= 0;
   }
 
-  /**
-   * Shuffles the members, the H oldest behind the others: entries to send are taken from the front.
-   */
+  /** Shuffles the members, and moves the H oldest to the end, where they are sent last. */
   arrange(rng: Rng): void {
     const members = this.members;
     for (let i = members.length - 1; i > 0; i--) this.#swap(i, rng.below(i + 1));
@@ -99,7 +98,7 @@ export class AgedView implements PeerSampler {
     for (let end = members.length; end > front; end--) this.#swap(this.#oldestBefore(end), end - 1);
   }
 
-  /** The first `count`, or all, as they travel. */
+  /** Up to `count` entries from the front, in their wire form. */
   entries(count: number): AgedEntry[] {
     const entries: AgedEntry[] = [];
     for (let i = 0; i < Math.min(count, this.size); i++) {
@@ -112,8 +111,9 @@ export class AgedView implements PeerSampler {
   }
 
   /**
-   * Merges the answer to `sent`; entries with this node's name or address are ignored.
-   * @returns entries of an address that another of the same message has
+   * Merges the entries that were received in exchange for `sent`. Entries with this node's name or
+   * address are ignored.
+   * @returns the number of entries that repeat an address of the same message
    */
   merge(entries: readonly AgedEntry[], self: PeerEntry, sent: readonly PeerId[], rng: Rng): number {
     const known = this.size;
@@ -157,7 +157,7 @@ export class AgedView implements PeerSampler {
     for (; excess > 0; excess--) this.#deleteAt(rng.below(this.size));
   }
 
-  /** Place of the oldest among the first `end`; of several, the first. */
+  /** The index of the first oldest entry among the first `end` entries. */
   #oldestBefore(end: number): number {
     const ages = this.ages;
     let oldest = 0;

@@ -1,7 +1,7 @@
 /**
  * Options of gossip-based peer sampling, and the protocols that are combinations of them.
  *
- *                 choice   exchanged   H     S     besides
+ *                 choice   exchanged   H     S     effect
  *     blind       rand     c/2         0     0     drops random entries
  *     healer      rand     c/2         c/2   0     drops the oldest: dead nodes disappear soon
  *     swapper     rand     c/2         0     c/2   drops what it has sent: each node is in equally many views

@@ -1,3 +1,7 @@
+/**
+ * Peer sampling: random peers without a member list. Start with `peer-sampling.ts`.
+ * @module
+ */
 export { GOSSIP_SAMPLING, resolvePeerSamplingConfig, SAMPLING_PRESETS } from "./config.ts";
 export type { PeerSamplingConfig, PeerSamplingOptions, SamplingPreset } from "./config.ts";
 export { PEER_SAMPLING, PeerSampling } from "./peer-sampling.ts";

@@ -174,7 +174,7 @@ describe("an exchange", () => {
       expect.anything(),
     ]);
     expect(bench.view.join("")).toBe("abcxyz");
-    // Now that it is known, the answer goes to the peer: news may ride on it.
+    // Now that it is known, the answer goes to the peer: gossip updates may be piggybacked on it.
     expect(bench.hears("x", request(aged("x")))[0]?.to).toBe("x");
   });
 

@@ -1,15 +1,27 @@
 /**
- * Gossip-based peer sampling: a small view of the others that never stops changing.
+ * Gossip-based peer sampling: supplies random peers without a member list and without links.
  *
- *     each cycle    a peer of the view ──── request: [me, some of my view] ──▶   keeps c of both
- *                   keeps c of both      ◀── reply: [you, some of your view] ──
- *     no answer     out of the view
+ * Each node has a view of c peers. Each entry has an age, which grows with every exchange. Nodes keep
+ * exchanging parts of their views, so a view approximates a fresh random sample of the cluster. The
+ * class follows the order of the paper (figure 1):
  *
- * Guarantee: `sample` returns peers of the view, which changes with the cycles, so that every node
- * appears, live ones more often than dead ones. Nodes that left disappear soon. How soon, how
- * evenly nodes appear, and how random the graph of all views is, depends on the choices in
- * `config.ts`. It needs neither links nor a full list. With membership beside it, live hearsay
- * members fill free places, and dead ones leave at once.
+ * 1. Active thread (`#exchange`, `#onReply`). In each cycle, a node selects a peer of its view, at
+ *    random or by age. It sends its own entry and part of its view, and merges the reply.
+ * 2. Passive thread (`#onRequest`). The peer replies with part of its view, and merges the request.
+ * 3. View selection (`#offer`, `#merge`). A node sends random entries, and avoids the H oldest. After
+ *    a merge, it shrinks the view to c entries: it removes up to H of the oldest entries (healing),
+ *    then up to S of the entries that it sent (swapping), and then random entries.
+ * 4. Additions to the paper: removing a peer that does not reply, joining, healing after a
+ *    partition, and the use of a member list.
+ *
+ * Guarantee: `sample` returns peers of the current view. Over time every live node appears, and
+ * departed nodes disappear. The options determine how quickly and how evenly.
+ *
+ *     config.ts                the options, and the presets such as Cyclon and Newscast
+ *     aged-view.ts             the entries and their ages
+ *     ../overlay/contacts.ts   probes the contact nodes and lost peers
+ *     wire.ts                  the messages
+ *
  * @see Jelasity, Voulgaris, Guerraoui, Kermarrec, van Steen 2007; Voulgaris, Gavidia, van Steen
  * 2005 (Cyclon); Jelasity, Kowalczyk, van Steen 2003 (Newscast); docs/protocols/peer-sampling.md
  * @module
@@ -64,7 +76,8 @@ export interface PeerSamplingInit {
 }
 
 /**
- * Joins the overlay. The contacts fill the view, and the first 16 refill it whenever it is empty.
+ * Joins the overlay. The contacts fill the view, and the first 16 contacts refill it whenever it is
+ * empty.
  */
 export interface PeerSamplingCommand {
   readonly type: "join";
@@ -99,7 +112,7 @@ interface Offer {
 
 const NOTHING: Offer = { entries: [], sent: [] };
 
-/** An exchange that we have begun. */
+/** An exchange that this node has started, and that awaits its reply. */
 interface Pending {
   readonly peer: PeerId;
   /** The peer may leave the view, and the table of peers, before the exchange ends. */
@@ -120,9 +133,9 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
   private readonly referrals: Referrals;
   private pending: Pending | undefined;
   private nextAt: Instant = NEVER;
-  /** Answered since our last exchange. */
+  /** The number of requests answered since this node's last exchange. */
   private requests = 0;
-  /** Until the exchange that follows a join at once. */
+  /** True between a join and the immediate exchange that follows it. */
   private isJoining = false;
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -140,7 +153,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return earlier(earlier(this.nextAt, endsAt), this.contacts.deadline);
   }
 
-  /** Peers in the view. */
+  /** The number of peers in the view. */
   get size(): number {
     return this.view.size;
   }
@@ -154,7 +167,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     return this.view.members;
   }
 
-  /** The age of a member's latest sign of life, in exchanges; only for members. */
+  /** The age of a peer's entry, counted in exchanges. The peer must be in the view. */
   ageOf(peer: PeerId): number {
     return this.view.ageOf(peer);
   }
@@ -202,20 +215,22 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
         this.contacts.set(input.command.contacts, now, rng, effects);
         return this.#join(input.command.contacts.filter(hasName), now);
       case "start":
-        // At a random time within the first interval: nodes that start together exchange apart.
+        // A random offset keeps nodes that start together from exchanging at the same time.
         this.nextAt = later(now, rng.unit() * this.#config.intervalMs);
         return;
       default:
-        // It uses no links, streams or gossip.
+        // Peer sampling uses no links, streams or piggybacked gossip.
         return;
     }
   }
 
-  /** A cycle: contacts a peer of the view. */
+  // 1. Active thread
+
+  /** Starts a cycle: selects a peer of the view, and sends it a request. */
   #exchange(now: Instant, rng: Rng, effects: Effects): void {
     const view = this.view;
     const { peerSelection, propagation, replacesTarget, intervalMs, timeoutMs } = this.#config;
-    // Nodes that enter together exchange apart from then on.
+    // A random offset keeps nodes that join together from exchanging at the same time.
     const sooner = this.isJoining ? rng.unit() * (intervalMs - timeoutMs) : 0;
     this.nextAt = later(now, intervalMs - sooner);
     this.isJoining = false;
@@ -231,6 +246,16 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     const wants = propagation !== "push";
     effects.send(peer, { type: "sampleRequest", number, wants, entries });
   }
+
+  #onReply({ number, entries }: SamplingReply, rng: Rng, effects: Effects): void {
+    const pending = this.pending;
+    if (pending?.number !== number) return effects.drop("lateReply");
+    this.pending = undefined;
+    this.#merge(entries, pending.sent, rng, effects);
+    this.view.increaseAge();
+  }
+
+  // 2. Passive thread
 
   #onRequest(
     { number, wants, entries }: SamplingRequest,
@@ -250,16 +275,35 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     if (peer === NO_PEER) effects.sendTo(from, reply, "alone");
     else effects.send(peer, reply);
     this.#merge(entries, sent, rng, effects);
-    if (agesWhenAsked) this.view.grow();
+    if (agesWhenAsked) this.view.increaseAge();
   }
 
-  #onReply({ number, entries }: SamplingReply, rng: Rng, effects: Effects): void {
-    const pending = this.pending;
-    if (pending?.number !== number) return effects.drop("lateReply");
-    this.pending = undefined;
-    this.#merge(entries, pending.sent, rng, effects);
-    this.view.grow();
+  // 3. View selection
+
+  /**
+   * Selects the entries to send, as many as fit into a packet. This node's own entry comes first.
+   */
+  #offer(withSelf: boolean, rng: Rng): Offer {
+    const view = this.view;
+    const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
+    view.arrange(rng);
+    const entries = view.entries(count);
+    if (withSelf) entries.unshift(this.#self);
+    const fit = fitting(entries);
+    return { entries: fit, sent: view.members.slice(0, fit.length - (withSelf ? 1 : 0)) };
   }
+
+  /** Adds the received entries, and shrinks the view to `viewSize` (see `AgedView.merge`). */
+  #merge(entries: readonly AgedEntry[], sent: readonly PeerId[], rng: Rng, effects: Effects): void {
+    const { exchangeSize } = this.#config;
+    const isTooLong = entries.length > exchangeSize;
+    if (isTooLong) effects.drop("tooManyEntries");
+    const taken = isTooLong ? entries.slice(0, exchangeSize) : entries;
+    const repeated = this.view.merge(taken, this.#self, sent, rng);
+    if (repeated > 0) effects.drop("repeatedAddress");
+  }
+
+  // 4. Additions to the paper
 
   /**
    * The peer has not answered. It stays in the view if this node's timer was late, because the
@@ -269,13 +313,25 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     const { peer, entry, endsAt } = this.pending as Pending;
     const { removesSilent, timeoutMs } = this.#config;
     this.pending = undefined;
-    this.view.grow();
+    this.view.increaseAge();
     if (now - endsAt > timeoutMs / 2) return;
     this.contacts.lose(entry, now, rng);
     if (removesSilent) this.view.delete(peer);
   }
 
-  /** Takes one peer into the view. A referral is preferred, so that a contact is not in all views. */
+  /** Adds the contacts. A node whose view was empty starts an exchange immediately. */
+  #join(contacts: readonly PeerEntry[], now: Instant): void {
+    const wasEmpty = this.view.size === 0;
+    this.#add(contacts, OLDEST);
+    if (!wasEmpty || this.view.size === 0) return;
+    this.isJoining = true;
+    this.nextAt = earlier(this.nextAt, now);
+  }
+
+  /**
+   * Adds one peer to the view. A referral is preferred, so that a contact does not end up in all
+   * views.
+   */
   #onProbeReply(reply: ProbeReply, now: Instant, effects: Effects): void {
     const outcome = this.contacts.onReply(reply, effects);
     if (outcome === undefined) return;
@@ -287,38 +343,8 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     this.#add([entry], 0);
   }
 
-  #merge(entries: readonly AgedEntry[], sent: readonly PeerId[], rng: Rng, effects: Effects): void {
-    const { exchangeSize } = this.#config;
-    const isTooLong = entries.length > exchangeSize;
-    if (isTooLong) effects.drop("tooManyEntries");
-    const taken = isTooLong ? entries.slice(0, exchangeSize) : entries;
-    const repeated = this.view.merge(taken, this.#self, sent, rng);
-    if (repeated > 0) effects.drop("repeatedAddress");
-  }
-
-  /** The entries to send beside the own one: as many as fit into a packet. */
-  #offer(withSelf: boolean, rng: Rng): Offer {
-    const view = this.view;
-    const count = this.#config.exchangeSize - (withSelf ? 1 : 0);
-    view.arrange(rng);
-    const entries = view.entries(count);
-    if (withSelf) entries.unshift(this.#self);
-    const fit = fitting(entries);
-    return { entries: fit, sent: view.members.slice(0, fit.length - (withSelf ? 1 : 0)) };
-  }
-
-  /** The first exchange of a node without peers comes at once. */
-  #join(contacts: readonly PeerEntry[], now: Instant): void {
-    const wasEmpty = this.view.size === 0;
-    this.#add(contacts, OLDEST);
-    if (!wasEmpty || this.view.size === 0) return;
-    this.isJoining = true;
-    this.nextAt = earlier(this.nextAt, now);
-  }
-
   /**
-   * Adds peers as far as there is room. Contacts have the greatest age, because nothing is known of
-   * them.
+   * Adds peers while the view has room. Contacts get the greatest age, because they may be dead.
    */
   #add(entries: readonly PeerEntry[], age: number): void {
     for (const { name, address } of entries) {
@@ -331,6 +357,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
     }
   }
 
+  /** With a member list, live members fill free places, and departed members leave the view. */
   #onSignal(signal: NodeSignal): void {
     const peers = this.#peers;
     switch (signal.type) {
@@ -346,8 +373,7 @@ export class PeerSampling implements Tenant<PeerSamplingMessage, PeerSamplingCom
 }
 
 /**
- * Removes the last ones, until the rest fits into a packet. Short names always fit, and are not
- * measured.
+ * Returns the leading entries that fit into a packet. Short names always fit, and are not measured.
  */
 function fitting(entries: AgedEntry[]): AgedEntry[] {
   let most = 0;
@@ -363,5 +389,5 @@ function fitting(entries: AgedEntry[]): AgedEntry[] {
 
 /** The most UTF-8 bytes for one UTF-16 unit. */
 const UTF8_BYTES = 3;
-/** What an entry takes beside its name, at most. From the wire format. */
+/** The maximum encoded size of an entry without its name. */
 const ENTRY_BYTES = 26;

@@ -1,11 +1,11 @@
 /**
- * Peer sampling on the wire: one datagram each way.
+ * The messages of peer sampling: one datagram in each direction.
  *
- *     08 70 01 [number, wants, entries]   request   my entries, if I give some; yours, if I want some
- *     08 70 02 [number, entries]          reply     always: also one without entries says that I live
+ *     08 70 01 [number, wants, entries]   request   `entries` is the push, and `wants` the pull
+ *     08 70 02 [number, entries]          reply     sent even without entries, as a sign of life
  *
- * An entry is `[name, address, age]`. The sender's own comes first, with age 0. The number is
- * random: only a node that sees the request can answer it.
+ * An entry is `[name, address, age]`. The sender's own entry comes first, with age 0. The number is
+ * random, so only a node that sees the request can answer it.
  * @module
  */
 import {
@@ -32,10 +32,10 @@ export const PEER_SAMPLING_CHANNEL: Channel = registeredChannel("peerSampling");
  * (`tooMany`). Entries beyond `exchangeSize` are ignored (`tooManyEntries`).
  */
 export const MAX_EXCHANGED = 257;
-/** The greatest age; older entries have it, too. The field on the wire has 16 bits. */
+/** Ages stop growing at this value, because the field on the wire has 16 bits. */
 export const OLDEST = 65_535;
 
-/** A peer, and how many exchanges the nodes that passed it on have had since its own message. */
+/** A peer, and the number of exchanges since the peer itself sent this entry. */
 export interface AgedEntry extends PeerEntry {
   readonly age: number;
 }

@@ -1,5 +1,5 @@
 /**
- * Options of rumor mongering: every choice that the paper leaves open.
+ * Options of rumor mongering, which select among the variants in the paper.
  * @module
  */
 import type { OptionTable } from "../../core/kernel/index.ts";

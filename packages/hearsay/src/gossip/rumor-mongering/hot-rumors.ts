@@ -1,13 +1,13 @@
 /**
- * The rumors that a node spreads: when it stops to spread each, and which go into one packet.
+ * The hot rumors, which a node still spreads: their expiry, and which of them go into the next packet.
  *
- *     hot ── sent; the peer knew it; the peer knew it … ──▶ removed: its name is remembered, it is not sent again
- *
+ * `rumor-mongering.ts` decides when the node loses interest in a rumor. The id of a removed rumor is
+ * still remembered, so the rumor does not become hot again.
  * @module
  */
 import type { Traced } from "../../core/codec/index.ts";
 import { later, stateClass } from "../../core/kernel/index.ts";
-import type { Instant, Rng } from "../../core/kernel/index.ts";
+import type { Instant } from "../../core/kernel/index.ts";
 import { ageSince, MAX_HOPS, withTraceOf } from "../broadcast/publication.ts";
 import type { FetchedPublication, PublicationId, Stamped } from "../broadcast/publication.ts";
 import type { RumorConfig } from "./config.ts";
@@ -15,17 +15,17 @@ import { MAX_RUMORS, PACKET_OVERHEAD } from "./wire.ts";
 import type { Rumor, Rumors } from "./wire.ts";
 
 export interface HotRumor {
-  /** As it is sent, except for the counter and the age. */
+  /** The rumor as it is sent, except for its counter and age. */
   readonly rumor: Rumor;
-  /** Its size in a packet. */
+  /** The size of the rumor in a packet. */
   readonly bytes: number;
   readonly learntAt: Instant;
-  /** Unnecessary contacts: at most one for each cycle, unless `judged` is `atOnce`. */
+  /** The number of needless contacts: at most one in each cycle, unless `judged` is `atOnce`. */
   counter: number;
-  /** Cycles in which it was sent, or could have been. */
+  /** The number of cycles in which the rumor was hot. */
   rounds: number;
   pushes: number;
-  /** Whether a contact in this cycle needed it, and whether one did not. */
+  /** Whether any contact in this cycle needed the rumor, and whether any did not. */
   needed: boolean;
   needless: boolean;
 }
@@ -38,7 +38,7 @@ export class HotRumors {
   private readonly config: RumorConfig;
   /** New rumors come first, then those that have waited longest. */
   private rumors: HotRumor[] = [];
-  /** The packet of a single rumor: the same for all receivers. */
+  /** Caches the packet while only one rumor is hot, because all receivers get the same packet. */
   private only: Rumors | undefined;
 
   constructor(config: RumorConfig) {
@@ -60,7 +60,9 @@ export class HotRumors {
     return undefined;
   }
 
-  /** Adds a rumor that has crossed `hops`. Returns false if that has evicted another. */
+  /**
+   * Adds a rumor that has travelled `hops` hops. Returns false if another rumor had to be evicted.
+   */
   add(
     publication: FetchedPublication & Traced & Stamped,
     hops: number,
@@ -103,8 +105,8 @@ export class HotRumors {
   }
 
   /**
-   * The rumors of one packet, without those that its receiver has sent itself; nothing if there are
-   * none.
+   * Builds the next packet, without the rumors that were `received` from its receiver. Returns
+   * `undefined` if there is nothing to send.
    */
   packet(asks: boolean, received: readonly PublicationId[], now: Instant): Rumors | undefined {
     const [first] = this.rumors;
@@ -141,30 +143,26 @@ export class HotRumors {
     return { type: "rumors", asks, rumors: chosen.map((hot) => this.outgoing(hot, now)) };
   }
 
-  /** Counters are sent if they are compared. */
+  /** The counter is sent only with `minimization`, which compares counters. */
   private outgoing({ rumor, counter, learntAt }: HotRumor, now: Instant): Rumor {
     const counted = this.config.minimization ? { ...rumor, counter } : rumor;
     if (rumor.ageMs === undefined) return counted;
     return { ...counted, ageMs: ageSince(later(learntAt, -rumor.ageMs), now) };
   }
 
-  /** Counts a contact that did or did not need the rumor. */
-  count(hot: HotRumor, needed: boolean, rng: Rng): void {
-    if (needed) hot.needed = true;
-    else hot.needless = true;
-    if (this.config.judged === "atOnce" && this.isStale(hot, rng)) {
-      this.rumors = this.rumors.filter((one) => one !== hot);
-      this.only = undefined;
-    }
+  /** Stops spreading a rumor. */
+  remove(hot: HotRumor): void {
+    this.rumors = this.rumors.filter((one) => one !== hot);
+    this.only = undefined;
   }
 
-  /** The end of one cycle and the beginning of the next. */
-  endCycle(now: Instant, rng: Rng): void {
+  /** Removes the rumors that have expired, or in which the node loses interest. */
+  endCycle(now: Instant, losesInterest: (hot: HotRumor) => boolean): void {
     let stale = 0;
     for (const hot of this.rumors) {
       if (!this.isOld(hot, now)) continue;
       hot.rounds++;
-      if (this.isStale(hot, rng) || this.isOver(hot, now)) {
+      if (losesInterest(hot) || this.isOver(hot, now)) {
         hot.rounds = GONE;
         stale++;
       }
@@ -172,22 +170,6 @@ export class HotRumors {
     if (stale === 0) return;
     this.rumors = this.rumors.filter(({ rounds }) => rounds !== GONE);
     this.only = undefined;
-  }
-
-  /** Applies the contacts of a cycle, or a single one. Returns whether the node loses interest. */
-  private isStale(hot: HotRumor, rng: Rng): boolean {
-    const { needed, needless } = hot;
-    if (!needed && !needless) return false;
-    hot.needed = false;
-    hot.needless = false;
-    const { interest, k, resetOnNeed } = this.config;
-    if (needed && resetOnNeed) {
-      hot.counter = 0;
-      return false;
-    }
-    if (!needless || k === Infinity) return false;
-    if (interest === "coin") return rng.below(k) === 0;
-    return ++hot.counter >= k;
   }
 
   private maySend(hot: HotRumor, received: readonly PublicationId[], now: Instant): boolean {

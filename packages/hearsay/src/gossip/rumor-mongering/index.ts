@@ -1,5 +1,5 @@
 /**
- * Rumor mongering: push, pull and push-pull.
+ * Rumor mongering: best-effort broadcast to random peers. Start with `rumor-mongering.ts`.
  * @module
  */
 export { GOSSIP_RUMOR, resolveRumorConfig, RUMOR_DEFAULTS } from "./config.ts";

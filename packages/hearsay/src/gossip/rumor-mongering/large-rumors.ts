@@ -1,8 +1,9 @@
 /**
- * Rumor mongering for payloads of any size that a link carries.
+ * Rumor mongering for payloads that do not fit into a datagram. The rumor spreads without its
+ * payload, and each receiver requests the payload, which is sent on a short-lived link.
  *
- *     small payload    rumor ──▶
- *     large payload    rumor without its payload ──▶    ◀── want    body, on a link ══▶
+ *     08 72 06 [[[origin, epoch, number], …]]                                want   in a datagram
+ *     08 72 07 [origin, epoch, number, topic, hops, payload, stamp?, age?]   body   on a link
  *
  * A node spreads a large rumor only when it has the payload, and normally receives the payload once.
  * The guarantee is that of `RumorMongering`.
@@ -79,7 +80,9 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
   readonly wire: TenantWire<LargeRumorMessage>;
   private readonly inner: RumorMongering;
   private readonly transfers: Transfers;
-  /** Until when each requested payload is not requested again; the earliest first. */
+  /**
+   * The time after which each requested payload may be requested again; the earliest comes first.
+   */
   private readonly requested = new LazyMap<string, Instant>();
   readonly #config: RumorConfig;
   readonly #maxPayloadBytes: number;
@@ -97,7 +100,7 @@ export class LargeRumors implements Broadcaster<LargeRumorMessage> {
     return this.inner.deadline;
   }
 
-  /** Rumors that this node still spreads. */
+  /** The number of rumors that this node still spreads. */
   get hotCount(): number {
     return this.inner.hotCount;
   }
@@ -252,6 +255,7 @@ const MAX_LARGE_RUMOR_BYTES: number = 16 << 20;
 /** Back-pressure: bytes that go to a link before it must drain. */
 const WINDOW_BYTES: number = 256 << 10;
 
+/** Stores the payloads of large rumors, and sends them to the peers that request them. */
 class Transfers {
   private readonly kept: KeptPublications<Body>;
   private readonly queued = new LazyMap<PeerId, PublicationId[]>();
@@ -279,7 +283,7 @@ class Transfers {
     effects.link(peer);
   }
 
-  /** The link is up, or has drained. */
+  /** Sends the next queued payloads, when the link has opened or drained. */
   sendQueued(peer: PeerId, now: Instant, effects: Effects): void {
     const queue = this.queued.get(peer);
     if (queue === undefined) return;

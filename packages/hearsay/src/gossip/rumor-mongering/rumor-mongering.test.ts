@@ -47,7 +47,7 @@ class Bench {
 
   put(input: TenantInput<RumorMessage, PublishCommand>): string[] {
     this.machine.handle(input, this.now, this.#rng, this.#effects);
-    return this.#effects.take().flatMap((effect) => this.#words(effect));
+    return this.#effects.take().flatMap((effect) => this.#describe(effect));
   }
 
   hears(from: string, message: RumorMessage): string[] {
@@ -76,10 +76,10 @@ class Bench {
     return this.machine.hot.map(({ origin, number }) => `${origin}${number}`).join(" ");
   }
 
-  #words(effect: TenantEffect<RumorMessage>): string[] {
+  #describe(effect: TenantEffect<RumorMessage>): string[] {
     switch (effect.type) {
       case "send":
-        return [`${this.peers.nameOf(effect.peer)}: ${words(effect.message)}`];
+        return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
       case "notify":
         return [
           effect.event.type === "delivered" ? deliveredWords(effect.event) : effect.event.type,
@@ -92,7 +92,7 @@ class Bench {
   }
 }
 
-function words(message: RumorMessage): string {
+function summary(message: RumorMessage): string {
   switch (message.type) {
     case "rumors": {
       const told = message.rumors.map(({ origin, number, hops }) => `${origin}${number}/${hops}`);
@@ -181,7 +181,7 @@ describe("push", () => {
     expect(bench.at(100)).toEqual(["a: tell self1/1", "b: tell self1/1"]);
   });
 
-  test("news from somebody unknown is taken; nobody is answered", () => {
+  test("a rumor from an unknown peer is accepted, but not answered", () => {
     const bench = new Bench();
     expect(bench.hears("?", ask(rumor(1)))).toEqual(["delivered t o1 at 1", "drop stranger"]);
   });

@@ -1,20 +1,36 @@
 /**
- * Rumor mongering: a node sends something new to one peer after another, until enough of them know
- * it.
+ * Rumor mongering: a node spreads a new publication to random peers, and stops when too many of
+ * them already know it.
  *
- *     susceptible ── receives it ──▶ infective ── peers knew it already, k times or 1 time in k ──▶ removed
- *                                    sends it to one peer a cycle, or when asked                   knows it, sends nothing
+ *     susceptible ── receives the rumor ──▶ infective ── loses interest ──▶ removed
+ *                                           the rumor is "hot"              knows the rumor, but no longer sends it
  *
- *     push      rumors ──▶      feedback ◀──
- *     pull      ask ──▶         rumors ◀──         feedback ──▶
- *     pushpull  rumors, ask ──▶ rumors, feedback ◀── feedback ──▶
+ * The class follows the order of the paper:
  *
- * Guarantee: best effort. A rumor reaches nearly all nodes; the option k sets how many it misses,
- * and its cost. The order is not guaranteed, and later joiners get nothing; `Repaired` adds what is
- * missing.
+ * 1. Infection (`#publish`, `#see`). A new rumor is delivered, and becomes hot.
+ * 2. Spreading (`#onTimeout`, `#onRumors`). In each cycle, a node contacts `fanout` random peers:
  *
- * It runs in synchronous rounds or on each node's own clock. The state "at the start of the cycle"
- * is what a node knew before this instant, and a round is one instant.
+ *        push       rumors ──▶        ◀── feedback
+ *        pull       ask ──▶           ◀── rumors              feedback ──▶
+ *        pushpull   rumors, ask ──▶   ◀── rumors, feedback    feedback ──▶
+ *
+ * 3. Loss of interest (`#receive`, `#onFeedback`, `#losesInterest`). A contact is needless if the peer
+ *    already knew the rumor; with `blind`, every contact counts as needless. A node stops after k
+ *    needless contacts (`counter`), or with probability 1/k at each (`coin`).
+ * 4. Connection limit and hunting (`#accepts`, `#onRefuse`). A node may accept only a few contacts in
+ *    a cycle, and a refused node then tries other peers.
+ *
+ * Guarantee: best effort. A rumor reaches nearly all nodes; a larger k misses fewer nodes, and costs
+ * more messages. The order is not guaranteed, and nodes that join later receive nothing. `Repaired`
+ * delivers the missed publications.
+ *
+ * Nodes can run in synchronous rounds or on their own clocks. The paper's state "at the start of
+ * the cycle" is what a node knew before the current instant, so a synchronous round is one instant.
+ *
+ *     hot-rumors.ts     the list of hot rumors, their expiry, and which of them fill a packet
+ *     large-rumors.ts   a wrapper for payloads that do not fit into a datagram
+ *     wire.ts           the messages
+ *
  * @see Demers et al. 1987, Epidemic algorithms for replicated database maintenance, section 1.4
  * @module
  */
@@ -54,6 +70,7 @@ import { refuses } from "../broadcast/refusal.ts";
 import { resolveRumorConfig } from "./config.ts";
 import type { RumorConfig } from "./config.ts";
 import { HotRumors } from "./hot-rumors.ts";
+import type { HotRumor } from "./hot-rumors.ts";
 import { PACKET_OVERHEAD, RUMOR_CHANNEL, RUMOR_MESSAGES, rumorSize, VERDICT } from "./wire.ts";
 import type { Call, Rumor, RumorMessage, Rumors, Verdict } from "./wire.ts";
 
@@ -62,11 +79,11 @@ export interface RumorOptions {
   /** The name of this node. */
   readonly name: string;
   /**
-   * Seconds since 1970 at boot: distinguishes publications of this run from those of an earlier
-   * one.
+   * The node's start time in seconds since 1970, which distinguishes its publications from those
+   * before a restart.
    */
   readonly epoch: number;
-  /** Peers to contact. */
+  /** Chooses the peers to contact. */
   readonly sampler: PeerSampler;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RumorConfig>;
@@ -82,8 +99,8 @@ const WIRE: TenantWire<RumorMessage> = { channel: RUMOR_CHANNEL, messages: RUMOR
 const MAX_RECIPIENTS = 16;
 
 /**
- * A hot rumor of up to this age is a duplicate without a look-up: its origin cannot be forgotten
- * yet.
+ * A copy of a hot rumor up to this age is a duplicate without a look-up, because the rumor's origin
+ * cannot have been forgotten yet.
  */
 const RECENTLY_MS = ORIGIN_SILENT_MS / 4;
 
@@ -100,11 +117,11 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   readonly #config: RumorConfig;
   readonly #sampler: PeerSampler;
   private readonly publisher: Publisher;
-  /** Made when first needed, so that a node without rumors costs nearly nothing. */
+  /** Allocated on first use, so that a node without rumors needs almost no memory. */
   private rumors: HotRumors | undefined;
   private recipients: PeerId[] | undefined;
   private connections: ConnectionLimit | undefined;
-  /** Start of the own cycle. */
+  /** The start of this node's current cycle. */
   private cycleAt: Instant = -Infinity as Instant;
 
   constructor({ name, epoch, sampler, config }: RumorOptions) {
@@ -113,17 +130,17 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.publisher = new Publisher({ name, epoch, maxOrigins: this.#config.maxOrigins });
   }
 
-  /** Rumors that are being spread. */
+  /** The rumors that this node still spreads. */
   get hot(): readonly Publication[] {
     return (this.rumors?.all ?? []).map(({ rumor }) => rumor);
   }
 
-  /** Rumors that this node still spreads. */
+  /** The number of rumors that this node still spreads. */
   get hotCount(): number {
     return this.rumors?.size ?? 0;
   }
 
-  /** Whether this publication has arrived, and may still be spread. */
+  /** Whether this node has received the publication. */
   hasSeen(id: PublicationId): boolean {
     return this.publisher.hasSeen(id);
   }
@@ -183,7 +200,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
   }
 
   /**
-   * Accepts a publication that came another way: it is delivered and spread as if a peer had sent
+   * Delivers and spreads a publication that arrived outside this protocol, as if a peer had sent
    * it.
    */
   takeUp(publication: FetchedPublication, hops: number, now: Instant, effects: Effects): boolean {
@@ -192,109 +209,6 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     const rumor = { topic, origin, epoch, number, payload, ageMs, stamp, hops, counter: 0 };
     this.#see(rumor, now, effects);
     return this.publisher.hasSeen(rumor);
-  }
-
-  /** Returns whether the rumor is new. If so, this node begins to spread it. */
-  #see(rumor: Rumor, now: Instant, effects: Effects): boolean {
-    const sighting = this.publisher.see(rumor, now);
-    if (sighting !== "new") {
-      effects.drop(sighting);
-      return false;
-    }
-    const bytes = rumorSize(rumor);
-    if (this.#fits(bytes)) this.#learn(rumor, rumor.hops, bytes, now, effects);
-    else effects.drop("rumorTooLarge");
-    return true;
-  }
-
-  #publish(command: PublishCommand, now: Instant, effects: Effects): void {
-    const { topic, payload, trace } = command;
-    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0, trace });
-    if (refuses(command, !this.#fits(bytes) && "rumorTooLarge", effects)) return;
-    this.#learn(withTraceOf(command, this.publisher.publish(command, now)), 0, bytes, now, effects);
-  }
-
-  /** Delivers it here and spreads it from the next cycle on. */
-  #learn(
-    publication: Publication,
-    hops: number,
-    bytes: number,
-    now: Instant,
-    effects: Effects,
-  ): void {
-    effects.notify(delivered(publication, hops));
-    this.rumors ??= new HotRumors(this.#config);
-    if (!this.rumors.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
-    if (this.deadline === NEVER) this.deadline = later(now, this.#config.intervalMs);
-  }
-
-  #fits(bytes: number): boolean {
-    return PACKET_OVERHEAD + bytes <= this.#config.packetBytes;
-  }
-
-  #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
-    if (now < this.deadline) return;
-    this.#endCycle(now, rng);
-    const { direction, fanout, intervalMs } = this.#config;
-    if (direction === "push" && this.hotCount === 0) {
-      this.deadline = NEVER;
-      return;
-    }
-    this.deadline = later(now, intervalMs);
-    if (this.#isLimited) (this.connections ??= new ConnectionLimit(this.#config)).begin();
-    for (const peer of this.#sampler.sample(fanout, NO_PEER, rng)) {
-      this.#contact(peer, now, rng, effects);
-    }
-  }
-
-  #endCycle(now: Instant, rng: Rng): void {
-    if (this.cycleAt === now) return;
-    this.cycleAt = now;
-    this.rumors?.endCycle(now, rng);
-  }
-
-  get #isLimited(): boolean {
-    return this.#config.connectionLimit !== Infinity;
-  }
-
-  /**
-   * With a connection limit, calls first, so that a refusal wastes no rumors. A pull needs no call.
-   */
-  #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
-    this.connections?.calls(peer);
-    effects.send(peer, this.#config.direction === "pull" ? ASK : CALL);
-  }
-
-  #sendRumors(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    const { direction } = this.#config;
-    if (direction === "pull") return effects.send(peer, ASK);
-    const asks = direction === "pushpull";
-    const packet = this.#packet(peer, asks, NOTHING, now, rng) ?? (asks ? ASK : undefined);
-    if (packet !== undefined) effects.send(peer, packet);
-  }
-
-  /** The packet for a peer; without feedback, sending it is a contact that counts. */
-  #packet(
-    peer: PeerId,
-    asks: boolean,
-    received: readonly PublicationId[],
-    now: Instant,
-    rng: Rng,
-  ): Rumors | undefined {
-    const hot = this.rumors;
-    const packet = hot?.packet(asks, received, now);
-    if (hot === undefined || packet === undefined) return undefined;
-    if (this.#config.response === "feedback") {
-      if (this.recipients === undefined) this.recipients = [peer];
-      else if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
-      return packet;
-    }
-    for (const rumor of packet.rumors) {
-      const sent = hot.find(rumor);
-      if (sent !== undefined) hot.count(sent, false, rng);
-    }
-    return packet;
   }
 
   #onMessage(message: RumorMessage, from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
@@ -316,17 +230,106 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  #accepts(now: Instant): boolean {
-    if (!this.#isLimited) return true;
-    return (this.connections ??= new ConnectionLimit(this.#config)).accept(now);
+  // 1. Infection
+
+  #publish(command: PublishCommand, now: Instant, effects: Effects): void {
+    const { topic, payload, trace } = command;
+    const bytes = rumorSize({ ...this.publisher.next, topic, payload, hops: 0, counter: 0, trace });
+    if (refuses(command, !this.#fits(bytes) && "rumorTooLarge", effects)) return;
+    this.#learn(withTraceOf(command, this.publisher.publish(command, now)), 0, bytes, now, effects);
   }
 
-  #onRefuse(from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
-    if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
-    if (!this.connections.mayHunt()) return;
-    for (const peer of this.#sampler.sample(1, from, rng)) this.#contact(peer, now, rng, effects);
+  /** Returns whether the rumor is new. If so, this node begins to spread it. */
+  #see(rumor: Rumor, now: Instant, effects: Effects): boolean {
+    const sighting = this.publisher.see(rumor, now);
+    if (sighting !== "new") {
+      effects.drop(sighting);
+      return false;
+    }
+    const bytes = rumorSize(rumor);
+    if (this.#fits(bytes)) this.#learn(rumor, rumor.hops, bytes, now, effects);
+    else effects.drop("rumorTooLarge");
+    return true;
   }
 
+  /** Delivers a publication locally, and spreads it from the next cycle on. */
+  #learn(
+    publication: Publication,
+    hops: number,
+    bytes: number,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    effects.notify(delivered(publication, hops));
+    this.rumors ??= new HotRumors(this.#config);
+    if (!this.rumors.add(publication, hops, bytes, now)) effects.drop("tooManyRumors");
+    if (this.deadline === NEVER) this.deadline = later(now, this.#config.intervalMs);
+  }
+
+  #fits(bytes: number): boolean {
+    return PACKET_OVERHEAD + bytes <= this.#config.packetBytes;
+  }
+
+  // 2. Spreading: push, pull and push-pull
+
+  /** Starts a cycle. With `push`, the timer stops while no rumor is hot. */
+  #onTimeout(now: Instant, rng: Rng, effects: Effects): void {
+    if (now < this.deadline) return;
+    this.#endCycle(now, rng);
+    const { direction, fanout, intervalMs } = this.#config;
+    if (direction === "push" && this.hotCount === 0) {
+      this.deadline = NEVER;
+      return;
+    }
+    this.deadline = later(now, intervalMs);
+    if (this.#isLimited) (this.connections ??= new ConnectionLimit(this.#config)).begin();
+    for (const peer of this.#sampler.sample(fanout, NO_PEER, rng)) {
+      this.#contact(peer, now, rng, effects);
+    }
+  }
+
+  /**
+   * With a connection limit, asks for permission first, so that a refusal wastes no rumors. A pull
+   * needs no permission.
+   */
+  #contact(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (!this.#isLimited) return this.#sendRumors(peer, now, rng, effects);
+    this.connections?.calls(peer);
+    effects.send(peer, this.#config.direction === "pull" ? ASK : CALL);
+  }
+
+  #sendRumors(peer: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    const { direction } = this.#config;
+    if (direction === "pull") return effects.send(peer, ASK);
+    const asks = direction === "pushpull";
+    const packet = this.#packet(peer, asks, NOTHING, now, rng) ?? (asks ? ASK : undefined);
+    if (packet !== undefined) effects.send(peer, packet);
+  }
+
+  /** Builds the packet for a peer. With `blind`, sending a rumor counts as a needless contact. */
+  #packet(
+    peer: PeerId,
+    asks: boolean,
+    received: readonly PublicationId[],
+    now: Instant,
+    rng: Rng,
+  ): Rumors | undefined {
+    const hot = this.rumors;
+    const packet = hot?.packet(asks, received, now);
+    if (hot === undefined || packet === undefined) return undefined;
+    if (this.#config.response === "feedback") {
+      if (this.recipients === undefined) this.recipients = [peer];
+      else if (this.recipients.push(peer) > MAX_RECIPIENTS) this.recipients.shift();
+      return packet;
+    }
+    for (const rumor of packet.rumors) {
+      const sent = hot.find(rumor);
+      if (sent !== undefined) this.#count(sent, false, rng);
+    }
+    return packet;
+  }
+
+  /** Accepts pushed rumors, answers a pull, and sends feedback. */
   #onRumors(
     { asks, rumors }: Rumors,
     from: PeerId,
@@ -341,7 +344,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
       verdicts.push({ origin, epoch, number, verdict });
     }
     const { response, direction } = this.#config;
-    // A rumor from a sender that cannot be answered is accepted all the same.
+    // The rumors of an unknown peer are accepted, but the peer cannot be answered.
     if (from === NO_PEER) return effects.drop("stranger");
     if (asks) {
       // With `pull`, no call came first, so the limit applies here.
@@ -354,7 +357,9 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     }
   }
 
-  /** Accepts one rumor, and decides whether it was needed. */
+  // 3. Loss of interest: blind or feedback, counter or coin
+
+  /** Accepts one rumor. Returns the feedback: whether this node needed the rumor. */
   #receive(rumor: Rumor, now: Instant, rng: Rng, effects: Effects): number {
     const hot = this.rumors;
     const known = hot?.find(rumor);
@@ -367,7 +372,7 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     // With push-pull, the contact was unnecessary for both nodes.
     if (direction !== "pushpull") return VERDICT.needless;
     const { counter } = known;
-    if (!minimization || counter <= rumor.counter) hot.count(known, false, rng);
+    if (!minimization || counter <= rumor.counter) this.#count(known, false, rng);
     return minimization && counter < rumor.counter ? VERDICT.excused : VERDICT.needless;
   }
 
@@ -378,11 +383,61 @@ export class RumorMongering implements Broadcaster<RumorMessage> {
     this.recipients?.splice(place, 1);
     for (const verdict of verdicts) {
       const known = verdict.verdict === VERDICT.excused ? undefined : hot.find(verdict);
-      if (known !== undefined) hot.count(known, verdict.verdict === VERDICT.needed, rng);
+      if (known !== undefined) this.#count(known, verdict.verdict === VERDICT.needed, rng);
     }
+  }
+
+  /** Records a contact. It is judged at the end of the cycle, or immediately with `atOnce`. */
+  #count(hot: HotRumor, needed: boolean, rng: Rng): void {
+    if (needed) hot.needed = true;
+    else hot.needless = true;
+    if (this.#config.judged === "atOnce" && this.#losesInterest(hot, rng)) this.rumors?.remove(hot);
+  }
+
+  #endCycle(now: Instant, rng: Rng): void {
+    if (this.cycleAt === now) return;
+    this.cycleAt = now;
+    this.rumors?.endCycle(now, (hot) => this.#losesInterest(hot, rng));
+  }
+
+  /** Judges the recorded contacts of a rumor. Returns whether the node stops spreading the rumor. */
+  #losesInterest(hot: HotRumor, rng: Rng): boolean {
+    const { needed, needless } = hot;
+    if (!needed && !needless) return false;
+    hot.needed = false;
+    hot.needless = false;
+    const { interest, k, resetOnNeed } = this.#config;
+    if (needed && resetOnNeed) {
+      hot.counter = 0;
+      return false;
+    }
+    if (!needless || k === Infinity) return false;
+    if (interest === "coin") return rng.below(k) === 0;
+    return ++hot.counter >= k;
+  }
+
+  // 4. Connection limit and hunting
+
+  get #isLimited(): boolean {
+    return this.#config.connectionLimit !== Infinity;
+  }
+
+  #accepts(now: Instant): boolean {
+    if (!this.#isLimited) return true;
+    return (this.connections ??= new ConnectionLimit(this.#config)).accept(now);
+  }
+
+  /** Hunting: tries another peer, up to `huntLimit` times in a cycle. */
+  #onRefuse(from: PeerId, now: Instant, rng: Rng, effects: Effects): void {
+    if (this.connections?.answers(from) !== true) return effects.drop("notCalled");
+    if (!this.connections.mayHunt()) return;
+    for (const peer of this.#sampler.sample(1, from, rng)) this.#contact(peer, now, rng, effects);
   }
 }
 
+/**
+ * Counts the contacts that a node accepts in a cycle, and tracks its own requests for a contact.
+ */
 class ConnectionLimit {
   static {
     stateClass("ConnectionLimit", this);
@@ -399,7 +454,7 @@ class ConnectionLimit {
     this.config = config;
   }
 
-  /** Takes one contact more, if this cycle has room for it. A cycle begins with the first contact in it. */
+  /** Accepts a contact if the limit allows it. A cycle begins with its first accepted contact. */
   accept(now: Instant): boolean {
     const { intervalMs, connectionLimit } = this.config;
     if (now - this.since >= intervalMs) {
@@ -411,7 +466,7 @@ class ConnectionLimit {
     return true;
   }
 
-  /** The own cycle begins: calls without an answer are over. */
+  /** Starts this node's own cycle, and abandons the unanswered calls. */
   begin(): void {
     this.called = [];
     this.hunts = this.config.huntLimit;
@@ -421,7 +476,7 @@ class ConnectionLimit {
     this.called.push(peer);
   }
 
-  /** Whether this peer was called and answers now. */
+  /** Ends the call to `peer`. Returns false if there was none. */
   answers(peer: PeerId): boolean {
     const index = this.called.indexOf(peer);
     if (index < 0) return false;
@@ -429,7 +484,7 @@ class ConnectionLimit {
     return true;
   }
 
-  /** Whether another may be tried. */
+  /** Uses one of this cycle's retries. Returns false if none is left. */
   mayHunt(): boolean {
     return this.hunts-- > 0;
   }

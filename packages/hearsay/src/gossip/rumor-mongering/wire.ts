@@ -1,13 +1,14 @@
 /**
- * Rumor mongering on the wire, in datagrams.
+ * The messages of rumor mongering, which are sent in datagrams.
  *
  *     08 72 01 [asks, [[origin, epoch, number, topic, hops, payload, counter, trace?, stamp?, age?], …]]     rumors
  *     08 72 02 [[[origin, epoch, number, verdict], …]]     feedback: needed 0 · needless 1 · excused 2
- *     08 72 03 []     call      may I contact you? Where contacts are limited
+ *     08 72 03 []     call      asks for permission to send rumors, if there is a connection limit
  *     08 72 04 []     accept
  *     08 72 05 []     refuse
  *
- * Rumors that ask are answered with the receiver's own: alone they are a push, without any they are a pull.
+ * With `asks`, the receiver replies with its own rumors. A push has only rumors, a pull has only
+ * `asks`, and push-pull has both.
  * @module
  */
 import {
@@ -40,9 +41,9 @@ export const RUMOR_CHANNEL: Channel = registeredChannel("rumor");
 export const MAX_RUMORS = 128;
 
 export interface Rumor extends Publication, Traced, Stamped {
-  /** Contacts that it has crossed when it arrives. */
+  /** The number of hops that the rumor has travelled when it arrives. */
   readonly hops: number;
-  /** How often its sender has sent it unnecessarily. */
+  /** The sender's count of needless contacts for this rumor. */
   readonly counter: number;
   /** The time since its publication, without the time in transit. Only a stamped rumor has it. */
   readonly ageMs?: number | undefined;
@@ -50,7 +51,7 @@ export interface Rumor extends Publication, Traced, Stamped {
 
 export interface Rumors extends Message {
   readonly type: "rumors";
-  /** Whether the receiver is to answer with its own. */
+  /** Whether the receiver must reply with its own rumors. */
   readonly asks: boolean;
   readonly rumors: readonly Rumor[];
 }
@@ -58,7 +59,9 @@ export interface Rumors extends Message {
 export const VERDICT = { needed: 0, needless: 1, excused: 2 } as const;
 
 export interface Verdict extends PublicationId {
-  /** Excused: needless, but the receiver's counter counts it. */
+  /**
+   * One of `VERDICT`. With `excused`, the contact was needless, but only the receiver counts it.
+   */
   readonly verdict: number;
 }
 
@@ -108,7 +111,7 @@ export const RUMOR_MESSAGES: readonly MessageType<RumorMessage>[] = [
   channelMessage<Call>(RUMOR_CHANNEL, 5, "refuse", {}),
 ];
 
-/** Bytes of a packet of rumors without any, with room for the list's length. */
+/** The size of a `rumors` message without rumors, with room for the length of the list. */
 export const PACKET_OVERHEAD: number =
   RUMORS.sizeOf({ type: "rumors", asks: false, rumors: [] }) + 4;
 
