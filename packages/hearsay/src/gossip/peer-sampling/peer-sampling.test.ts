@@ -478,7 +478,7 @@ test("messages survive their bytes", () => {
 test("a machine that is written out and read back goes on as if nothing had been", () => {
   for (const preset of SAMPLING_PRESETS) {
     const [one, other] = [new Bench({ preset, viewSize: 6 }), new Bench({ preset, viewSize: 6 })];
-    const story = (bench: Bench, isReborn: boolean): unknown[] => {
+    const transcript = (bench: Bench, isReborn: boolean): unknown[] => {
       bench.join("abcdef");
       return Array.from({ length: 30 }, (_, i) => {
         const told: unknown[] = [];
@@ -499,7 +499,7 @@ test("a machine that is written out and read back goes on as if nothing had been
         return [...told, bench.view, bench.machine.deadline];
       });
     };
-    expect(story(other, true)).toEqual(story(one, false));
+    expect(transcript(other, true)).toEqual(transcript(one, false));
     expect(other.drops).toEqual(one.drops);
     expect(other.peers.size).toBe(one.peers.size);
   }

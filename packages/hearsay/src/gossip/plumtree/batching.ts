@@ -48,13 +48,13 @@ export class Announcements {
       return;
     }
     const range = announcementOf(message, isLate);
-    if (this.#everyMs === 0) return send(peer, [range], effects);
+    if (this.#everyMs === 0) return announce(peer, [range], effects);
     this.waiting ??= new Map();
     const waiting = this.waiting.get(peer);
     if (waiting === undefined) {
       this.waiting.set(peer, []);
       if (this.flushAt === NEVER) this.flushAt = later(now, this.#everyMs);
-      return send(peer, [range], effects);
+      return announce(peer, [range], effects);
     }
     if (isLate) this.flushAt = now;
     const last = waiting.at(-1);
@@ -63,14 +63,14 @@ export class Announcements {
       return;
     }
     waiting.push(range);
-    if (waiting.length >= MAX_ANNOUNCED) send(peer, waiting.splice(0), effects);
+    if (waiting.length >= MAX_ANNOUNCED) announce(peer, waiting.splice(0), effects);
   }
 
   flush(now: Instant, effects: Effects): void {
     if (now < this.flushAt || this.waiting === undefined) return;
     for (const [peer, waiting] of this.waiting) {
       if (waiting.length === 0) this.waiting.delete(peer);
-      else send(peer, waiting.splice(0), effects);
+      else announce(peer, waiting.splice(0), effects);
     }
     this.flushAt = this.waiting.size === 0 ? NEVER : later(now, this.#everyMs);
   }
@@ -102,7 +102,7 @@ function follows(range: Range, next: Range): boolean {
   );
 }
 
-function send(peer: PeerId, announcements: readonly Announcement[], effects: Effects): void {
+function announce(peer: PeerId, announcements: readonly Announcement[], effects: Effects): void {
   effects.sendLinked(peer, { type: "announce", announcements });
 }
 
