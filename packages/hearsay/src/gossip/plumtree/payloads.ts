@@ -1,19 +1,20 @@
 /**
- * The payloads that neighbours may ask for: kept here, or found in the log of a wrapper such as
- * `Repaired`.
+ * The payloads from which Plumtree answers grafts. They are stored here, or looked up in the log of
+ * a wrapper such as `Repaired`.
  * @module
  */
 import { later } from "../../core/kernel/index.ts";
 import type { Instant } from "../../core/kernel/index.ts";
 import { KeptPublications } from "../broadcast/kept.ts";
 import { ageSince } from "../broadcast/publication.ts";
-import type { Publication, PublicationId, Stamped } from "../broadcast/publication.ts";
+import type { Publication, PublicationId } from "../broadcast/publication.ts";
 import type { PlumtreeConfig } from "./config.ts";
-import type { Batch, Gossip } from "./wire.ts";
+import type { Gossip } from "./wire.ts";
+import { gossipOf } from "./wire.ts";
 
 /** A publication that peers may request. */
 export interface HeldPublication extends Publication {
-  /** Links that it had crossed when it came. */
+  /** The number of links that the publication had crossed when it arrived. */
   readonly hops: number;
   /** The approximate time of its publication. */
   readonly since: Instant;
@@ -32,7 +33,7 @@ export class Payloads {
     this.#held = held;
   }
 
-  /** Whether they are kept in this object. */
+  /** Whether this object stores the payloads, instead of a wrapper. */
   get isKeptHere(): boolean {
     return this.#held === undefined;
   }
@@ -41,7 +42,7 @@ export class Payloads {
     if (this.isKeptHere) this.kept.add(gossip, later(now, -(gossip.ageMs ?? 0)));
   }
 
-  /** A payload that was asked for, with its age. */
+  /** The message that answers a graft, or `undefined` if the payload is no longer stored. */
   answerTo(wanted: PublicationId, now: Instant): Gossip | undefined {
     if (this.#held !== undefined) {
       const held = this.#held(wanted);
@@ -52,37 +53,4 @@ export class Payloads {
     const { hops, tree, askAfterMs } = kept.publication;
     return gossipOf(kept.publication, hops, tree, askAfterMs, ageSince(kept.since, now));
   }
-}
-
-/** A payload as it is sent. */
-export function gossipOf(
-  publication: Publication & Stamped,
-  hops: number,
-  tree: string,
-  askAfterMs: number,
-  ageMs: number | undefined,
-): Gossip {
-  const { topic, origin, epoch, number, payload, stamp } = publication;
-  return {
-    type: "gossip",
-    origin,
-    epoch,
-    number,
-    topic,
-    hops,
-    payload,
-    tree,
-    askAfterMs,
-    ageMs,
-    stamp,
-  };
-}
-
-/** The publications of a batch, a message each. */
-export function singlesOf(batch: Batch): Gossip[] {
-  const { origin, epoch, number, topic, hops, tree, askAfterMs, stamp } = batch;
-  return batch.payloads.map((payload, i) => {
-    const publication = { origin, epoch, number: number + i, topic, payload, stamp };
-    return gossipOf(publication, hops, tree, askAfterMs, undefined);
-  });
 }

@@ -1,0 +1,203 @@
+/**
+ * Combines Plumtree's outgoing messages. Neither class changes which neighbour receives what.
+ *
+ * - `Announcements` sends the first announcement to a peer immediately, and those of the next
+ *   `announceEveryMs` in one message. Consecutive publications of one origin become one range, if
+ *   the peer can decode ranges.
+ * - `OutgoingBatch` sends a single publication of this node immediately, and collects a burst until
+ *   the event-loop iteration ends. That adds no delay, because sockets do not send earlier either.
+ * @module
+ */
+import { later, NEVER } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, TenantEffects } from "../../core/kernel/index.ts";
+import { isLargePayload } from "../broadcast/publication.ts";
+import { MAX_ANNOUNCED, MAX_RUN, singlesOf } from "./wire.ts";
+import type { Announcement, Batch, Gossip, PlumtreeMessage } from "./wire.ts";
+
+type Effects = TenantEffects<PlumtreeMessage>;
+
+/** An announcement that is extended while it waits to be sent. */
+type Range = { -readonly [Field in keyof Announcement]: Announcement[Field] };
+
+export class Announcements {
+  readonly #everyMs: number;
+  readonly #readsRanges: (peer: PeerId) => boolean;
+  /** The waiting announcements for each peer that got one recently. Allocated on first use. */
+  private waiting: Map<PeerId, Range[]> | undefined;
+  private flushAt: Instant = NEVER;
+
+  constructor(everyMs: number, readsRanges: (peer: PeerId) => boolean) {
+    this.#everyMs = everyMs;
+    this.#readsRanges = readsRanges;
+  }
+
+  get deadline(): Instant {
+    return this.flushAt;
+  }
+
+  /** @param isLate whether the publication was fetched outside the tree */
+  add(
+    peer: PeerId,
+    message: Gossip | Batch,
+    isLate: boolean,
+    now: Instant,
+    effects: Effects,
+  ): void {
+    if (message.type === "batch" && !this.#readsRanges(peer)) {
+      for (const gossip of singlesOf(message)) this.add(peer, gossip, isLate, now, effects);
+      return;
+    }
+    const range = announcementOf(message, isLate);
+    if (this.#everyMs === 0) return announce(peer, [range], effects);
+    this.waiting ??= new Map();
+    const waiting = this.waiting.get(peer);
+    if (waiting === undefined) {
+      this.waiting.set(peer, []);
+      if (this.flushAt === NEVER) this.flushAt = later(now, this.#everyMs);
+      return announce(peer, [range], effects);
+    }
+    if (isLate) this.flushAt = now;
+    const last = waiting.at(-1);
+    if (last !== undefined && follows(last, range) && this.#readsRanges(peer)) {
+      last.more += 1 + range.more;
+      return;
+    }
+    waiting.push(range);
+    if (waiting.length >= MAX_ANNOUNCED) announce(peer, waiting.splice(0), effects);
+  }
+
+  flush(now: Instant, effects: Effects): void {
+    if (now < this.flushAt || this.waiting === undefined) return;
+    for (const [peer, waiting] of this.waiting) {
+      if (waiting.length === 0) this.waiting.delete(peer);
+      else announce(peer, waiting.splice(0), effects);
+    }
+    this.flushAt = this.waiting.size === 0 ? NEVER : later(now, this.#everyMs);
+  }
+
+  forget(peer: PeerId): void {
+    this.waiting?.delete(peer);
+  }
+}
+
+function announcementOf(message: Gossip | Batch, isLate: boolean): Range {
+  const { origin, epoch, number, hops, tree, askAfterMs } = message;
+  const more = message.type === "batch" ? message.payloads.length - 1 : 0;
+  const isLarge = (message.type === "gossip" && isLargePayload(message.payload)) || undefined;
+  return { origin, epoch, number, hops, tree, isLate, askAfterMs, more, isLarge };
+}
+
+/** Whether `next` continues `range`. */
+function follows(range: Range, next: Range): boolean {
+  return (
+    range.number + range.more + 1 === next.number &&
+    range.origin === next.origin &&
+    range.epoch === next.epoch &&
+    range.hops === next.hops &&
+    range.tree === next.tree &&
+    range.isLate === next.isLate &&
+    range.isLarge === next.isLarge &&
+    range.askAfterMs === next.askAfterMs &&
+    range.more + 1 + next.more <= MAX_RUN
+  );
+}
+
+function announce(peer: PeerId, announcements: readonly Announcement[], effects: Effects): void {
+  effects.sendLinked(peer, { type: "announce", announcements });
+}
+
+type Send = (message: Gossip | Batch, now: Instant, effects: Effects) => void;
+
+/**
+ * A publication is part of a burst if it follows another within this time. The resolution of
+ * timers.
+ */
+const BURST_MS = 1;
+/** Replaces `BURST_MS` after a batch, so that a burst spans the iterations of a busy event loop. */
+const NEXT_BURST_MS = 20;
+/**
+ * Bytes of the publications that are sent in one batch, which is half of one read from a socket. A
+ * larger publication is sent alone.
+ */
+const MAX_BATCH_BYTES: number = 32 << 10;
+/**
+ * Publications that are sent in one batch. Further publications follow in the next batch. Larger
+ * batches would save little more.
+ */
+const MAX_BURST = 64;
+
+type Growing = Batch & { readonly payloads: (Uint8Array | undefined)[] };
+
+export class OutgoingBatch {
+  /** When the waiting batch is sent. */
+  deadline: Instant = NEVER;
+  readonly #send: Send;
+  private batch: Growing | undefined;
+  private bytes = 0;
+  private burstUntil = 0 as Instant;
+
+  constructor(send: Send) {
+    this.#send = send;
+  }
+
+  add(gossip: Gossip, now: Instant, effects: Effects): void {
+    const isBurst = now < this.burstUntil;
+    if (!isBurst) this.burstUntil = later(now, BURST_MS);
+    const size = gossip.payload?.length ?? 0;
+    if (this.batch !== undefined && !this.#fits(this.batch, gossip, size)) {
+      this.release(now, effects);
+    }
+    if (this.batch !== undefined) this.batch.payloads.push(gossip.payload);
+    else if (isBurst && size <= MAX_BATCH_BYTES) this.#begin(gossip, now);
+    else return this.#send(gossip, now, effects);
+    this.bytes += size;
+  }
+
+  /** Sends the pending batch, if there is one. */
+  release(now: Instant, effects: Effects): void {
+    const batch = this.batch;
+    if (batch === undefined) return;
+    this.batch = undefined;
+    this.bytes = 0;
+    this.deadline = NEVER;
+    const isOne = batch.payloads.length === 1;
+    this.burstUntil = later(now, isOne ? BURST_MS : NEXT_BURST_MS);
+    const [first] = isOne ? singlesOf(batch) : [];
+    this.#send(first ?? batch, now, effects);
+  }
+
+  #begin(gossip: Gossip, now: Instant): void {
+    const { origin, epoch, number, topic, hops, tree, askAfterMs, payload, stamp } = gossip;
+    const payloads = [payload];
+    this.batch = {
+      type: "batch",
+      origin,
+      epoch,
+      number,
+      topic,
+      hops,
+      tree,
+      askAfterMs,
+      payloads,
+      stamp,
+    };
+    this.deadline = now;
+  }
+
+  #fits(
+    { epoch, number, topic, tree, askAfterMs, payloads, stamp }: Batch,
+    gossip: Gossip,
+    size: number,
+  ): boolean {
+    return (
+      payloads.length < MAX_BURST &&
+      this.bytes + size <= MAX_BATCH_BYTES &&
+      number + payloads.length === gossip.number &&
+      epoch === gossip.epoch &&
+      stamp === gossip.stamp &&
+      topic === gossip.topic &&
+      tree === gossip.tree &&
+      askAfterMs === gossip.askAfterMs
+    );
+  }
+}
