@@ -61,11 +61,8 @@ export type {
   PeerSamplingOptions,
   SamplingPreset,
 } from "../gossip/peer-sampling/index.ts";
-export type {
-  RandomLinksConfig,
-  RandomLinksOptions,
-  WakeCommand,
-} from "../gossip/random-links/index.ts";
+export type { RandomLinksConfig, RandomLinksOptions } from "../gossip/random-links/index.ts";
+export type { WakeCommand } from "../gossip/overlay/index.ts";
 export type {
   Graph,
   NamedGraph,

@@ -16,6 +16,7 @@ export { PeerInquiries } from "./inquiries.ts";
 export type { InquireCommand, Inquired } from "./inquiries.ts";
 export { MemberNodes } from "./member-nodes.ts";
 export { OnDemandOverlay } from "./on-demand.ts";
+export type { WakeCommand } from "./on-demand.ts";
 export { entryOf } from "./peer-entry.ts";
 export type { PeerEntry } from "./peer-entry.ts";
 export { Speakers } from "./speakers.ts";

@@ -19,7 +19,7 @@ import type {
 import { RANDOM_LINKS_DEFAULTS, resolveRandomLinksConfig, wantedLinks } from "./config.ts";
 import type { RandomLinksConfig } from "./config.ts";
 import { RandomLinks } from "./random-links.ts";
-import type { WakeCommand } from "./random-links.ts";
+import type { WakeCommand } from "../overlay/on-demand.ts";
 import { RANDOM_LINKS_MESSAGES, WANT } from "./wire.ts";
 import type { RandomLinksMessage } from "./wire.ts";
 

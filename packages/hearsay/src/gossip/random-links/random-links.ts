@@ -44,6 +44,7 @@ import { RANDOM_LINKS, resolveRandomLinksConfig, wantedLinks } from "./config.ts
 import type { RandomLinksConfig } from "./config.ts";
 import { RANDOM_LINKS_CHANNEL, RANDOM_LINKS_MESSAGES, WANT } from "./wire.ts";
 import type { RandomLinksMessage } from "./wire.ts";
+import type { WakeCommand } from "../overlay/on-demand.ts";
 
 /** Options of `RandomLinks`. */
 export interface RandomLinksOptions {
@@ -58,11 +59,6 @@ export interface RandomLinksOptions {
    * @default false: only after a `WakeCommand` or a peer's request
    */
   readonly awake?: boolean;
-}
-
-/** Makes the node start to open links. */
-export interface WakeCommand {
-  readonly type: "wake";
 }
 
 type Effects = TenantEffects<RandomLinksMessage>;
