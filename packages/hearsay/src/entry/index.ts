@@ -141,7 +141,8 @@ export type { PingResult, SendOptions } from "../node/node.ts";
 export type { PresenceDiff, Present, Tracked } from "../cluster/presence/api/presence.ts";
 export type { ReadyOptions } from "../runtime/options/ready-options.ts";
 export type { RingHalt, RingView } from "../coordination/rings/api/ring-view.ts";
-export type { RingOptions, RingPolicy } from "../coordination/agreement/api/ring-options.ts";
+export type { RingOptions } from "../coordination/agreement/api/ring-options.ts";
+export type { RingPolicy } from "../runtime/options/policy-option.ts";
 export type { JobView } from "../coordination/locks/api/single-job.ts";
 export type { JobFailure } from "../coordination/locks/api/job-failures.ts";
 export type {

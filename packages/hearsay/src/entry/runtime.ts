@@ -95,7 +95,8 @@ export type {
   ValueDefinition,
 } from "../runtime/schemas/definitions.ts";
 export type { RingHalt, RingView } from "../coordination/rings/api/ring-view.ts";
-export type { RingOptions, RingPolicy } from "../coordination/agreement/api/ring-options.ts";
+export type { RingOptions } from "../coordination/agreement/api/ring-options.ts";
+export type { RingPolicy } from "../runtime/options/policy-option.ts";
 export type { Schema } from "../runtime/schemas/schema.ts";
 export type { SerfNotice, SerfQuestion, SerfUserEvent } from "../gossip/serf/api/node-serf.ts";
 export type { SerfOptions } from "../gossip/serf/api/serf-options.ts";

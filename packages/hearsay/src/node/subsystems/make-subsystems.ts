@@ -35,6 +35,8 @@ import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../../cluster/topics/api/topics.ts";
 import { detachedStore } from "../../gossip/maps/api/detached-store.ts";
 import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import { MapBackends } from "../../coordination/database/api/map-backends.ts";
+import type { UpdatingNode } from "../../coordination/updates/api/own-updates.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
@@ -73,12 +75,13 @@ export function makeSubsystems(
   const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
   const ownership = makeOwnership(options, ports, host, storage, () => nodeRequests);
   const { rings, readiness } = ownership;
-  const sharedMaps = maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({ host, clock: ports.clock, readiness });
-  if (nodeRequests !== undefined)
-    sharedMaps?.connect({ rings, requests: nodeRequests, stranded: new StrandedCalls(rings) });
+  const updatingNode = maps &&
+    nodeRequests && { rings, requests: nodeRequests, stranded: new StrandedCalls(rings) };
+  const sharedMaps =
+    maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness, updatingNode);
   return {
     ...ownership,
     topics: topics && new Topics(options, ports, host, undecodable, channels, readiness),
@@ -167,15 +170,21 @@ function makeMaps(
   host: NodeSubsystemHost,
   undecodable: Undecodable,
   readiness: Readiness,
+  updatingNode: UpdatingNode | undefined,
 ): Maps {
   const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, storage);
   return new Maps({
     calls: host.calls,
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
-    durableNode: database && host,
+    backends: (shared) =>
+      new MapBackends({
+        ...shared,
+        updatingNode,
+        durableNode: database && host,
+        soon: ports.clock.soon?.bind(ports.clock),
+      }),
     separated: (store) => separatedReplicas(host.need(), store, ports.clock.now()),
-    soon: ports.clock.soon?.bind(ports.clock),
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,

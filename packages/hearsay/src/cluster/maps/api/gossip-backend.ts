@@ -17,9 +17,9 @@ import type {
   BackendListener,
   BackendOptions,
   MapBackend,
+  KeyUpdates,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { AskedWrite, MapWrites, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
-import type { KeyUpdates } from "../../../coordination/updates/api/own-updates.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { CheckedWriteOptions, CloseOptions } from "../../../gossip/maps/api/write-options.ts";
 

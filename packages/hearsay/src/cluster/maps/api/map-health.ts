@@ -4,10 +4,10 @@
  */
 import { SECOND_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import type { DurableProtocol } from "../../../coordination/database/protocol/index.ts";
 import type { MapsConfig } from "../../../gossip/maps/protocol/index.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapBackend } from "../../../gossip/maps/api/map-backend.ts";
+import type { DatabaseStatus } from "./backend-provider.ts";
 
 /** A map whose replica on this node may lack writes. */
 export interface ReplicaBehind {
@@ -31,7 +31,7 @@ const STALE_MS = 10 * SECOND_MS;
 export function mapCapacities(
   replicas: Iterable<Replica>,
   { maxBytes = Infinity, maxMapBytes = Infinity, maxEntries }: MapsConfig & { maxEntries: number },
-  durable: DurableProtocol | undefined,
+  durable: DatabaseStatus | undefined,
 ): Capacity[] {
   const all: Capacity[] = [];
   let inMemory = 0;
@@ -54,7 +54,7 @@ export function mapCapacities(
 
 export function replicasBehind(
   replicas: Iterable<Replica>,
-  durable: DurableProtocol | undefined,
+  durable: DatabaseStatus | undefined,
   now: Instant,
 ): ReplicaBehind[] {
   const isStale = durable !== undefined && now - durable.syncedAt > STALE_MS;

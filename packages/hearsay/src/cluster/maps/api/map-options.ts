@@ -17,7 +17,7 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { OptionRow, OptionTable, SnapshotStore } from "../../../core/kernel/index.ts";
 import type { MapsConfig } from "../../../gossip/maps/protocol/index.ts";
-import type { Resolved } from "../../../coordination/agreement/api/ring-options.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options that apply to all maps, sets and counters of a node. */
 export interface MapsOptions {

@@ -33,7 +33,6 @@ import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { ReplicatedCounter } from "../../../gossip/maps/api/counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
 import type { ClosingPorts } from "./closing-maps.ts";
-import type { DurablePorts } from "../../../coordination/database/api/durable-commands.ts";
 import { checkMapKey, checkMapValue, checkText } from "../../../gossip/maps/api/entry-checks.ts";
 import { HeldMaps } from "./held-maps.ts";
 import type {
@@ -41,7 +40,6 @@ import type {
   BackendOptions,
   MapBackend,
 } from "../../../gossip/maps/api/map-backend.ts";
-import { MapBackends } from "../../../coordination/database/api/map-backends.ts";
 import {
   describeKind,
   fullError,
@@ -52,7 +50,6 @@ import {
   untransferredPart,
 } from "../../../gossip/maps/api/map-reports.ts";
 import type { ResolvedMaps } from "./map-options.ts";
-import type { UpdatingNode } from "../../../coordination/updates/api/own-updates.ts";
 import { mapCapacities, replicasBehind } from "./map-health.ts";
 import type { ReplicaBehind } from "./map-health.ts";
 import { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
@@ -64,15 +61,16 @@ import type { CheckedMap, ReplicaChecksPorts } from "./replica-checks.ts";
 import { ReplicatedSet } from "../../../gossip/maps/api/set.ts";
 import type { MapView, SharedPorts } from "../../../gossip/maps/api/shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
-import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { BackendHost, BackendProvider } from "./backend-provider.ts";
+import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 
-export interface MapsPorts
-  extends ClosingPorts, Omit<DurablePorts, "host">, Pick<ReplicaChecksPorts, "separated"> {
+export interface MapsPorts extends ClosingPorts, Pick<ReplicaChecksPorts, "separated"> {
   /** @internal */
   readonly calls: Calls;
   readonly options: ResolvedMaps;
+  readonly backends: (host: BackendHost) => BackendProvider;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly readiness: ClosingPorts["readiness"] &
@@ -115,7 +113,7 @@ export class Maps implements Subsystem {
   readonly #closing: ClosingMaps;
   readonly #held: HeldMaps;
   readonly #reports: MapReports;
-  readonly #backends: MapBackends;
+  readonly #backends: BackendProvider;
   readonly #limits: CrdtLimits;
   /** Calls of `has` that wait for the directory. */
   readonly #listed = new Waiters();
@@ -155,10 +153,16 @@ export class Maps implements Subsystem {
         open.backend.evict?.(() => this.#remove(open), keepsSnapshot);
       },
     });
-    this.#reports = new MapReports(trouble, host.now, ports.snapshots);
+    this.#reports = new MapReports(
+      trouble,
+      host.now,
+      (store) => ports.snapshots?.troubles.some(({ map }) => map === store) === true,
+    );
     this.#limits = resolveCrdtLimits(options.config.limits);
-    this.#backends = new MapBackends({
-      ...ports,
+    this.#backends = ports.backends({
+      host,
+      options,
+      trouble,
       hosted: this.#hosted,
       writes: this.#writes,
       closing: this.#closing,
@@ -174,18 +178,18 @@ export class Maps implements Subsystem {
 
   /** @internal */
   capacities(): Capacity[] {
-    const { options, durableNode } = this.#ports;
+    const { options } = this.#ports;
     const limits = { ...options.config, maxEntries: this.#limits.maxEntries };
     return [
       { kind: "maps", used: this.#open.size, limit: MAX_MAPS },
-      ...mapCapacities(this.#open.values(), limits, durableNode?.running?.durable),
+      ...mapCapacities(this.#open.values(), limits, this.#backends.database),
     ];
   }
 
   /** @internal */
   behind(): ReplicaBehind[] {
-    const { host, durableNode } = this.#ports;
-    return replicasBehind(this.#open.values(), durableNode?.running?.durable, host.now());
+    const { host } = this.#ports;
+    return replicasBehind(this.#open.values(), this.#backends.database, host.now());
   }
 
   get clockOffMs(): number {
@@ -193,16 +197,17 @@ export class Maps implements Subsystem {
   }
 
   /** Returns `wallMs`, unless the cluster time or the database's clock shows that it is wrong. @internal */
-  expiryTime({ antiEntropy, durable }: RunningNode, wallMs: number, isDurable: boolean): number {
+  expiryTime(
+    { antiEntropy }: { antiEntropy: AntiEntropy | undefined },
+    wallMs: number,
+    isDurable: boolean,
+  ): number {
     const { host, options } = this.#ports;
     const now = host.now();
-    const ms = isDurable ? durable?.databaseMs(now) : antiEntropy?.clusterMs(wallMs, now);
+    const ms = isDurable
+      ? this.#backends.database?.databaseMs(now)
+      : antiEntropy?.clusterMs(wallMs, now);
     return ms && Math.abs(ms - wallMs) > options.config.maxDriftMs ? Math.floor(ms) : wallMs;
-  }
-
-  /** Values can be updated by requests to the owners of their keys. */
-  connect(node: UpdatingNode): void {
-    this.#backends.connect(node);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */
@@ -211,22 +216,22 @@ export class Maps implements Subsystem {
     const kind = KIND_NAMES[checked.conflict];
     const { encoding, merge } = options;
     checkStoreName(kind, name);
-    const wanted = this.#backends.resolve(name, checked);
-    this.#adaptHeld(name, wanted);
+    this.#backends.check(name, checked);
+    this.#adaptHeld(name, checked);
     const known = this.#used(name);
     if (
       known?.shared instanceof ReplicatedMap &&
       (kind === known.kind || fitsAnyConflict(options))
     ) {
       const map = known.shared as ReplicatedMap<V>;
-      map.form({ encoding, merge }, () => known.backend.configure(wanted));
+      map.form({ encoding, merge }, () => known.backend.configure(checked));
       return map;
     }
     const make = (ports: SharedPorts, open: () => OpenMap): ReplicatedMap<V> => {
-      const checks = replicaChecks(this.#ports, open);
+      const checks = replicaChecks({ ...this.#ports, backends: this.#backends }, open);
       return new ReplicatedMap<V>(name, { encoding, merge }, ports, checks);
     };
-    return this.#opened(kind, name, make, wanted);
+    return this.#opened(kind, name, make, checked);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */

@@ -7,24 +7,14 @@
  * @module
  */
 import { HearsayError, later, RESPONSE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
-import type { AbortOptions, Instant, Latch } from "../../../core/kernel/index.ts";
-import { DURABLE } from "../../../coordination/database/protocol/index.ts";
-import type { DurableCommand } from "../../../coordination/database/protocol/index.ts";
+import type { Instant, Latch } from "../../../core/kernel/index.ts";
 import { KIND_NAMES, storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
-import type { DurablePorts } from "../../../coordination/database/api/durable-commands.ts";
 import { describeKind, partialError } from "../../../gossip/maps/api/map-reports.ts";
-
-/** What a map offers to backups. @internal */
-export interface ReplicaChecks {
-  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
-  loaded(options?: AbortOptions): Promise<void>;
-  /** Resolves when the map is loaded, unless a partition may separate it from another replica. */
-  connected(): Promise<void>;
-  /** Resolves when this replica has every write that another replica or the database had at the time of the call. */
-  complete(): Promise<void>;
-}
+import type { ReplicaChecks } from "../../../gossip/maps/api/map-backend.ts";
+import type { BackendProvider } from "./backend-provider.ts";
+import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
+import type { Membership } from "../../../gossip/swim/index.ts";
 
 export interface CheckedMap {
   /** The name in the cluster. */
@@ -45,7 +35,8 @@ interface Refusal {
   readonly replicas: readonly string[];
 }
 
-export interface ReplicaChecksPorts extends Pick<DurablePorts, "durableNode"> {
+export interface ReplicaChecksPorts {
+  readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp">;
   readonly host: NodeMapHost;
   /** The replicas that were declared dead, and that may still run. @internal */
   separated?(store: string): readonly string[];
@@ -73,7 +64,7 @@ export function replicaChecks(ports: ReplicaChecksPorts, open: () => CheckedMap)
 
 /** The lost replicas of a store, except those whose process is known to have exited, and those that an operator has removed. */
 export function separatedReplicas(
-  { antiEntropy, membership }: RunningNode,
+  { antiEntropy, membership }: { antiEntropy: AntiEntropy | undefined; membership: Membership },
   store: string,
   now: Instant,
 ): string[] {
@@ -176,11 +167,10 @@ class Verification {
   }
 
   async #pollDatabase(): Promise<void> {
-    const node = this.#ports.durableNode;
-    const map = this.#open.store;
-    node?.need().driver.command(DURABLE, { type: "poll" } satisfies DurableCommand);
+    const { backends } = this.#ports;
+    backends.pollDatabase();
     do await this.#pause(() => this.#databaseError());
-    while (node?.need().durable?.isCaughtUp(map) !== true);
+    while (!backends.isCaughtUp(this.#open.store));
   }
 
   #checkRefusal(): void {

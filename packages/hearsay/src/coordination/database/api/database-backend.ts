@@ -21,9 +21,9 @@ import type {
   BackendListener,
   BackendOptions,
   MapBackend,
+  KeyUpdates,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
-import type { KeyUpdates } from "../../updates/api/own-updates.ts";
 import type { CheckedWriteOptions, WriteResult } from "../../../gossip/maps/api/write-options.ts";
 
 /** The default timeout of a write. */

@@ -8,7 +8,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { DurableResult, Operation, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
-import type { KeyUpdates } from "../../updates/api/own-updates.ts";
+import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import { callChange } from "../../../gossip/maps/api/value-change.ts";
 import type { ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";

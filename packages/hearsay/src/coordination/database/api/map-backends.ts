@@ -4,29 +4,29 @@
  */
 import { HearsayError, LazyMap } from "../../../core/kernel/index.ts";
 import type { NodeEvent } from "../../../core/kernel/index.ts";
-import type { DurableEvent } from "../protocol/index.ts";
+import type { DurableEvent, DurableCommand } from "../protocol/index.ts";
 import { storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { KindNames, MapEvent } from "../../../gossip/maps/protocol/index.ts";
-import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
-import type { RingPolicy } from "../../agreement/api/ring-options.ts";
 import { DurableCommands } from "./durable-commands.ts";
 import type { DurablePorts } from "./durable-commands.ts";
 import { GossipBackend, noUpdatesError } from "../../../cluster/maps/api/gossip-backend.ts";
-import type { GossipBackendPorts } from "../../../cluster/maps/api/gossip-backend.ts";
 import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
 import { MapUpdates } from "../../updates/api/map-updates.ts";
 import { MigrationBackend } from "./migration-backend.ts";
-import type { MigrationPorts } from "./migration-backend.ts";
 import { OldRings } from "./old-rings.ts";
 import type { UpdatingNode } from "../../updates/api/own-updates.ts";
 import { QuorumBackend } from "../../updates/api/quorum-backend.ts";
+import { DURABLE } from "../protocol/index.ts";
+import type {
+  BackendHost,
+  BackendProvider,
+  DatabaseStatus,
+} from "../../../cluster/maps/api/backend-provider.ts";
 
-type BackendsPorts = GossipBackendPorts &
-  DurablePorts &
-  Pick<MigrationPorts, "contacted" | "joined" | "trouble"> & {
-    /** Another node has opened a map with options that need a different backend than a replicated store. */
-    heardOf(name: string, options: BackendOptions): void;
-  };
+interface BackendsPorts extends BackendHost, Pick<DurablePorts, "durableNode" | "soon"> {
+  /** `undefined` if the node has no requests, which updates through a leader need. */
+  readonly updatingNode: UpdatingNode | undefined;
+}
 
 /** The events of the machine of durable maps that concern one map. They can arrive after its close. */
 const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
@@ -40,25 +40,27 @@ const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
   "votesImported",
 ]);
 
-export class MapBackends {
+export class MapBackends implements BackendProvider {
   readonly #ports: BackendsPorts;
   /** `undefined` without a database. */
   readonly #commands: DurableCommands | undefined;
   /** The durable maps that are open, or wait for their last writes. */
   readonly #durable = new LazyMap<string, MigrationBackend>();
-  #updates: MapUpdates | undefined;
-  #oldRings: OldRings | undefined;
+  readonly #updates: MapUpdates | undefined;
+  readonly #oldRings: OldRings | undefined;
   #isStarted = false;
 
   constructor(ports: BackendsPorts) {
     this.#ports = ports;
     this.#commands = ports.durableNode && new DurableCommands(ports.durableNode, ports);
+    const node = ports.updatingNode;
+    if (node === undefined) return;
+    this.#updates = new MapUpdates(node, ports.host, ports.hosted);
+    this.#oldRings = new OldRings(node, this.#updates);
   }
 
-  /** Enables updates through a leader, which need requests. */
-  connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node, this.#ports.host, this.#ports.hosted);
-    this.#oldRings = new OldRings(node, this.#updates);
+  get database(): DatabaseStatus | undefined {
+    return this.#commands?.machine;
   }
 
   start(): void {
@@ -66,25 +68,14 @@ export class MapBackends {
     for (const backend of this.#durable.values()) backend.start();
   }
 
-  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
-  resolve(
-    name: string,
-    {
-      policy,
-      durable,
-      forwardUpdates,
-    }: Omit<BackendOptions, "policy"> & { readonly policy?: RingPolicy | undefined },
-  ): BackendOptions {
-    const options = { policy: policy && resolveRingOptions({ policy }), durable, forwardUpdates };
+  check(name: string, { policy, durable }: BackendOptions): void {
     if (durable === true && this.#commands === undefined) {
       const message = `durable: map ${JSON.stringify(name)} needs a database. Create the node with the option database, such as postgres(pool) from "hearsay/postgres"`;
       throw new HearsayError("ERR_OPTION", message, { option: "durable", received: true });
     }
     if (policy !== undefined && this.#updates === undefined) throw noUpdatesError();
-    return options;
   }
 
-  /** The backend for a name that is not open. */
   create(name: string, kind: KindNames, { durable }: BackendOptions): MapBackend {
     const ports = this.#ports;
     const closing = this.#durable.get(storeNameOf(kind, name));
@@ -96,19 +87,16 @@ export class MapBackends {
     return new QuorumBackend(name, kind, ports, this.#updates);
   }
 
-  /** The backend that takes the data of an open backend over, if these options need a different backend. */
   replace(backend: MapBackend, { durable }: BackendOptions): MapBackend | undefined {
     if (durable !== true || !(backend instanceof GossipBackend)) return undefined;
     backend.detach();
     return this.#migrate(backend, true);
   }
 
-  /** The options with which other members have opened a map, unless they keep it in a replicated store. */
   announced(store: string): { readonly durable: true } | undefined {
     return this.#commands?.machine?.isListed(store) === true ? { durable: true } : undefined;
   }
 
-  /** This node has loaded the snapshot of a map that is not open, for another node. */
   lent(store: string): void {
     this.#updates?.lent(store);
   }
@@ -118,12 +106,10 @@ export class MapBackends {
     return this.announced(store) !== undefined && this.#oldRings?.hasUnclaimedVotes(store) === true;
   }
 
-  /** Offers an event of a replicated store to the migration that uses the store. Returns whether it took the event. */
   intercept(store: string, event: MapEvent): boolean {
     return this.#durable.get(store)?.deliver(event) === true;
   }
 
-  /** Takes the events of updates and of durable maps; false for any other event. */
   deliver(given: NodeEvent): boolean {
     const event = given as DurableEvent;
     if (event.type === "durableSettled") this.#commands?.settle(event);
@@ -134,7 +120,15 @@ export class MapBackends {
     return true;
   }
 
-  /** Resolves with the maps whose writes have not committed within `timeoutMs`. */
+  pollDatabase(): void {
+    const node = this.#ports.durableNode;
+    node?.need().driver.command(DURABLE, { type: "poll" } satisfies DurableCommand);
+  }
+
+  isCaughtUp(map: string): boolean {
+    return this.#ports.durableNode?.need().durable?.isCaughtUp(map) === true;
+  }
+
   async drain(timeoutMs: number): Promise<string[]> {
     const each = Array.from(this.#durable, async ([map, { database }]) =>
       (await database.drain(timeoutMs)) ? [] : [map],
@@ -142,7 +136,6 @@ export class MapBackends {
     return (await Promise.all(each)).flat();
   }
 
-  /** The node has stopped. */
   stop(error: Error): void {
     for (const backend of this.#durable.values()) backend.stop(error);
     this.#updates?.stop();

@@ -41,7 +41,7 @@ function setUp({ isPlainOpen = false, isLent = false } = {}) {
   const plain = new GossipBackend("m", KIND_NAMES["last-writer-wins"], ports as never);
   const backend = new MigrationBackend(plain, isPlainOpen, ports as never);
   const listener = methodSpies("ready", "failed", "changed");
-  backend.open(listener, { policy: MAJORITY });
+  backend.open(listener, { policy: "majority" });
   const deliver = (type: string, facts = {}) =>
     backend.deliver({ type, map: "m", ...facts } as never);
   const sent = () => clock.advance().then(() => takeArguments(ports.commands.send));
@@ -166,9 +166,9 @@ test("a durable map needs a hand-over only while it has a plain store", () => {
 test("a map that is opened again does not start again, and forgets forwardUpdates", () => {
   const { backend, updates, listener, opened } = setUp();
   updates.forwarding.mockReturnValue("forwarding");
-  backend.configure({ policy: MAJORITY, forwardUpdates: true });
+  backend.configure({ policy: "majority", forwardUpdates: true });
   expect(backend.updates()).toBe("forwarding");
-  backend.open(listener, { policy: MAJORITY });
+  backend.open(listener, { policy: "majority" });
   expect(backend.updates()).toBe(backend.database.updates());
   expect(opened).toHaveBeenCalledOnce();
 });

@@ -21,12 +21,13 @@ import type {
   BackendListener,
   BackendOptions,
   MapBackend,
+  KeyUpdates,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { MapUpdates } from "../../updates/api/map-updates.ts";
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
 import type { OldRings } from "./old-rings.ts";
-import type { KeyUpdates } from "../../updates/api/own-updates.ts";
 import type { CheckedWriteOptions } from "../../../gossip/maps/api/write-options.ts";
+import { policyOf } from "../../updates/api/quorum-backend.ts";
 
 /** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
 const SESSIONS_PREFIX = "hearsay.sessions ";
@@ -96,7 +97,7 @@ export class MigrationBackend implements MapBackend {
     this.database.open(listener);
     if (this.#state !== "new") return;
     this.#state = "open";
-    this.#policy = options.policy;
+    this.#policy = policyOf(options);
     this.#ports.opened();
   }
 
@@ -120,7 +121,8 @@ export class MigrationBackend implements MapBackend {
   }
 
   configure(options: BackendOptions): void {
-    const { policy, forwardUpdates } = options;
+    const { forwardUpdates } = options;
+    const policy = policyOf(options);
     this.database.configure(options);
     if (forwardUpdates !== true || policy === undefined) return;
     this.#forwarding ??= this.#ports.updates?.forwarding(

@@ -9,7 +9,8 @@ import { GROUP_PREFIX } from "../../updates/protocol/index.ts";
 import type { VoterFile } from "../../agreement/api/voter-file.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
-import type { ResolvedRingOptions, RingPolicy } from "../../agreement/api/ring-options.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
 import type { MapUpdates } from "../../updates/api/map-updates.ts";
 import type { UpdatingNode } from "../../updates/api/own-updates.ts";
 

@@ -111,8 +111,8 @@ export type DurableCommand =
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
 
 /** Some keys of a map with their values, in the database's order. */
-export interface ScannedPage<V = Uint8Array> {
-  readonly entries: readonly (readonly [key: string, value: V])[];
+export interface ScannedPage {
+  readonly entries: readonly (readonly [key: string, value: Uint8Array])[];
   /** The key after which the next page starts; `undefined` on the last page. */
   readonly next: string | undefined;
 }

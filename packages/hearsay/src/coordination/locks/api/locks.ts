@@ -19,13 +19,11 @@ import type { AbortOptions, OptionRow, OptionTable } from "../../../core/kernel/
 import type { Group, ClaimHandle } from "../../agreement/api/group.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
-import {
-  POLICY_OPTION,
-  RING_NAME_OPTION,
-  SIGNAL_OPTION,
-  TAGS_OPTION,
-} from "../../agreement/api/ring-options.ts";
-import type { Resolved, RingOptions } from "../../agreement/api/ring-options.ts";
+import { RING_NAME_OPTION, TAGS_OPTION } from "../../agreement/api/ring-options.ts";
+import { POLICY_OPTION } from "../../../runtime/options/policy-option.ts";
+import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
+import type { RingOptions } from "../../agreement/api/ring-options.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 import type { Ring } from "../../rings/api/ring.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";

@@ -4,8 +4,10 @@
  */
 import { HOUR_MS, option, callOptionTable, SECOND_MS } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
-import { POLICY_OPTION, RING_NAME_OPTION, TAGS_OPTION } from "../../agreement/api/ring-options.ts";
-import type { Resolved, RingOptions } from "../../agreement/api/ring-options.ts";
+import { RING_NAME_OPTION, TAGS_OPTION } from "../../agreement/api/ring-options.ts";
+import { POLICY_OPTION } from "../../../runtime/options/policy-option.ts";
+import type { RingOptions } from "../../agreement/api/ring-options.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options of `node.single`. `tags` and `policy` must be the same on every node. */
 export interface SingleOptions extends Pick<RingOptions, "tags" | "policy"> {

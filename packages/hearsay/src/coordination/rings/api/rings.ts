@@ -27,11 +27,8 @@ import {
   checkSameRing,
   resolveRingOptions,
 } from "../../agreement/api/ring-options.ts";
-import type {
-  ResolvedRingOptions,
-  RingOptions,
-  RingPolicy,
-} from "../../agreement/api/ring-options.ts";
+import type { ResolvedRingOptions, RingOptions } from "../../agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
 import type { RingView } from "./ring-view.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";

@@ -21,7 +21,8 @@ import { MapGroup } from "./map-group.ts";
 import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
 import { MigratingUpdates } from "../../database/api/migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import type { KeyUpdates, UpdatingNode } from "./own-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
+import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
 /** One map that is open, or whose replica drains. */
 interface Entry {

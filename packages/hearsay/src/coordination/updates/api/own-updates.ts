@@ -29,18 +29,12 @@ import type { StrandedCalls } from "./stranded-calls.ts";
 import { callChange } from "../../../gossip/maps/api/value-change.ts";
 import type { ChangeOutcome, ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";
+import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 
 export interface UpdatingNode {
   readonly requests: Pick<NodeRequests, "handle" | "requestVia">;
   readonly rings: Rings;
   readonly stranded: StrandedCalls;
-}
-
-/** `add`, `latest` and `update` of one map. */
-export interface KeyUpdates {
-  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
-  read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
-  update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
 }
 
 /** `undefined` while the map has no store. */

@@ -6,9 +6,14 @@
 import type { KindNames } from "../../../gossip/maps/protocol/index.ts";
 import { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
 import type { GossipBackendPorts } from "../../../cluster/maps/api/gossip-backend.ts";
-import type { BackendListener, BackendOptions } from "../../../gossip/maps/api/map-backend.ts";
+import type {
+  BackendListener,
+  BackendOptions,
+  KeyUpdates,
+} from "../../../gossip/maps/api/map-backend.ts";
 import type { MapUpdates } from "./map-updates.ts";
-import type { KeyUpdates } from "./own-updates.ts";
+import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
+import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 
 export class QuorumBackend extends GossipBackend {
   readonly #updates: MapUpdates;
@@ -26,13 +31,14 @@ export class QuorumBackend extends GossipBackend {
 
   override open(listener: BackendListener, options: BackendOptions): void {
     this.#isOpen = true;
-    this.#updates.opened(this.storeName, options.policy);
+    this.#updates.opened(this.storeName, policyOf(options));
     super.open(listener, options);
   }
 
   override configure(options: BackendOptions): void {
     super.configure(options);
-    if (this.#isOpen && options.policy) this.#updates.setPolicy(this.storeName, options.policy);
+    const policy = policyOf(options);
+    if (this.#isOpen && policy) this.#updates.setPolicy(this.storeName, policy);
   }
 
   override updates(): KeyUpdates {
@@ -61,4 +67,9 @@ export class QuorumBackend extends GossipBackend {
   protected override drained(): void {
     this.#updates.drained(this.storeName);
   }
+}
+
+/** The options of the ring that orders a map's updates; `undefined` if the map has no policy. */
+export function policyOf({ policy }: BackendOptions): ResolvedRingOptions | undefined {
+  return policy && resolveRingOptions({ policy });
 }

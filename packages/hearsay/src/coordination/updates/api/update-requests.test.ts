@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
 import { MigratingUpdates } from "../../database/api/migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
-import type { KeyUpdates } from "./own-updates.ts";
+import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import { StrandedCalls } from "./stranded-calls.ts";
 import { methodSpies, outcomeReader } from "../../../cluster/maps/api/test/port-doubles.ts";
 

@@ -9,16 +9,16 @@
  * @module
  */
 import type { CrdtLimits } from "../../crdt/index.ts";
-import type { DurableTable, ScannedPage } from "../../../coordination/database/protocol/index.ts";
 import type { MapEvent, MapStore } from "../protocol/index.ts";
-import type { ResolvedRingOptions } from "../../../coordination/agreement/api/ring-options.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
-import type { KeyUpdates } from "../../../coordination/updates/api/own-updates.ts";
-import type { CheckedWriteOptions, CloseOptions } from "./write-options.ts";
+import type { CheckedWriteOptions, CloseOptions, CheckedUpdateOptions } from "./write-options.ts";
+import type { ChangeValues } from "./value-change.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
 
 /** The options of `node.map` that choose and configure a backend. */
 export interface BackendOptions {
-  readonly policy?: ResolvedRingOptions | undefined;
+  readonly policy?: RingPolicy | undefined;
   readonly durable?: boolean | undefined;
   readonly forwardUpdates?: boolean | undefined;
 }
@@ -36,7 +36,7 @@ export interface BackendListener {
 export interface MapBackend {
   /** Reads use either a store or a table. Both are `undefined` while the node does not run. */
   readonly store?: MapStore | undefined;
-  readonly table?: DurableTable | undefined;
+  readonly table?: MapTable | undefined;
   /** The names of the other live replicas. */
   readonly replicas: readonly string[];
   readonly isLoading: boolean;
@@ -72,4 +72,39 @@ export interface MapBackend {
   close(remove: () => Error, options: CloseOptions): Promise<void>;
   /** Closes without a hand-over. Absent if the backend cannot tell that its map is idle. */
   evict?(remove: () => Error, keepSnapshot: boolean): void;
+}
+
+/** `add`, `latest` and `update` of one map. */
+export interface KeyUpdates {
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
+  read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
+  update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
+}
+
+/** What a map offers to backups. @internal */
+export interface ReplicaChecks {
+  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
+  loaded(options?: AbortOptions): Promise<void>;
+  /** Resolves when the map is loaded, unless a partition may separate it from another replica. */
+  connected(): Promise<void>;
+  /** Resolves when this replica has every write that another replica or the database had at the time of the call. */
+  complete(): Promise<void>;
+}
+
+/** The local rows of a map that a database stores. */
+export interface MapTable extends Pick<MapStore, "size" | "values" | "keys"> {
+  /** The estimated memory use of all rows. */
+  readonly bytes: number;
+  /** The number of tombstones. */
+  readonly deleted: number;
+  /** The part of `bytes` that the tombstones use. */
+  readonly deletedBytes: number;
+  row(key: string): { readonly expiresAt: number | undefined } | undefined;
+}
+
+/** One page of a map's keys and values, in the database's order. */
+export interface ScannedPage<V = Uint8Array> {
+  readonly entries: readonly (readonly [key: string, value: V])[];
+  /** The key after which the next page starts; `undefined` on the last page. */
+  readonly next: string | undefined;
 }

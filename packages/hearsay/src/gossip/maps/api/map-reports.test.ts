@@ -8,7 +8,7 @@ import { methodSpies, takeArguments } from "../../../cluster/maps/api/test/port-
 function setUp() {
   const clock = new SteppedClock();
   const { trouble } = methodSpies("trouble");
-  const reports = new MapReports(trouble, clock.now, { troubles: [{ map: "broken" }] } as never);
+  const reports = new MapReports(trouble, clock.now, (store) => store === "broken");
   const report = (event: object): string => {
     expect(reports.report({ map: "m", ...event } as never)).toBe(true);
     return takeArguments(trouble)

@@ -7,7 +7,6 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { SearchGap } from "../../anti-entropy/index.ts";
 import { adviceFor, readStoreName, storeNameOf } from "../protocol/index.ts";
 import type { KindNames, MapEvent, Shortage } from "../protocol/index.ts";
-import type { Snapshots } from "../../../cluster/maps/api/snapshots.ts";
 
 const NAMED_MEMBERS = 5;
 
@@ -16,12 +15,16 @@ export class MapReports {
   clockOffMs = 0;
   readonly #trouble: (error: HearsayError) => void;
   readonly #now: () => Instant;
-  readonly #snapshots: Snapshots | undefined;
+  readonly #hasSnapshotFailed: ((store: string) => boolean) | undefined;
   readonly #reportedKinds = new LazySet<string>();
   #quietUntil = 0 as Instant;
 
-  constructor(trouble: (error: HearsayError) => void, now: () => Instant, snapshots?: Snapshots) {
-    this.#snapshots = snapshots;
+  constructor(
+    trouble: (error: HearsayError) => void,
+    now: () => Instant,
+    hasSnapshotFailed?: (store: string) => boolean,
+  ) {
+    this.#hasSnapshotFailed = hasSnapshotFailed;
     this.#trouble = trouble;
     this.#now = now;
   }
@@ -42,7 +45,7 @@ export class MapReports {
 
   /** A node whose own snapshot is unreadable has reported that already. */
   #partial({ map, gap, lostRows }: Extract<MapEvent, { type: "mapPartial" }>): void {
-    if (gap === "unread" && this.#snapshots?.troubles.some((one) => one.map === map)) return;
+    if (gap === "unread" && this.#hasSnapshotFailed?.(map)) return;
     this.#trouble(partialError(shownName(map), gap, lostRows));
   }
 

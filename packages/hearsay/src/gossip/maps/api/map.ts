@@ -10,7 +10,6 @@
  */
 import { abortable, checkInteger, HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
-import type { ScannedPage } from "../../../coordination/database/protocol/index.ts";
 import type { MapRowChange } from "../protocol/index.ts";
 import { parseJson, isSameEncoding, schemaOf } from "../../../runtime/schemas/schema-encoding.ts";
 import type { SchemaEncoding } from "../../../runtime/schemas/schema-encoding.ts";
@@ -20,16 +19,23 @@ import type { Validated, Validation } from "../../../runtime/schemas/validator.t
 import { NO_VALUE, ValidationQueue } from "../../../runtime/schemas/validation-queue.ts";
 import { decodeWith, jsonEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
-import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
-import { READ_OPTIONS, UPDATE_OPTIONS } from "./write-options.ts";
+import type {
+  ClearOptions,
+  CloseOptions,
+  KeyOptions,
+  CheckedUpdateOptions,
+  ReadOptions,
+  UpdateOptions,
+  SetOptions,
+  WriteOptions,
+  WriteResult,
+} from "./write-options.ts";
+import { READ_OPTIONS, UPDATE_OPTIONS, SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
 import { andThen } from "./value-change.ts";
 import type { ChangeValues } from "./value-change.ts";
-import type { CheckedUpdateOptions, ReadOptions, UpdateOptions } from "./write-options.ts";
-import { SET_OPTIONS, WRITE_OPTIONS } from "./write-options.ts";
-import type { SetOptions, WriteOptions, WriteResult } from "./write-options.ts";
 import { copyOf } from "../../../runtime/encoding/payload.ts";
 import { SharedValue } from "./shared-value.ts";
-import type { ReplicaChecks } from "../../../cluster/maps/api/replica-checks.ts";
+import type { ReplicaChecks, ScannedPage } from "./map-backend.ts";
 import type { SharedPorts } from "./shared-value.ts";
 import { callOwn } from "../../../runtime/calls/caller-frames.ts";
 

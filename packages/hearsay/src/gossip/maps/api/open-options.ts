@@ -4,8 +4,9 @@
  */
 import { option, optionError, callOptionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
-import { POLICY_OPTION } from "../../../coordination/agreement/api/ring-options.ts";
-import type { Resolved, RingPolicy } from "../../../coordination/agreement/api/ring-options.ts";
+import { POLICY_OPTION } from "../../../runtime/options/policy-option.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 import type { TopicEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 import type { MergeValues } from "./map.ts";
 

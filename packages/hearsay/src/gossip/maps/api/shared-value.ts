@@ -10,19 +10,22 @@
 import { checkOptions, abortable, HearsayError, optionError } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { KindLabel, MapEvent, MapRowChange, MapStore } from "../protocol/index.ts";
-import type { DurableTable, ScannedPage } from "../../../coordination/database/protocol/index.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import { asObject } from "../../../coordination/agreement/api/ring-options.ts";
+import { asObject } from "../../../runtime/options/option-helpers.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
-import type { ClearOptions, CloseOptions, KeyOptions } from "./write-options.ts";
+import type {
+  ClearOptions,
+  CloseOptions,
+  KeyOptions,
+  CheckedWriteOptions,
+} from "./write-options.ts";
 import { partialError } from "./map-reports.ts";
-import type { KeyUpdates } from "../../../coordination/updates/api/own-updates.ts";
+import type { KeyUpdates, MapTable, ScannedPage } from "./map-backend.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
-import type { CheckedWriteOptions } from "./write-options.ts";
 import type { ReadyOptions } from "../../../runtime/options/ready-options.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
@@ -99,7 +102,7 @@ export interface SharedPorts {
   /** @internal `undefined` if no database has the map. */
   scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
-  table(): DurableTable | undefined;
+  table(): MapTable | undefined;
   /** `undefined` unless it is a durable map. */
   isMigrating(): boolean | undefined;
   store(): MapStore | undefined;
@@ -287,7 +290,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#table ?? this.store;
   }
 
-  get #table(): DurableTable | undefined {
+  get #table(): MapTable | undefined {
     return this.#ended === undefined ? this.ports.table() : undefined;
   }
 

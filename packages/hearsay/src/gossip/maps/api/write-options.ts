@@ -8,11 +8,12 @@ import {
   DAY_MS,
   HOUR_MS,
   option,
+  optionError,
+  callOptionTable,
 } from "../../../core/kernel/index.ts";
-import { optionError, callOptionTable } from "../../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike, OptionTable } from "../../../core/kernel/index.ts";
-import { SIGNAL_OPTION } from "../../../coordination/agreement/api/ring-options.ts";
-import type { Resolved } from "../../../coordination/agreement/api/ring-options.ts";
+import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options of a write to a replicated map, set or counter. */
 export interface WriteOptions extends AbortOptions {

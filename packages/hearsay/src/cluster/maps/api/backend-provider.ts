@@ -1,0 +1,63 @@
+/**
+ * The contract between `Maps` and the code that chooses each map's backend. The node injects the
+ * implementation, so that `Maps` depends on neither consensus nor the database.
+ * @module
+ */
+import type { HearsayError, Instant, NodeEvent } from "../../../core/kernel/index.ts";
+import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
+import type { KindNames, MapEvent, MapsConfig } from "../../../gossip/maps/protocol/index.ts";
+import type { GossipBackendPorts } from "./gossip-backend.ts";
+
+/** What `Maps` provides to its backends. */
+export interface BackendHost extends GossipBackendPorts {
+  readonly options: { readonly config: MapsConfig };
+  readonly trouble: (error: HearsayError) => void;
+  /** Resolves when the node has contacted another member, or has given up. */
+  contacted(): Promise<void>;
+  /** Resolves when the node has joined its cluster, or is alone. */
+  joined(): Promise<void>;
+  /** Another node has opened a map with options that need a different backend than a replicated store. */
+  heardOf(name: string, options: BackendOptions): void;
+}
+
+/** The state of a running node's durable maps. */
+export interface DatabaseStatus {
+  /** The memory that durable maps use, in bytes. */
+  readonly bytes: number;
+  /** When the node last caught up with the database. */
+  readonly syncedAt: number;
+  /** Whether the node caches only some rows of the map. */
+  isPartial(map: string): boolean;
+  /** The database's wall clock, in ms since 1970. */
+  databaseMs(now: Instant): number;
+}
+
+export interface BackendProvider {
+  /** `undefined` without a database, and while the node does not run. */
+  readonly database: DatabaseStatus | undefined;
+  start(): void;
+  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
+  check(name: string, options: BackendOptions): void;
+  /** The backend for a name that is not open. */
+  create(name: string, kind: KindNames, options: BackendOptions): MapBackend;
+  /** The backend that takes over the data of an open backend, if these options need a different backend. */
+  replace(backend: MapBackend, options: BackendOptions): MapBackend | undefined;
+  /** The options with which other members have opened a map, unless they keep it in a replicated store. */
+  announced(store: string): { readonly durable: true } | undefined;
+  /** This node has loaded the snapshot of a map that is not open, for another node. */
+  lent(store: string): void;
+  /** Whether a store that was loaded for another node must stay open. */
+  needsLentStore(store: string): boolean;
+  /** Offers an event of a replicated store to the migration that uses the store. Returns whether it took the event. */
+  intercept(store: string, event: MapEvent): boolean;
+  /** Handles the events of the backends' own protocols. Returns false for any other event. */
+  deliver(event: NodeEvent): boolean;
+  /** Starts to read the database's latest changes. @throws HearsayError `ERR_STATE` */
+  pollDatabase(): void;
+  /** Whether a durable map has every row of the latest poll. @throws HearsayError `ERR_STATE` */
+  isCaughtUp(map: string): boolean;
+  /** Resolves with the maps whose writes have not committed within `timeoutMs`. */
+  drain(timeoutMs: number): Promise<string[]>;
+  /** The node has stopped. */
+  stop(error: Error): void;
+}
