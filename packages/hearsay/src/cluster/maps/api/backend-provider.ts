@@ -4,15 +4,23 @@
  * @module
  */
 import type { HearsayError, Instant, NodeEvent } from "../../../core/kernel/index.ts";
-import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
-import type { KindNames, MapEvent, MapsConfig } from "../../../gossip/maps/protocol/index.ts";
+import type {
+  BackendOptions,
+  MapBackend,
+  BackendFactory,
+} from "../../../gossip/maps/api/map-backend.ts";
+import type { MapEvent, MapsConfig, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import type { GossipBackendPorts } from "./gossip-backend.ts";
+import type { Snapshots } from "./snapshots.ts";
+import type { ClosingMaps } from "./closing-maps.ts";
 
 /** What `Maps` provides to its backends. */
 export interface BackendHost extends GossipBackendPorts {
+  readonly host: NodeMapHost<Snapshots>;
+  readonly closing: ClosingMaps;
   readonly options: { readonly config: MapsConfig };
   readonly trouble: (error: HearsayError) => void;
-  /** Resolves when the node has contacted another member, or has given up. */
+  /** Resolves when the node has tried each instance that discovery lists. */
   contacted(): Promise<void>;
   /** Resolves when the node has joined its cluster, or is alone. */
   joined(): Promise<void>;
@@ -32,14 +40,10 @@ export interface DatabaseStatus {
   databaseMs(now: Instant): number;
 }
 
-export interface BackendProvider {
+export interface BackendProvider extends BackendFactory {
   /** `undefined` without a database, and while the node does not run. */
   readonly database: DatabaseStatus | undefined;
   start(): void;
-  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
-  check(name: string, options: BackendOptions): void;
-  /** The backend for a name that is not open. */
-  create(name: string, kind: KindNames, options: BackendOptions): MapBackend;
   /** The backend that takes over the data of an open backend, if these options need a different backend. */
   replace(backend: MapBackend, options: BackendOptions): MapBackend | undefined;
   /** The options with which other members have opened a map, unless they keep it in a replicated store. */

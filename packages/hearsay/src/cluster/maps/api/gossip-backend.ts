@@ -8,26 +8,47 @@ import type {
   HostedMaps,
   KindNames,
   MapStore,
-  NodeMapHost,
   ReplicaReference,
 } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type { ClosingMaps } from "./closing-maps.ts";
 import type {
   BackendListener,
   BackendOptions,
   MapBackend,
   KeyUpdates,
 } from "../../../gossip/maps/api/map-backend.ts";
-import type { AskedWrite, MapWrites, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
-import type { Snapshots } from "./snapshots.ts";
+import type {
+  AskedWrite,
+  MapWrites,
+  PendingWrite,
+  WritingHost,
+} from "../../../gossip/maps/api/map-writes.ts";
 import type { CheckedWriteOptions, CloseOptions } from "../../../gossip/maps/api/write-options.ts";
 
+/** Closes replicas. Each kind of node has its own way to hand a replica's data over. */
+export interface ReplicaCloser {
+  /**
+   * Hands the data over to another replica, and then closes the store.
+   * @param remove removes the map from the open maps, and returns the error for pending calls
+   * @param onDrained called just before the store closes
+   */
+  close(
+    store: string,
+    remove: () => Error,
+    options: CloseOptions,
+    onDrained: () => void,
+  ): Promise<void>;
+  /** Closes the store without a hand-over. Pending writes reject with `closed`. */
+  drop(store: string, closed: Error, keepSnapshot: boolean): Promise<void>;
+  /** Keeps a store open that was about to close. Returns whether there is such a store. */
+  cancel(store: string, reference: ReplicaReference): boolean;
+}
+
 export interface GossipBackendPorts {
-  readonly host: NodeMapHost<Snapshots>;
+  readonly host: WritingHost;
   readonly hosted: HostedMaps;
   readonly writes: MapWrites;
-  readonly closing: ClosingMaps;
+  readonly closing: ReplicaCloser;
   /** Tells the current backend of a store, which can outlive the backend that has opened it. */
   storeOpened(store: string, error?: Error): void;
 }

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 import type { HearsayNode } from "../../../node/node.ts";
-import { MAX_MAPS } from "./maps.ts";
+import { MAX_MAPS } from "../../../gossip/maps/api/open-maps.ts";
 
 test("a held map gives way to a new one when no replica has mentioned it for a minute", async () => {
   const cluster = new VirtualCluster();

@@ -7,7 +7,7 @@
  * @module
  */
 import { HearsayError, later, RESPONSE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
-import type { Instant, Latch } from "../../../core/kernel/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
 import { KIND_NAMES, storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { describeKind, partialError } from "../../../gossip/maps/api/map-reports.ts";
@@ -15,25 +15,7 @@ import type { ReplicaChecks } from "../../../gossip/maps/api/map-backend.ts";
 import type { BackendProvider } from "./backend-provider.ts";
 import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 import type { Membership } from "../../../gossip/swim/index.ts";
-
-export interface CheckedMap {
-  /** The name in the cluster. */
-  readonly store: string;
-  readonly shared: { readonly name: string; ready(options: { complete: true }): Promise<void> };
-  readonly ready: Latch;
-  readonly backend: { readonly table?: unknown };
-  /** Rejects when the replica first refuses a value that is too large. */
-  readonly blocked: Latch;
-  /** The latest time that the replica has refused rows of another node, unless a check has passed since. */
-  refusal?: Refusal | undefined;
-}
-
-interface Refusal {
-  readonly at: Instant;
-  readonly error: HearsayError;
-  /** The other replicas at that time. */
-  readonly replicas: readonly string[];
-}
+import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
 export interface ReplicaChecksPorts {
   readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp">;
@@ -49,7 +31,7 @@ const POLL_MS = 10;
 const PULLS_AT_ONCE = 32;
 const NAMED_REPLICAS = 5;
 
-export function replicaChecks(ports: ReplicaChecksPorts, open: () => CheckedMap): ReplicaChecks {
+export function replicaChecks(ports: ReplicaChecksPorts, open: () => OpenMap): ReplicaChecks {
   return {
     loaded(options) {
       const { ready, blocked } = open();
@@ -76,11 +58,11 @@ export function separatedReplicas(
 
 class Verification {
   readonly #ports: ReplicaChecksPorts;
-  readonly #open: CheckedMap;
+  readonly #open: OpenMap;
   readonly #name: string;
   readonly #since: Instant;
 
-  constructor(ports: ReplicaChecksPorts, open: CheckedMap) {
+  constructor(ports: ReplicaChecksPorts, open: OpenMap) {
     this.#ports = ports;
     this.#open = open;
     this.#name = JSON.stringify(open.shared.name);

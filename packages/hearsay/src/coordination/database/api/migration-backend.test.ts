@@ -1,7 +1,6 @@
 /** How a durable map uses its plain store and its old ring. */
 import { expect, test } from "vitest";
 import { KIND_NAMES } from "../../../gossip/maps/protocol/index.ts";
-import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
 import { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
 import { MigrationBackend } from "./migration-backend.ts";
@@ -11,8 +10,6 @@ import {
   methodSpies,
   takeArguments,
 } from "../../../cluster/maps/api/test/port-doubles.ts";
-
-const MAJORITY = resolveRingOptions({ policy: "majority" });
 
 function setUp({ isPlainOpen = false, isLent = false } = {}) {
   const clock = new SteppedClock();

@@ -13,10 +13,7 @@ import { noop } from "../../../runtime/calls/noop.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { DatabaseBackend } from "./database-backend.ts";
 import type { DurableCommands } from "./durable-commands.ts";
-import type {
-  GossipBackend,
-  GossipBackendPorts,
-} from "../../../cluster/maps/api/gossip-backend.ts";
+import type { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
 import type {
   BackendListener,
   BackendOptions,
@@ -28,11 +25,12 @@ import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writ
 import type { OldRings } from "./old-rings.ts";
 import type { CheckedWriteOptions } from "../../../gossip/maps/api/write-options.ts";
 import { policyOf } from "../../updates/api/quorum-backend.ts";
+import type { BackendHost } from "../../../cluster/maps/api/backend-provider.ts";
 
 /** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
 const SESSIONS_PREFIX = "hearsay.sessions ";
 
-export interface MigrationPorts extends Pick<GossipBackendPorts, "host" | "closing"> {
+export interface MigrationPorts extends Pick<BackendHost, "host" | "closing"> {
   readonly commands: DurableCommands;
   /** Both are `undefined` on a node without requests, whose maps have no rings. */
   readonly updates: MapUpdates | undefined;

@@ -9,7 +9,7 @@
  * @module
  */
 import type { CrdtLimits } from "../../crdt/index.ts";
-import type { MapEvent, MapStore } from "../protocol/index.ts";
+import type { MapEvent, MapStore, KindNames } from "../protocol/index.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
 import type { CheckedWriteOptions, CloseOptions, CheckedUpdateOptions } from "./write-options.ts";
 import type { ChangeValues } from "./value-change.ts";
@@ -107,4 +107,12 @@ export interface ScannedPage<V = Uint8Array> {
   readonly entries: readonly (readonly [key: string, value: V])[];
   /** The key after which the next page starts; `undefined` on the last page. */
   readonly next: string | undefined;
+}
+
+/** Chooses the backend of each map. */
+export interface BackendFactory {
+  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
+  check(name: string, options: BackendOptions): void;
+  /** The backend for a name that is not open. */
+  create(name: string, kind: KindNames, options: BackendOptions): MapBackend;
 }
