@@ -75,13 +75,12 @@ export function makeSubsystems(
   const storage = given && new ReplicaStorage(detachedStore(given, host.calls), ports.clock);
   const ownership = makeOwnership(options, ports, host, storage, () => nodeRequests);
   const { rings, readiness } = ownership;
+  const sharedMaps = maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness);
   const nodeRequests: NodeRequests | undefined =
     requests && makeRequests(options, ports, host, rings);
   const channels = new NodeChannels({ host, clock: ports.clock, readiness });
-  const updatingNode = maps &&
-    nodeRequests && { rings, requests: nodeRequests, stranded: new StrandedCalls(rings) };
-  const sharedMaps =
-    maps && makeMaps(options, maps, storage, ports, host, undecodable, readiness, updatingNode);
+  if (nodeRequests !== undefined)
+    sharedMaps?.connect({ rings, requests: nodeRequests, stranded: new StrandedCalls(rings) });
   return {
     ...ownership,
     topics: topics && new Topics(options, ports, host, undecodable, channels, readiness),
@@ -170,8 +169,7 @@ function makeMaps(
   host: NodeSubsystemHost,
   undecodable: Undecodable,
   readiness: Readiness,
-  updatingNode: UpdatingNode | undefined,
-): Maps {
+): Maps<UpdatingNode> {
   const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, storage);
   return new Maps({
     calls: host.calls,
@@ -180,7 +178,6 @@ function makeMaps(
     backends: (shared) =>
       new MapBackends({
         ...shared,
-        updatingNode,
         durableNode: database && host,
         soon: ports.clock.soon?.bind(ports.clock),
       }),

@@ -40,9 +40,12 @@ export interface DatabaseStatus {
   databaseMs(now: Instant): number;
 }
 
-export interface BackendProvider extends BackendFactory {
+/** `Services` are the parts of the node that the backends need for updates through a leader. */
+export interface BackendProvider<Services = unknown> extends BackendFactory {
   /** `undefined` without a database, and while the node does not run. */
   readonly database: DatabaseStatus | undefined;
+  /** Enables updates through a leader. A node without requests does not call it. */
+  connect(services: Services): void;
   start(): void;
   /** The backend that takes over the data of an open backend, if these options need a different backend. */
   replace(backend: MapBackend, options: BackendOptions): MapBackend | undefined;

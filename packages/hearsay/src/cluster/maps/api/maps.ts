@@ -49,11 +49,11 @@ import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 import { MAX_MAPS, OpenMaps } from "../../../gossip/maps/api/open-maps.ts";
 import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
-export interface MapsPorts extends ClosingPorts, Pick<ReplicaChecksPorts, "separated"> {
+export interface MapsPorts<Services> extends ClosingPorts, Pick<ReplicaChecksPorts, "separated"> {
   /** @internal */
   readonly calls: Calls;
   readonly options: ResolvedMaps;
-  readonly backends: (host: BackendHost) => BackendProvider;
+  readonly backends: (host: BackendHost) => BackendProvider<Services>;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
   readonly readiness: ClosingPorts["readiness"] &
@@ -73,14 +73,14 @@ export type MapFlush = "begin" | "await" | "last";
 const POLL_MS = 50;
 const TWO_32 = 0x1_0000_0000;
 
-export class Maps implements Subsystem {
-  readonly #ports: MapsPorts;
+export class Maps<Services = unknown> implements Subsystem {
+  readonly #ports: MapsPorts<Services>;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #closing: ClosingMaps;
   readonly #held: HeldMaps;
   readonly #reports: MapReports;
-  readonly #backends: BackendProvider;
+  readonly #backends: BackendProvider<Services>;
   readonly #limits: CrdtLimits;
   /** Calls of `has` that wait for the directory. */
   readonly #listed = new Waiters();
@@ -88,7 +88,7 @@ export class Maps implements Subsystem {
   readonly #closed = new Latch();
   readonly #open: OpenMaps;
 
-  constructor(ports: MapsPorts) {
+  constructor(ports: MapsPorts<Services>) {
     const { host, options, rng, trouble, readiness } = ports;
     this.#ports = ports;
     this.#hosted = new HostedMaps(host, {
@@ -189,6 +189,11 @@ export class Maps implements Subsystem {
       ? this.#backends.database?.databaseMs(now)
       : antiEntropy?.clusterMs(wallMs, now);
     return ms && Math.abs(ms - wallMs) > options.config.maxDriftMs ? Math.floor(ms) : wallMs;
+  }
+
+  /** Gives the backends what they need to update values through a leader. */
+  connect(node: Services): void {
+    this.#backends.connect(node);
   }
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_KIND`, `ERR_QUEUE_FULL` */

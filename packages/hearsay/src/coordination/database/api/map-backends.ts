@@ -23,10 +23,7 @@ import type {
   DatabaseStatus,
 } from "../../../cluster/maps/api/backend-provider.ts";
 
-interface BackendsPorts extends BackendHost, Pick<DurablePorts, "durableNode" | "soon"> {
-  /** `undefined` if the node has no requests, which updates through a leader need. */
-  readonly updatingNode: UpdatingNode | undefined;
-}
+type BackendsPorts = BackendHost & Pick<DurablePorts, "durableNode" | "soon">;
 
 /** The events of the machine of durable maps that concern one map. They can arrive after its close. */
 const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
@@ -40,22 +37,23 @@ const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
   "votesImported",
 ]);
 
-export class MapBackends implements BackendProvider {
+export class MapBackends implements BackendProvider<UpdatingNode> {
   readonly #ports: BackendsPorts;
   /** `undefined` without a database. */
   readonly #commands: DurableCommands | undefined;
   /** The durable maps that are open, or wait for their last writes. */
   readonly #durable = new LazyMap<string, MigrationBackend>();
-  readonly #updates: MapUpdates | undefined;
-  readonly #oldRings: OldRings | undefined;
+  #updates: MapUpdates | undefined;
+  #oldRings: OldRings | undefined;
   #isStarted = false;
 
   constructor(ports: BackendsPorts) {
     this.#ports = ports;
     this.#commands = ports.durableNode && new DurableCommands(ports.durableNode, ports);
-    const node = ports.updatingNode;
-    if (node === undefined) return;
-    this.#updates = new MapUpdates(node, ports.host, ports.hosted);
+  }
+
+  connect(node: UpdatingNode): void {
+    this.#updates = new MapUpdates(node, this.#ports.host, this.#ports.hosted);
     this.#oldRings = new OldRings(node, this.#updates);
   }
 
