@@ -10,7 +10,7 @@ import type {
   BackendFactory,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { MapEvent, MapsConfig, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import type { GossipBackendPorts } from "./gossip-backend.ts";
+import type { GossipBackendPorts } from "../../../gossip/maps/api/gossip-backend.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { ClosingMaps } from "./closing-maps.ts";
 

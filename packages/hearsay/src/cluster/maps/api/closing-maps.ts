@@ -30,7 +30,7 @@ import {
 } from "../../../gossip/maps/api/map-reports.ts";
 import type { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
 import type { Snapshots } from "./snapshots.ts";
-import { WorkSlices } from "../../../gossip/maps/api/work-slices.ts";
+import { WorkSlices } from "./work-slices.ts";
 import type { CloseOptions } from "../../../gossip/maps/api/write-options.ts";
 
 export interface ClosingPorts {

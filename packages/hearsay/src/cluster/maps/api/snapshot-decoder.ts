@@ -7,7 +7,7 @@ import type { Crc32 } from "../../../core/codec/index.ts";
 import type { SnapshotIndex } from "../../../gossip/crdt/index.ts";
 import { indexMapSnapshot } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore, Shortage } from "../../../gossip/maps/protocol/index.ts";
-import { WorkSlices } from "../../../gossip/maps/api/work-slices.ts";
+import { WorkSlices } from "./work-slices.ts";
 
 /** A snapshot, and the memory that its rows will take. */
 export interface DecodedSnapshot extends SnapshotIndex {

@@ -9,7 +9,7 @@ import { storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { KindNames, MapEvent } from "../../../gossip/maps/protocol/index.ts";
 import { DurableCommands } from "./durable-commands.ts";
 import type { DurablePorts } from "./durable-commands.ts";
-import { GossipBackend, noUpdatesError } from "../../../cluster/maps/api/gossip-backend.ts";
+import { GossipBackend, noUpdatesError } from "../../../gossip/maps/api/gossip-backend.ts";
 import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
 import { MapUpdates } from "../../updates/api/map-updates.ts";
 import { MigrationBackend } from "./migration-backend.ts";

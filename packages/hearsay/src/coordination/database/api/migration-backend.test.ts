@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { KIND_NAMES } from "../../../gossip/maps/protocol/index.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
-import { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
+import { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
 import { MigrationBackend } from "./migration-backend.ts";
 import { OldRings } from "./old-rings.ts";
 import {

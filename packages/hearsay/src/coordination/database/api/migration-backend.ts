@@ -13,7 +13,7 @@ import { noop } from "../../../runtime/calls/noop.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { DatabaseBackend } from "./database-backend.ts";
 import type { DurableCommands } from "./durable-commands.ts";
-import type { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
+import type { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
 import type {
   BackendListener,
   BackendOptions,

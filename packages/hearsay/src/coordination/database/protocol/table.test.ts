@@ -72,3 +72,22 @@ test("values expire, and their deletions are forgotten, in limited steps", () =>
   expect([table.forget(4, 2), table.deleted]).toEqual([true, 1]);
   expect([table.forget(4, 2), totals(table)]).toEqual([false, totals(tableOf())]);
 });
+
+test("a durable map lists by prefix, without expired and swept keys", () => {
+  const keys = Array.from({ length: 300 }, (_, i) => `user:${i % 30}:${i}`);
+  const chosen = keys.filter((key) => key.startsWith("user:7:"));
+  const table = new DurableTable();
+  const [expiring, swept, ...rest] = chosen;
+  for (const [stamp, key] of keys.entries()) {
+    const sent = {
+      key,
+      stamp,
+      value: Uint8Array.of(1),
+      expiresAt: key === expiring ? 5 : undefined,
+    };
+    table.merge(sent, key === swept ? 0 : 1, true, 0);
+  }
+  expect([...table.keys("user:7:")]).toEqual(chosen);
+  expect([table.expire(5, 10), table.sweep(1)]).toEqual([[expiring], [swept]]);
+  expect([...table.keys("user:7:")]).toEqual(rest);
+});

@@ -4,8 +4,8 @@
  * @module
  */
 import type { KindNames } from "../../../gossip/maps/protocol/index.ts";
-import { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
-import type { GossipBackendPorts } from "../../../cluster/maps/api/gossip-backend.ts";
+import { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
+import type { GossipBackendPorts } from "../../../gossip/maps/api/gossip-backend.ts";
 import type {
   BackendListener,
   BackendOptions,

@@ -3,27 +3,12 @@
  * @module
  */
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
-import { storeNameOf } from "../../../gossip/maps/protocol/index.ts";
-import type {
-  HostedMaps,
-  KindNames,
-  MapStore,
-  ReplicaReference,
-} from "../../../gossip/maps/protocol/index.ts";
+import { storeNameOf } from "../protocol/index.ts";
+import type { HostedMaps, KindNames, MapStore, ReplicaReference } from "../protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
-import type {
-  BackendListener,
-  BackendOptions,
-  MapBackend,
-  KeyUpdates,
-} from "../../../gossip/maps/api/map-backend.ts";
-import type {
-  AskedWrite,
-  MapWrites,
-  PendingWrite,
-  WritingHost,
-} from "../../../gossip/maps/api/map-writes.ts";
-import type { CheckedWriteOptions, CloseOptions } from "../../../gossip/maps/api/write-options.ts";
+import type { BackendListener, BackendOptions, MapBackend, KeyUpdates } from "./map-backend.ts";
+import type { AskedWrite, MapWrites, PendingWrite, WritingHost } from "./map-writes.ts";
+import type { CheckedWriteOptions, CloseOptions } from "./write-options.ts";
 
 /** Closes replicas. Each kind of node has its own way to hand a replica's data over. */
 export interface ReplicaCloser {

@@ -1,9 +1,9 @@
 /** How writes wait for their copies. */
 import { expect, test } from "vitest";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
-import { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
-import { WRITE_OPTIONS } from "../../../gossip/maps/api/write-options.ts";
-import type { CheckedWriteOptions } from "../../../gossip/maps/api/write-options.ts";
+import { MapWrites } from "./map-writes.ts";
+import { WRITE_OPTIONS } from "./write-options.ts";
+import type { CheckedWriteOptions } from "./write-options.ts";
 
 function setUp() {
   const clock = new SteppedClock();

@@ -1,7 +1,6 @@
 /** What an application sees of packed rows and of the prefix index. */
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
-import { DurableTable } from "../../../coordination/database/protocol/table.ts";
 import { bytesEncoding } from "../../../runtime/encoding/topic-encoding.ts";
 
 const KEYS = Array.from({ length: 300 }, (_, i) => `user:${i % 30}:${i}`);
@@ -41,23 +40,6 @@ test.each([
     ["a2", "a0"],
     [...all.slice(2), "a0"],
   ]);
-});
-
-test("a durable map lists by prefix, without expired and swept keys", () => {
-  const table = new DurableTable();
-  const [expiring, swept, ...rest] = withPrefix("user:7:");
-  for (const [stamp, key] of KEYS.entries()) {
-    const row = {
-      key,
-      stamp,
-      value: Uint8Array.of(1),
-      expiresAt: key === expiring ? 5 : undefined,
-    };
-    table.merge(row, key === swept ? 0 : 1, true, 0);
-  }
-  expect([...table.keys("user:7:")]).toEqual(withPrefix("user:7:"));
-  expect([table.expire(5, 10), table.sweep(1)]).toEqual([[expiring], [swept]]);
-  expect([...table.keys("user:7:")]).toEqual(rest);
 });
 
 test("bytes that an application reads or watches have a buffer of their own", async () => {
