@@ -45,7 +45,7 @@ export function makeMapHost(
     isJoining: () => host.firstJoin() !== undefined,
   };
   const trouble = (error: Error): void => host.trouble(error);
-  const ledgers = {
+  const voteFiles = {
     isKept: (map: string): boolean =>
       host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsLedger === true,
     discard: (map: string): void => {
@@ -62,7 +62,7 @@ export function makeMapHost(
         trouble,
         crc32,
         wallMs,
-        ledgers,
+        voteFiles,
         nextTurn: node.nextTurn,
       }),
   );

@@ -10,12 +10,12 @@ import type {
   BackendFactory,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { MapEvent, MapsConfig, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import type { GossipBackendPorts } from "../../../gossip/maps/api/gossip-backend.ts";
+import type { GossipBackendDependencies } from "../../../gossip/maps/api/gossip-backend.ts";
 import type { Snapshots } from "./snapshots.ts";
 import type { ClosingMaps } from "./closing-maps.ts";
 
 /** What `Maps` provides to its backends. */
-export interface BackendHost extends GossipBackendPorts {
+export interface BackendHost extends GossipBackendDependencies {
   readonly host: NodeMapHost<Snapshots>;
   readonly closing: ClosingMaps;
   readonly options: { readonly config: MapsConfig };

@@ -33,7 +33,7 @@ import type { Snapshots } from "./snapshots.ts";
 import { WorkSlices } from "./work-slices.ts";
 import type { CloseOptions } from "../../../gossip/maps/api/write-options.ts";
 
-export interface ClosingPorts {
+export interface ClosingDependencies {
   readonly host: NodeMapHost<Snapshots>;
   readonly readiness: Pick<Readiness, "successorSearch" | "successorOverdue">;
   readonly trouble: (error: HearsayError) => void;
@@ -61,7 +61,7 @@ const SERVE_MS = 2 * RESPONSE_MS;
 const START_SHARE = 1 / 64;
 
 export class ClosingMaps {
-  readonly #ports: ClosingPorts;
+  readonly #dependencies: ClosingDependencies;
   readonly #hosted: HostedMaps;
   readonly #writes: MapWrites;
   readonly #slices: WorkSlices;
@@ -76,11 +76,11 @@ export class ClosingMaps {
   #isDraining = false;
   #isFinished = false;
 
-  constructor(ports: ClosingPorts, hosted: HostedMaps, writes: MapWrites) {
-    this.#ports = ports;
+  constructor(dependencies: ClosingDependencies, hosted: HostedMaps, writes: MapWrites) {
+    this.#dependencies = dependencies;
     this.#hosted = hosted;
     this.#writes = writes;
-    this.#slices = new WorkSlices((callback) => ports.host.nextTurn(callback));
+    this.#slices = new WorkSlices((callback) => dependencies.host.nextTurn(callback));
   }
 
   get isNodeEnding(): boolean {
@@ -103,7 +103,7 @@ export class ClosingMaps {
 
   lacksSuccessor(open: ReadonlyMap<string, unknown>): boolean {
     return [...open.keys(), ...this.#unowned.map(({ store }) => store)].some((name) => {
-      const store = this.#ports.host.store(name);
+      const store = this.#dependencies.host.store(name);
       return (
         store === undefined || (store.hasContents && store.copies.custody.successor === undefined)
       );
@@ -121,7 +121,7 @@ export class ClosingMaps {
     const requests = this.#isNodeEnding ? [] : this.#requests;
     this.#isNodeEnding = true;
     for (const [store, { mustStay }] of requests) {
-      if (mustStay()) this.#ports.trouble(unclaimedVotesError(store));
+      if (mustStay()) this.#dependencies.trouble(unclaimedVotesError(store));
     }
     const one = async (store: string): Promise<string[]> =>
       (await this.#handOver(store, limitMs, limitMs)) || !open.has(store) ? [] : [store];
@@ -130,7 +130,7 @@ export class ClosingMaps {
 
   /** Describes what a failed hand-over of this store has left behind. */
   describe(name: string): string {
-    const store = this.#ports.host.store(name);
+    const store = this.#dependencies.host.store(name);
     return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
   }
 
@@ -144,15 +144,15 @@ export class ClosingMaps {
     { keepSnapshot }: CloseOptions,
     onDrained?: () => void,
   ): Promise<void> {
-    const { snapshots } = this.#ports.host;
-    if (keepSnapshot === false) snapshots?.discardLedger(store);
+    const { snapshots } = this.#dependencies.host;
+    if (keepSnapshot === false) snapshots?.discardVotes(store);
     const isKept = keepSnapshot ?? (snapshots?.isNeeded(store) === true ? true : undefined);
     return this.#release(store, remove(), isKept, onDrained);
   }
 
   /** Lists the snapshots for the machine. A shared store has none that the other nodes lack. */
   start(): void {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const { snapshots } = host;
     if (snapshots?.isExclusive !== true) return;
     host.command({ type: "saved", stores: undefined });
@@ -167,7 +167,7 @@ export class ClosingMaps {
    * Another node has found no replica of a store, and this node's snapshot may be the latest. Opens the store until it is handed over.
    */
   lend(store: string, { onLoaded, mustStay, settle }: SnapshotRequest): void {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const read = readStoreName(store);
     if (this.#hosted.get(store) !== undefined) return;
     const withdraw = (): void => host.command({ type: "kept", store, isKept: false });
@@ -244,7 +244,7 @@ export class ClosingMaps {
     keepsSnapshot: boolean | undefined,
     onDrained?: () => void,
   ): Promise<void> {
-    const { host, readiness, trouble } = this.#ports;
+    const { host, readiness, trouble } = this.#dependencies;
     let discovery = readiness.successorSearch?.then(() => {
       discovery = undefined;
       this.#hosted.get(store)?.hurry();
@@ -282,15 +282,18 @@ export class ClosingMaps {
       this.#slices.add(START_SHARE, () => {
         this.#writes.spread();
         this.#setEnding(store, this.#isNodeEnding || isUnowned(this.#hosted.get(store)));
-        this.#ports.host.command({ type: "handOver", store, silentMs, copyingMs }, (error) => {
-          resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
-        });
+        this.#dependencies.host.command(
+          { type: "handOver", store, silentMs, copyingMs },
+          (error) => {
+            resolve((error as HearsayError | undefined)?.code !== "ERR_TIMEOUT");
+          },
+        );
       });
     });
   }
 
   #setEnding(store: string, isEnding: boolean): void {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     if (host.store(store)?.copies.isEnding !== !isEnding) return;
     host.command(mutationOf(host, store, { type: "ending", isEnding }));
   }

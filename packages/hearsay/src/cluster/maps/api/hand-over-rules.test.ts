@@ -12,7 +12,7 @@ function setUp() {
   const clock = new SteppedClock();
   const custody = { successor: undefined as string | undefined, hasRecentWrite: () => true };
   const store = { hasContents: true, hasReplicas: false, copies: { isEnding: false, custody } };
-  const snapshots = { isExclusive: true, ...methodSpies("discardLedger", "isNeeded", "scan") };
+  const snapshots = { isExclusive: true, ...methodSpies("discardVotes", "isNeeded", "scan") };
   const host = {
     ...methodSpies("command", "wallMs"),
     after: clock.after,
@@ -158,9 +158,7 @@ test.for([
     const { host, close } = setUp();
     host.snapshots.isNeeded.mockReturnValue(isNeeded);
     expect(close({ keepSnapshot }).isKept).toBe(isKept);
-    expect(takeArguments(host.snapshots.discardLedger)).toEqual(
-      keepSnapshot === false ? ["m"] : [],
-    );
+    expect(takeArguments(host.snapshots.discardVotes)).toEqual(keepSnapshot === false ? ["m"] : []);
   },
 );
 

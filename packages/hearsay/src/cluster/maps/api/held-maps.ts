@@ -25,7 +25,7 @@ import type {
 import type { ResolvedMaps } from "./map-options.ts";
 import type { Snapshots } from "./snapshots.ts";
 
-export interface HeldMapsPorts {
+export interface HeldMapsDependencies {
   readonly host: NodeMapHost<Snapshots>;
   readonly hosted: HostedMaps;
   readonly options: ResolvedMaps;
@@ -44,7 +44,7 @@ const SWEEPS = 16;
 const REMOVALS_PER_SWEEP = 64;
 
 export class HeldMaps {
-  readonly #ports: HeldMapsPorts;
+  readonly #dependencies: HeldMapsDependencies;
   /** The stores that this node has declared idle, with the time since which they are unchanged and all replicas are idle. */
   readonly #idle = new LazyMap<string, { changes: number; since: Instant }>();
   /** Stores that this node has removed, and that other members still list as idle. */
@@ -55,13 +55,13 @@ export class HeldMaps {
   #cancelSweep: (() => void) | undefined;
   #isStopped = false;
 
-  constructor(ports: HeldMapsPorts) {
-    this.#ports = ports;
+  constructor(dependencies: HeldMapsDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** Opens the maps that have snapshots on this machine. */
   start(): void {
-    const { host, options, heardOf } = this.#ports;
+    const { host, options, heardOf } = this.#dependencies;
     if (options.holdAll) host.snapshots?.scan((stores) => stores.forEach((one) => heardOf(one)));
     if (options.holdAll || options.closeUnused === true) this.#sweepLater();
   }
@@ -74,12 +74,12 @@ export class HeldMaps {
 
   /** Whether a store is open only because of `holdAll`. */
   has(store: string): boolean {
-    return this.#ports.hosted.get(store)?.state.reference === "holdAll";
+    return this.#dependencies.hosted.get(store)?.state.reference === "holdAll";
   }
 
   /** Calls `open` if this node should replicate the store, and has room. */
   hold(store: string, open: () => void): void {
-    const { host, hosted, options } = this.#ports;
+    const { host, hosted, options } = this.#dependencies;
     if (!options.holdAll) return;
     const isIdle = host.otherReplicas(store) === "idle";
     if ((isIdle && this.#removed.has(store)) || !this.makeRoom()) return this.#retrySoon();
@@ -94,7 +94,7 @@ export class HeldMaps {
   /** The program has asked for a store, or a migration takes it over. */
   used(store: string, reference: "program" | "migration" = "program"): void {
     if (this.#opening === store) this.#opening = undefined;
-    if (this.has(store)) this.#ports.hosted.get(store)?.acquire(reference);
+    if (this.has(store)) this.#dependencies.hosted.get(store)?.acquire(reference);
     this.#setIdle(store, false);
   }
 
@@ -110,7 +110,7 @@ export class HeldMaps {
 
   /** If necessary, evicts the held map that no replica has mentioned for longest. Returns whether one more map can be opened. */
   makeRoom(): boolean {
-    const { host, hosted, isFull, drop } = this.#ports;
+    const { host, hosted, isFull, drop } = this.#dependencies;
     if (!isFull()) return true;
     if (this.#isStopped) return false;
     let oldest: string | undefined;
@@ -128,7 +128,7 @@ export class HeldMaps {
 
   /** The directory reports each store once. A store that has found no room, or was closed here, is tried again. */
   #retrySoon(): void {
-    const { host, options, heardOf } = this.#ports;
+    const { host, options, heardOf } = this.#dependencies;
     if (!options.holdAll || this.#isStopped) return;
     this.#cancelRetry ??= host.after(SECOND_MS, () => {
       this.#cancelRetry = undefined;
@@ -144,7 +144,7 @@ export class HeldMaps {
   }
 
   #sweepLater(): void {
-    const { host, hosted, options, drop } = this.#ports;
+    const { host, hosted, options, drop } = this.#dependencies;
     const ms = Math.min(Math.max(options.config.forgetAfterMs / SWEEPS, SECOND_MS), MINUTE_MS);
     this.#cancelSweep = host.after(ms, () => {
       this.#sweepLater();
@@ -163,7 +163,7 @@ export class HeldMaps {
 
   /** Updates the declaration of a replica, and returns whether the replica is abandoned. */
   #review({ store: name, state }: HostedMap): boolean {
-    const { host, options, isPinned } = this.#ports;
+    const { host, options, isPinned } = this.#dependencies;
     const store = host.store(name);
     const { reference, phase, snapshot } = state;
     const mayClose =
@@ -183,7 +183,7 @@ export class HeldMaps {
     if (this.#idle.has(store) === isIdle) return;
     if (isIdle) this.#idle.set(store, { changes: 0, since: NEVER });
     else this.#idle.delete(store);
-    this.#ports.host.declareIdle(store, isIdle);
+    this.#dependencies.host.declareIdle(store, isIdle);
   }
 }
 

@@ -52,7 +52,7 @@ test.each([
   ],
 ])(
   "a counter that was folded without this node is a trouble: %d added again",
-  async (addedAgain, words) => {
+  async (addedAgain, message) => {
     const started = startedMaps();
     const troubles = troublesOf(await new VirtualCluster().launch({ name: "a" }));
     const event = {
@@ -61,7 +61,7 @@ test.each([
       addedAgain,
     };
     started[0]?.deliver(event);
-    expect(troubles).toEqual([expect.stringMatching(`^ERR_SEPARATED: counter hits: .*${words}`)]);
+    expect(troubles).toEqual([expect.stringMatching(`^ERR_SEPARATED: counter hits: .*${message}`)]);
   },
 );
 

@@ -22,7 +22,7 @@ import { noop } from "../../../runtime/calls/noop.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { ReplicatedCounter } from "../../../gossip/maps/api/counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";
-import type { ClosingPorts } from "./closing-maps.ts";
+import type { ClosingDependencies } from "./closing-maps.ts";
 import { HeldMaps } from "./held-maps.ts";
 import type { BackendOptions } from "../../../gossip/maps/api/map-backend.ts";
 import {
@@ -38,7 +38,7 @@ import { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
 import type { ReplicatedMap } from "../../../gossip/maps/api/map.ts";
 import type { MapOptions } from "../../../gossip/maps/api/open-options.ts";
 import { replicaChecks } from "./replica-checks.ts";
-import type { ReplicaChecksPorts } from "./replica-checks.ts";
+import type { ReplicaChecksDependencies } from "./replica-checks.ts";
 import type { ReplicatedSet } from "../../../gossip/maps/api/set.ts";
 import type { MapView } from "../../../gossip/maps/api/shared-value.ts";
 import type { Snapshots } from "./snapshots.ts";
@@ -49,14 +49,15 @@ import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 import { MAX_MAPS, OpenMaps } from "../../../gossip/maps/api/open-maps.ts";
 import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
-export interface MapsPorts<Services> extends ClosingPorts, Pick<ReplicaChecksPorts, "separated"> {
+export interface MapsPorts<Services>
+  extends ClosingDependencies, Pick<ReplicaChecksDependencies, "separated"> {
   /** @internal */
   readonly calls: Calls;
   readonly options: ResolvedMaps;
   readonly backends: (host: BackendHost) => BackendProvider<Services>;
   readonly snapshots: Snapshots | undefined;
   readonly rng: Rng;
-  readonly readiness: ClosingPorts["readiness"] &
+  readonly readiness: ClosingDependencies["readiness"] &
     Pick<Readiness, "by" | "ready" | "contacted" | "maxJoinMs" | "hasUnreached">;
   readonly trouble: (error: HearsayError) => void;
   /** A map is ready; `from` is the node from which it has everything. */

@@ -17,7 +17,7 @@ import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
 import type { Membership } from "../../../gossip/swim/index.ts";
 import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
-export interface ReplicaChecksPorts {
+export interface ReplicaChecksDependencies {
   readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp">;
   readonly host: NodeMapHost;
   /** The replicas that were declared dead, and that may still run. @internal */
@@ -31,7 +31,10 @@ const POLL_MS = 10;
 const PULLS_AT_ONCE = 32;
 const NAMED_REPLICAS = 5;
 
-export function replicaChecks(ports: ReplicaChecksPorts, open: () => OpenMap): ReplicaChecks {
+export function replicaChecks(
+  dependencies: ReplicaChecksDependencies,
+  open: () => OpenMap,
+): ReplicaChecks {
   return {
     loaded(options) {
       const { ready, blocked } = open();
@@ -39,8 +42,8 @@ export function replicaChecks(ports: ReplicaChecksPorts, open: () => OpenMap): R
         (ready.isSettled ? [ready] : [ready, blocked]).map((l) => l.wait(options)),
       );
     },
-    connected: () => new Verification(ports, open()).connected(),
-    complete: () => new Verification(ports, open()).complete(),
+    connected: () => new Verification(dependencies, open()).connected(),
+    complete: () => new Verification(dependencies, open()).complete(),
   };
 }
 
@@ -57,21 +60,21 @@ export function separatedReplicas(
 }
 
 class Verification {
-  readonly #ports: ReplicaChecksPorts;
+  readonly #dependencies: ReplicaChecksDependencies;
   readonly #open: OpenMap;
   readonly #name: string;
   readonly #since: Instant;
 
-  constructor(ports: ReplicaChecksPorts, open: OpenMap) {
-    this.#ports = ports;
+  constructor(dependencies: ReplicaChecksDependencies, open: OpenMap) {
+    this.#dependencies = dependencies;
     this.#open = open;
     this.#name = JSON.stringify(open.shared.name);
-    this.#since = ports.host.now();
+    this.#since = dependencies.host.now();
   }
 
   /** A durable map has a store only while it migrates. */
   get #store(): MapStore | undefined {
-    return this.#ports.host.store(this.#open.store);
+    return this.#dependencies.host.store(this.#open.store);
   }
 
   async connected(): Promise<void> {
@@ -105,7 +108,7 @@ class Verification {
   }
 
   async #pullAll(): Promise<void> {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const name = this.#open.store;
     const refusals = this.#store?.map.refusals;
     const pulls = new Map<string, Pull>();
@@ -138,7 +141,7 @@ class Verification {
   }
 
   #advance({ transfer }: MapStore, pullFrom: string, pull: Pull): void {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const now = host.now();
     const isOpen = transfer.pulls.has(pullFrom);
     if (pull.repeatAt !== undefined && !isOpen && !pull.isShared) return void (pull.isDone = true);
@@ -149,7 +152,7 @@ class Verification {
   }
 
   async #pollDatabase(): Promise<void> {
-    const { backends } = this.#ports;
+    const { backends } = this.#dependencies;
     backends.pollDatabase();
     do await this.#pause(() => this.#databaseError());
     while (!backends.isCaughtUp(this.#open.store));
@@ -164,7 +167,7 @@ class Verification {
   #checkDeparted(): void {
     const { refusal, store } = this.#open;
     if (refusal?.error.code !== "ERR_MESSAGE_TOO_LARGE") return;
-    const replicas = this.#ports.host.replicasOf(store);
+    const replicas = this.#dependencies.host.replicasOf(store);
     if (replicas.some((name) => !refusal.replicas.includes(name))) return;
     if (replicas.length > 0 && replicas.length === refusal.replicas.length) return;
     const message = `${refusal.error.message}. The replica with that key may have exited; if the key is gone, start another replica or restart this node`;
@@ -172,7 +175,7 @@ class Verification {
   }
 
   #checkConnected(): void {
-    const { host, separated } = this.#ports;
+    const { host, separated } = this.#dependencies;
     const { store, shared } = this.#open;
     for (const kind of Object.values(KIND_NAMES)) {
       const other = storeNameOf(kind, shared.name);
@@ -192,7 +195,7 @@ class Verification {
   }
 
   async #pause(timeoutError: () => HearsayError): Promise<void> {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     this.#checkRefusal();
     if (host.now() - this.#since >= TIMEOUT_MS) throw timeoutError();
     await new Promise<void>((resolve) => host.after(POLL_MS, resolve));

@@ -23,12 +23,12 @@ function fileOf(keys: string, name = "map"): Uint8Array {
 function setUp() {
   const clock = new SteppedClock();
   const disk = methodSpies("maps", "read", "readPrevious", "write", "delete", "setAside", "close");
-  const { trouble, ...ledgers } = methodSpies("trouble", "isKept", "discard");
+  const { trouble, ...voteFiles } = methodSpies("trouble", "isKept", "discard");
   const storage = new ReplicaStorage(disk, clock);
   const snapshots = new Snapshots({
     storage,
     trouble,
-    ledgers,
+    voteFiles,
     wallMs: clock.now,
     crc32: undefined,
     nextTurn: queueMicrotask,
@@ -39,7 +39,7 @@ function setUp() {
     disk,
     snapshots,
     store,
-    ledgers,
+    voteFiles,
     reports: () => takeArguments(trouble).map(String),
     read: () => new Promise((done) => snapshots.read(store, done)),
     write: () => new Promise((done) => snapshots.write(store, done)),
@@ -172,12 +172,12 @@ test("a read that the shutdown interrupts is unreadable, but not reported", asyn
   expect([await outcome, reports()]).toEqual(["unreadable", []]);
 });
 
-test("a snapshot is needed until its ledger is discarded", () => {
-  const { snapshots, ledgers } = setUp();
+test("a snapshot is needed until its vote file is discarded", () => {
+  const { snapshots, voteFiles } = setUp();
   const kept = new Set(["m"]);
-  ledgers.isKept.mockImplementation((map) => kept.has(map));
-  ledgers.discard.mockImplementation((map) => kept.delete(map));
+  voteFiles.isKept.mockImplementation((map) => kept.has(map));
+  voteFiles.discard.mockImplementation((map) => kept.delete(map));
   expect(snapshots.isNeeded("m")).toBe(true);
-  snapshots.discardLedger("m");
+  snapshots.discardVotes("m");
   expect(snapshots.isNeeded("m")).toBe(false);
 });

@@ -24,13 +24,13 @@ import { NoRoomError, SnapshotDecoder } from "./snapshot-decoder.ts";
 import type { DecodedSnapshot } from "./snapshot-decoder.ts";
 import { SnapshotWriter } from "./snapshot-writer.ts";
 
-export interface SnapshotsPorts {
+export interface SnapshotsDependencies {
   readonly storage: ReplicaStorage;
   readonly trouble: (error: HearsayError) => void;
   readonly wallMs: () => number;
   readonly crc32: Crc32 | undefined;
-  /** The ledgers of maps with a policy, which the same disk keeps. @default there are none */
-  readonly ledgers?: {
+  /** The vote files of maps with a policy, which are on the same disk. @default there are none */
+  readonly voteFiles?: {
     isKept(map: string): boolean;
     discard(map: string): void;
   };
@@ -54,7 +54,7 @@ export interface SnapshotStats {
 export const NO_SNAPSHOTS: SnapshotStats = { written: 0, failures: 0, damaged: 0, failing: 0 };
 
 export class Snapshots implements MapSnapshots {
-  readonly #ports: SnapshotsPorts;
+  readonly #dependencies: SnapshotsDependencies;
   /** By map. Each was reported. */
   readonly #troubles = new Map<string, ReportedSnapshot>();
   readonly #decoder: SnapshotDecoder;
@@ -64,11 +64,11 @@ export class Snapshots implements MapSnapshots {
   #failures = 0;
   #damaged = 0;
 
-  constructor(ports: SnapshotsPorts) {
-    this.#ports = ports;
-    this.#storage = ports.storage;
-    this.#decoder = new SnapshotDecoder(ports.crc32, ports.nextTurn);
-    this.#writer = new SnapshotWriter(ports.storage.store, ports.crc32);
+  constructor(dependencies: SnapshotsDependencies) {
+    this.#dependencies = dependencies;
+    this.#storage = dependencies.storage;
+    this.#decoder = new SnapshotDecoder(dependencies.crc32, dependencies.nextTurn);
+    this.#writer = new SnapshotWriter(dependencies.storage.store, dependencies.crc32);
   }
 
   get stats(): SnapshotStats {
@@ -112,14 +112,17 @@ export class Snapshots implements MapSnapshots {
     );
   }
 
-  /** Whether a snapshot is still needed after a hand-over: by the ledger that stays beside it, or by the nodes that share it. */
+  /** Whether a snapshot is still needed after a hand-over: by the vote file that stays beside it, or by the nodes that share it. */
   isNeeded(map: string): boolean {
-    return this.#storage.store.isExclusive === false || this.#ports.ledgers?.isKept(map) === true;
+    return (
+      this.#storage.store.isExclusive === false ||
+      this.#dependencies.voteFiles?.isKept(map) === true
+    );
   }
 
-  /** The snapshot of a closing map will be deleted, so its ledger must go too. */
-  discardLedger(map: string): void {
-    this.#ports.ledgers?.discard(map);
+  /** The snapshot of a closing map will be deleted, so its vote file must be deleted too. */
+  discardVotes(map: string): void {
+    this.#dependencies.voteFiles?.discard(map);
   }
 
   /** The node has written its last snapshot. */
@@ -217,7 +220,7 @@ export class Snapshots implements MapSnapshots {
   /** Never rejects. */
   async #write(store: MapStore): Promise<boolean> {
     const { name } = store;
-    const writtenAtMs = Math.max(0, Math.floor(this.#ports.wallMs()));
+    const writtenAtMs = Math.max(0, Math.floor(this.#dependencies.wallMs()));
     try {
       await this.#writer.write(store, writtenAtMs);
     } catch (error) {
@@ -237,7 +240,7 @@ export class Snapshots implements MapSnapshots {
     const isReported = [...this.#troubles.values()].some((one) => one.reason === reason);
     this.#troubles.set(map, { map, act, reason });
     if (isReported) return;
-    this.#report(failureWords(map, act), error);
+    this.#report(failureMessage(map, act), error);
   }
 
   async #setAside(map: string, what: string, error?: unknown): Promise<void> {
@@ -254,7 +257,7 @@ export class Snapshots implements MapSnapshots {
 
   #report(message: string, cause?: unknown): void {
     const why = cause instanceof Error ? `: ${cause.message}` : "";
-    this.#ports.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
+    this.#dependencies.trouble(new HearsayError("ERR_SNAPSHOT", `${message}${why}`, { cause }));
   }
 }
 
@@ -274,7 +277,7 @@ function contentsOf(...given: (DecodedSnapshot | undefined)[]): SavedContents | 
 /** Stands for the list of all snapshots. */
 const ALL = "*";
 
-function failureWords(map: string, act: "read" | "write"): string {
+function failureMessage(map: string, act: "read" | "write"): string {
   if (map === ALL)
     return "the snapshots of maps cannot be read: the node leaves them unchanged and retries. Until then, other nodes lack them, and new maps with a policy may not start";
   return act === "read"

@@ -19,7 +19,7 @@ import type { CoordinationHost } from "../../agreement/api/coordination-host.ts"
 
 type DurableNode = Pick<CoordinationHost, "running" | "need">;
 
-export interface DurablePorts {
+export interface DurableDependencies {
   /** The node, if it has a database. */
   readonly durableNode: DurableNode | undefined;
   readonly soon?: Clock["soon"];
@@ -35,16 +35,16 @@ const MAX_DURABLE_OPERATIONS = 65_536;
 
 export class DurableCommands {
   readonly #node: DurableNode;
-  readonly #ports: DurablePorts;
+  readonly #dependencies: DurableDependencies;
   readonly #limits: DurableLimits;
   readonly #waiting = new TransientMap<number, Waiter<DurableResult> & { readonly map: string }>();
   #count = 0;
   #isFlushDue = false;
 
-  constructor(node: DurableNode, ports: DurablePorts) {
+  constructor(node: DurableNode, dependencies: DurableDependencies) {
     this.#node = node;
-    this.#ports = ports;
-    this.#limits = new DurableLimits(ports.options.config);
+    this.#dependencies = dependencies;
+    this.#limits = new DurableLimits(dependencies.options.config);
   }
 
   /** `undefined` while the node does not run. */
@@ -75,7 +75,7 @@ export class DurableCommands {
     operation: Operation,
     timeoutMs: number,
   ): Promise<DurableResult> {
-    const { host, soon } = this.#ports;
+    const { host, soon } = this.#dependencies;
     const machine = this.machineWith(map);
     this.#limits.check(machine, map, key, operation);
     if (this.#waiting.size >= MAX_DURABLE_OPERATIONS) {

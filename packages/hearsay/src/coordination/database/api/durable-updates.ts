@@ -13,7 +13,7 @@ import { callChange } from "../../../gossip/maps/api/value-change.ts";
 import type { ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";
 
-interface KeyPorts {
+interface KeyDependencies {
   operate(key: string, operation: Operation, timeoutMs: number): Promise<DurableResult>;
   /** `undefined` until the map is ready. */
   cached(key: string): Version | undefined;
@@ -28,11 +28,11 @@ interface Progress {
 
 export class DurableUpdates implements KeyUpdates {
   readonly #host: NodeMapHost;
-  readonly #keys: KeyPorts;
+  readonly #keys: KeyDependencies;
   /** The end of the last update of each key. The next one waits for it instead of racing against it. */
   readonly #last = new Map<string, Promise<void>>();
 
-  constructor(host: NodeMapHost, keys: KeyPorts) {
+  constructor(host: NodeMapHost, keys: KeyDependencies) {
     this.#host = host;
     this.#keys = keys;
   }

@@ -8,7 +8,7 @@ import type { DurableEvent, DurableCommand } from "../protocol/index.ts";
 import { storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { KindNames, MapEvent } from "../../../gossip/maps/protocol/index.ts";
 import { DurableCommands } from "./durable-commands.ts";
-import type { DurablePorts } from "./durable-commands.ts";
+import type { DurableDependencies } from "./durable-commands.ts";
 import { GossipBackend, noUpdatesError } from "../../../gossip/maps/api/gossip-backend.ts";
 import type { BackendOptions, MapBackend } from "../../../gossip/maps/api/map-backend.ts";
 import { MapUpdates } from "../../updates/api/map-updates.ts";
@@ -23,7 +23,7 @@ import type {
   DatabaseStatus,
 } from "../../../cluster/maps/api/backend-provider.ts";
 
-type BackendsPorts = BackendHost & Pick<DurablePorts, "durableNode" | "soon">;
+type BackendsDependencies = BackendHost & Pick<DurableDependencies, "durableNode" | "soon">;
 
 /** The events of the machine of durable maps that concern one map. They can arrive after its close. */
 const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
@@ -38,7 +38,7 @@ const MIGRATION_EVENTS: ReadonlySet<string> = new Set<DurableEvent["type"]>([
 ]);
 
 export class MapBackends implements BackendProvider<UpdatingNode> {
-  readonly #ports: BackendsPorts;
+  readonly #dependencies: BackendsDependencies;
   /** `undefined` without a database. */
   readonly #commands: DurableCommands | undefined;
   /** The durable maps that are open, or wait for their last writes. */
@@ -47,13 +47,14 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
   #oldRings: OldRings | undefined;
   #isStarted = false;
 
-  constructor(ports: BackendsPorts) {
-    this.#ports = ports;
-    this.#commands = ports.durableNode && new DurableCommands(ports.durableNode, ports);
+  constructor(dependencies: BackendsDependencies) {
+    this.#dependencies = dependencies;
+    this.#commands =
+      dependencies.durableNode && new DurableCommands(dependencies.durableNode, dependencies);
   }
 
   connect(node: UpdatingNode): void {
-    this.#updates = new MapUpdates(node, this.#ports.host, this.#ports.hosted);
+    this.#updates = new MapUpdates(node, this.#dependencies.host, this.#dependencies.hosted);
     this.#oldRings = new OldRings(node, this.#updates);
   }
 
@@ -75,14 +76,14 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
   }
 
   create(name: string, kind: KindNames, { durable }: BackendOptions): MapBackend {
-    const ports = this.#ports;
+    const dependencies = this.#dependencies;
     const closing = this.#durable.get(storeNameOf(kind, name));
     if (durable === true)
-      return closing ?? this.#migrate(new GossipBackend(name, kind, ports), false);
+      return closing ?? this.#migrate(new GossipBackend(name, kind, dependencies), false);
     closing?.database.finishClosing();
     if (this.#updates === undefined || kind.label === "set" || kind.label === "counter")
-      return new GossipBackend(name, kind, ports);
-    return new QuorumBackend(name, kind, ports, this.#updates);
+      return new GossipBackend(name, kind, dependencies);
+    return new QuorumBackend(name, kind, dependencies, this.#updates);
   }
 
   replace(backend: MapBackend, { durable }: BackendOptions): MapBackend | undefined {
@@ -111,7 +112,8 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
   deliver(given: NodeEvent): boolean {
     const event = given as DurableEvent;
     if (event.type === "durableSettled") this.#commands?.settle(event);
-    else if (event.type === "durableUnknown") this.#ports.heardOf(event.map, { durable: true });
+    else if (event.type === "durableUnknown")
+      this.#dependencies.heardOf(event.map, { durable: true });
     else if (MIGRATION_EVENTS.has(event.type) && "map" in event)
       this.#durable.get(event.map)?.deliver(event);
     else return this.#updates?.deliver(event) === true;
@@ -119,12 +121,12 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
   }
 
   pollDatabase(): void {
-    const node = this.#ports.durableNode;
+    const node = this.#dependencies.durableNode;
     node?.need().driver.command(DURABLE, { type: "poll" } satisfies DurableCommand);
   }
 
   isCaughtUp(map: string): boolean {
-    return this.#ports.durableNode?.need().durable?.isCaughtUp(map) === true;
+    return this.#dependencies.durableNode?.need().durable?.isCaughtUp(map) === true;
   }
 
   async drain(timeoutMs: number): Promise<string[]> {
@@ -142,7 +144,7 @@ export class MapBackends implements BackendProvider<UpdatingNode> {
   #migrate(plain: GossipBackend, isPlainOpen: boolean): MigrationBackend {
     this.#updates?.drained(plain.storeName);
     const backend: MigrationBackend = new MigrationBackend(plain, isPlainOpen, {
-      ...this.#ports,
+      ...this.#dependencies,
       commands: this.#commands as DurableCommands,
       updates: this.#updates,
       oldRings: this.#oldRings,

@@ -30,7 +30,7 @@ import type { BackendHost } from "../../../cluster/maps/api/backend-provider.ts"
 /** The maps of session stores are partial. The name decides, because `holdAll` opens a map without the program's options. */
 const SESSIONS_PREFIX = "hearsay.sessions ";
 
-export interface MigrationPorts extends Pick<BackendHost, "host" | "closing"> {
+export interface MigrationDependencies extends Pick<BackendHost, "host" | "closing"> {
   readonly commands: DurableCommands;
   /** Both are `undefined` on a node without requests, whose maps have no rings. */
   readonly updates: MapUpdates | undefined;
@@ -48,7 +48,7 @@ export class MigrationBackend implements MapBackend {
   readonly database: DatabaseBackend;
   readonly #plain: GossipBackend;
   readonly #map: string;
-  readonly #ports: MigrationPorts;
+  readonly #dependencies: MigrationDependencies;
   #state: "new" | "open" | "closed" = "new";
   #isPlainOpen: boolean;
   #listener: BackendListener | undefined;
@@ -56,12 +56,12 @@ export class MigrationBackend implements MapBackend {
   #policy: ResolvedRingOptions | undefined;
   #forwarding: KeyUpdates | undefined;
 
-  constructor(plain: GossipBackend, isPlainOpen: boolean, ports: MigrationPorts) {
+  constructor(plain: GossipBackend, isPlainOpen: boolean, dependencies: MigrationDependencies) {
     this.#plain = plain;
     this.#map = plain.storeName;
     this.#isPlainOpen = isPlainOpen;
-    this.#ports = ports;
-    this.database = new DatabaseBackend(this.#map, ports.host, ports.commands, () =>
+    this.#dependencies = dependencies;
+    this.database = new DatabaseBackend(this.#map, dependencies.host, dependencies.commands, () =>
       this.#onClosed(),
     );
   }
@@ -83,7 +83,7 @@ export class MigrationBackend implements MapBackend {
   }
 
   get isMigrating(): boolean {
-    return this.#ports.commands.machine?.isMigrating(this.#map) === true;
+    return this.#dependencies.commands.machine?.isMigrating(this.#map) === true;
   }
 
   /** Also cancels a `close` that waits for its last writes. */
@@ -96,23 +96,26 @@ export class MigrationBackend implements MapBackend {
     if (this.#state !== "new") return;
     this.#state = "open";
     this.#policy = policyOf(options);
-    this.#ports.opened();
+    this.#dependencies.opened();
   }
 
   /** Opens the map in the machine of a running node, and tells the machine what the disk has. */
   start(): void {
-    const [ports, map] = [this.#ports, this.#map];
-    const { snapshots } = ports.host;
+    const [dependencies, map] = [this.#dependencies, this.#map];
+    const { snapshots } = dependencies.host;
     this.#send({ type: "open", map, isPartial: this.isPartial });
-    const found = Promise.all([snapshots?.maps(), ports.oldRings?.find(map, this.#policy)]);
+    const found = Promise.all([snapshots?.maps(), dependencies.oldRings?.find(map, this.#policy)]);
     const stored = found.then(([saved, foundedMs]) => {
       // A snapshot store that cannot be listed may have the map.
       const hasSnapshot = this.#isPlainOpen || (saved?.includes(map) ?? snapshots !== undefined);
       const hasDisk = snapshots?.isExclusive === true;
       this.#send({ type: "stored", map, hasSnapshot, hasDisk, foundedMs });
     });
-    Promise.all([stored, ports.joined()]).then(() => this.#send({ type: "joined", map }), noop);
-    Promise.all([stored, ports.contacted()]).then(
+    Promise.all([stored, dependencies.joined()]).then(
+      () => this.#send({ type: "joined", map }),
+      noop,
+    );
+    Promise.all([stored, dependencies.contacted()]).then(
       () => this.#send({ type: "contacted", map }),
       noop,
     );
@@ -123,7 +126,7 @@ export class MigrationBackend implements MapBackend {
     const policy = policyOf(options);
     this.database.configure(options);
     if (forwardUpdates !== true || policy === undefined) return;
-    this.#forwarding ??= this.#ports.updates?.forwarding(
+    this.#forwarding ??= this.#dependencies.updates?.forwarding(
       this.#map,
       policy,
       this.database.updates(),
@@ -156,7 +159,7 @@ export class MigrationBackend implements MapBackend {
 
   storeOpened(error?: Error): void {
     if (error !== undefined) return this.database.settle(error);
-    const { isNodeEnding } = this.#ports.closing;
+    const { isNodeEnding } = this.#dependencies.closing;
     this.#send({ type: "plainReady", map: this.#map, isNodeEnding });
   }
 
@@ -167,14 +170,14 @@ export class MigrationBackend implements MapBackend {
   /** The node has stopped. */
   stop(error: Error): void {
     this.database.settle(error);
-    this.#ports.oldRings?.end(this.#map, false);
-    this.#ports.commands.rejectAll(this.#map, error);
+    this.#dependencies.oldRings?.end(this.#map, false);
+    this.#dependencies.commands.rejectAll(this.#map, error);
   }
 
   /** Takes an event of this map, from the machine or the plain store. Returns false if the event needs its usual handling. */
   deliver(event: DurableEvent | MapEvent): boolean {
     const map = this.#map;
-    const { commands, oldRings } = this.#ports;
+    const { commands, oldRings } = this.#dependencies;
     switch (event.type) {
       case "durableChanged":
         this.#listener?.changed(event);
@@ -199,7 +202,7 @@ export class MigrationBackend implements MapBackend {
         this.#plain.resumeSearch();
         break;
       case "plainLost":
-        this.#ports.trouble(plainLostError(map, event.name));
+        this.#dependencies.trouble(plainLostError(map, event.name));
         break;
       case "ringSought":
         if (oldRings?.findRunning(map, this.#policy)) this.#send({ type: "ringFound", map });
@@ -224,21 +227,22 @@ export class MigrationBackend implements MapBackend {
     this.#isPlainOpen = isOpen;
     if (!isOpen) this.#plain.closeStore(false);
     else if (!wasOpen) {
-      const maySearch = (): boolean => this.#ports.commands.machine?.isSeeding(this.#map) !== true;
+      const maySearch = (): boolean =>
+        this.#dependencies.commands.machine?.isSeeding(this.#map) !== true;
       this.#plain.openStore("migration", (error) => this.storeOpened(error), maySearch);
     } else if (!this.#plain.isLoading) this.storeOpened();
   }
 
   #onClosed(): void {
-    this.#ports.oldRings?.end(this.#map, false);
+    this.#dependencies.oldRings?.end(this.#map, false);
     if (this.#isPlainOpen) this.#plain.closeStore(true);
     this.#state = "closed";
-    this.#ports.closed();
+    this.#dependencies.closed();
   }
 
   /** After the close, a later backend may have the same name. */
   #send(command: DurableCommand): void {
-    if (this.#state === "open") this.#ports.commands.send(command);
+    if (this.#state === "open") this.#dependencies.commands.send(command);
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import type { KindNames } from "../../../gossip/maps/protocol/index.ts";
 import { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
-import type { GossipBackendPorts } from "../../../gossip/maps/api/gossip-backend.ts";
+import type { GossipBackendDependencies } from "../../../gossip/maps/api/gossip-backend.ts";
 import type {
   BackendListener,
   BackendOptions,
@@ -20,8 +20,13 @@ export class QuorumBackend extends GossipBackend {
   /** A node that has stopped does not open its backends. */
   #isOpen = false;
 
-  constructor(name: string, kind: KindNames, ports: GossipBackendPorts, updates: MapUpdates) {
-    super(name, kind, ports);
+  constructor(
+    name: string,
+    kind: KindNames,
+    dependencies: GossipBackendDependencies,
+    updates: MapUpdates,
+  ) {
+    super(name, kind, dependencies);
     this.#updates = updates;
   }
 

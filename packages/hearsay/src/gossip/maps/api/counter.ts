@@ -1,11 +1,12 @@
 /**
- * A shared counter, as an application holds it. Each node adds to a sum of its own; the value is the total of all sums.
+ * The replicated counter that `node.counter` returns. Each node keeps the sum of its own additions,
+ * and the counter's value is the total of all sums.
  *
- *     ann  +3 ──┐
- *     bob  +5 ──┼──▶ 7, at all nodes
- *     cee  −1 ──┘
+ *     node A  +3 ──┐
+ *     node B  +5 ──┼──▶ 7 on every node
+ *     node C  −1 ──┘
  *
- * Made by `node.counter`. Concurrent additions all count, and none counts twice.
+ * Every addition counts exactly once, even if nodes add concurrently.
  * @module
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";

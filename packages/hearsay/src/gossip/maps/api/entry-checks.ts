@@ -1,6 +1,6 @@
 /**
- * The checks of keys and values. They run in the caller, before anything is sent, so an invalid
- * argument gets the same error from every call and at every level of durability.
+ * Validates keys and values. The checks run on the calling node before anything is sent, so an
+ * invalid argument causes the same error in every method and with every backend.
  * @module
  */
 import { utf8Size } from "../../../core/codec/index.ts";

@@ -1,5 +1,6 @@
 /**
- * A map, set or counter in a store that gossip replicates.
+ * The default backend. It keeps a map, set or counter in a `MapStore`, which is an in-memory CRDT
+ * that gossip and anti-entropy replicate.
  * @module
  */
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
@@ -29,47 +30,47 @@ export interface ReplicaCloser {
   cancel(store: string, reference: ReplicaReference): boolean;
 }
 
-export interface GossipBackendPorts {
+export interface GossipBackendDependencies {
   readonly host: WritingHost;
   readonly hosted: HostedMaps;
   readonly writes: MapWrites;
   readonly closing: ReplicaCloser;
-  /** Tells the current backend of a store, which can outlive the backend that has opened it. */
+  /** Notifies the store's current backend, because a store can outlive the backend that opened it. */
   storeOpened(store: string, error?: Error): void;
 }
 
 export class GossipBackend implements MapBackend {
   readonly needsHandOver: boolean = true;
-  /** The name in the cluster. */
+  /** The name in the cluster, which includes the kind. */
   readonly storeName: string;
   readonly #name: string;
   readonly #kind: KindNames;
-  readonly #ports: GossipBackendPorts;
+  readonly #dependencies: GossipBackendDependencies;
   #listener: BackendListener | undefined;
 
-  constructor(name: string, kind: KindNames, ports: GossipBackendPorts) {
+  constructor(name: string, kind: KindNames, dependencies: GossipBackendDependencies) {
     this.storeName = storeNameOf(kind, name);
     this.#name = name;
     this.#kind = kind;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
   }
 
   get store(): MapStore | undefined {
-    return this.#ports.host.store(this.storeName);
+    return this.#dependencies.host.store(this.storeName);
   }
 
   get replicas(): readonly string[] {
-    return this.#ports.host.replicasOf(this.storeName);
+    return this.#dependencies.host.replicasOf(this.storeName);
   }
 
   get isLoading(): boolean {
-    return !this.#ports.hosted.isReady(this.storeName);
+    return !this.#dependencies.hosted.isReady(this.storeName);
   }
 
   open(listener: BackendListener, _options: BackendOptions): void {
     this.#listener = listener;
     if (!this.retainStore("program"))
-      this.openStore("program", (error) => this.#ports.storeOpened(this.storeName, error));
+      this.openStore("program", (error) => this.#dependencies.storeOpened(this.storeName, error));
     else if (!this.isLoading) this.storeOpened();
   }
 
@@ -79,7 +80,7 @@ export class GossipBackend implements MapBackend {
   }
 
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
-    return this.#ports.writes.write(this.storeName, asked, options);
+    return this.#dependencies.writes.write(this.storeName, asked, options);
   }
 
   updates(): KeyUpdates {
@@ -97,12 +98,12 @@ export class GossipBackend implements MapBackend {
 
   close(remove: () => Error, options: CloseOptions): Promise<void> {
     const release = (): Error => (this.released(), remove());
-    return this.#ports.closing.close(this.storeName, release, options, () => this.drained());
+    return this.#dependencies.closing.close(this.storeName, release, options, () => this.drained());
   }
 
   evict(remove: () => Error, keepSnapshot: boolean): void {
     this.detach();
-    void this.#ports.closing.drop(this.storeName, remove(), keepSnapshot);
+    void this.#dependencies.closing.drop(this.storeName, remove(), keepSnapshot);
   }
 
   /** Stops serving the map, and leaves the store open. */
@@ -110,39 +111,39 @@ export class GossipBackend implements MapBackend {
     this.#listener = undefined;
   }
 
-  /** Keeps a store that is being closed or lent. Returns whether there is such a store. */
+  /** Reuses a store that is closing, or is open only to serve its snapshot. Returns whether there is such a store. */
   retainStore(reference: ReplicaReference): boolean {
-    return this.#ports.closing.cancel(this.storeName, reference);
+    return this.#dependencies.closing.cancel(this.storeName, reference);
   }
 
-  /** Call `resumeSearch` when `maySearch` becomes true. */
+  /** Opens the store, and looks for a replica to copy. Call `resumeSearch` when `maySearch` becomes true. */
   openStore(
     reference: ReplicaReference,
     onOpened: (error?: Error) => void,
     maySearch?: () => boolean,
   ): void {
-    this.#ports.hosted.open(this.#name, this.#kind, onOpened, maySearch, reference);
+    this.#dependencies.hosted.open(this.#name, this.#kind, onOpened, maySearch, reference);
   }
 
   resumeSearch(): void {
-    this.#ports.hosted.inStep(this.storeName);
+    this.#dependencies.hosted.inStep(this.storeName);
   }
 
   /** Closes the store without a hand-over. */
   closeStore(keepSnapshot: boolean): void {
-    const { host, hosted } = this.#ports;
+    const { host, hosted } = this.#dependencies;
     // Even if the snapshot cannot be deleted, it must not be served to other nodes.
     if (!keepSnapshot && host.snapshots?.isExclusive)
       host.command({ type: "kept", store: this.storeName, isKept: false });
     hosted.close(this.storeName, keepSnapshot, noop);
   }
 
-  /** The program has closed the map, and the replica starts to drain. */
+  /** Called when the application has closed the map, before the replica hands its data over. */
   protected released(): void {
     this.#listener = undefined;
   }
 
-  /** The store of the released replica is about to close. */
+  /** Called after the hand-over, just before the store closes. */
   protected drained(): void {}
 }
 

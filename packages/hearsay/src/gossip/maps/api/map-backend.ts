@@ -1,8 +1,9 @@
 /**
- * The contract between an open map and the mechanism that keeps its data.
+ * The contract between an open map and the backend that stores its data. All backends except the
+ * first are in coordination/.
  *
- *     GossipBackend       a replicated store: sets, counters, and the maps of a node without requests
- *     QuorumBackend       the same, with a leader that orders updates under the map's policy
+ *     GossipBackend       an in-memory CRDT: sets, counters, and the maps of a node without requests
+ *     QuorumBackend       a GossipBackend with a leader that orders updates under the map's policy
  *     DatabaseBackend     a cache of rows in the database
  *     MigrationBackend    wraps a DatabaseBackend, and the GossipBackend that has the map's earlier data
  *
@@ -25,7 +26,7 @@ export interface BackendOptions {
 
 export type ChangedEntries = Pick<Extract<MapEvent, { type: "mapChanged" }>, "changes" | "isLocal">;
 
-/** The open map that a backend serves. */
+/** The callbacks with which a backend notifies its open map. */
 export interface BackendListener {
   /** `from` is the node that has provided the copy. */
   ready(from?: string): void;
@@ -47,41 +48,44 @@ export interface MapBackend {
   readonly hasPolicy?: boolean;
   open(listener: BackendListener, options: BackendOptions): void;
   /**
-   * The program opens the map again, possibly with further options.
+   * Called when the application opens the map again, possibly with more options.
    * @throws HearsayError `ERR_OPTION`
    */
   configure(options: BackendOptions): void;
   /**
-   * Rejects the keys that this backend cannot look up.
+   * Throws for a key that this backend cannot look up.
    * @throws HearsayError `ERR_OPTION`
    */
   checkLookupKey?(key: string, limits: CrdtLimits): void;
-  /** Returns a promise if there is something to wait for. */
+  /** Returns `undefined` if the write has already completed. */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
   /** Whether `table` may lack rows of the database. */
   readonly isPartial?: boolean;
-  /** Absent if no database has the map. */
+  /** Reads one page of rows from the database. Absent unless the map is durable. */
   scan?(after: string | undefined): Promise<ScannedPage>;
-  /** @throws HearsayError as `updates` does */
+  /**
+   * Whether a quorum or the database stores each acknowledged update.
+   * @throws HearsayError as `updates` does
+   */
   isLinearizable(): boolean;
-  /** The replicated store of this name has ended its search, or cannot be opened. */
+  /** Called when the map's store has finished looking for a replica to copy, or cannot be opened. */
   storeOpened?(error?: Error): void;
-  /** `remove` takes the map from the program, and returns the error for calls that still wait. */
+  /** `remove` removes the map from the open maps, and returns the error for pending calls. */
   close(remove: () => Error, options: CloseOptions): Promise<void>;
   /** Closes without a hand-over. Absent if the backend cannot tell that its map is idle. */
   evict?(remove: () => Error, keepSnapshot: boolean): void;
 }
 
-/** `add`, `latest` and `update` of one map. */
+/** The operations behind `add`, `latest` and `update` of one map. */
 export interface KeyUpdates {
   add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
   read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
   update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
 }
 
-/** What a map offers to backups. @internal */
+/** The checks with which a backup verifies that a replica is complete. @internal */
 export interface ReplicaChecks {
   /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
   loaded(options?: AbortOptions): Promise<void>;

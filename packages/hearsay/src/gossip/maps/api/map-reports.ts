@@ -1,5 +1,6 @@
 /**
- * Turns the events of stores that may mean a loss into `trouble`.
+ * The errors of maps, and the translation of protocol events that may mean data loss into `trouble`
+ * events.
  * @module
  */
 import { HearsayError, later, LazySet, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
@@ -11,7 +12,7 @@ import type { KindNames, MapEvent, Shortage } from "../protocol/index.ts";
 const NAMED_MEMBERS = 5;
 
 export class MapReports {
-  /** How far this node's clock was off when that began; 0 while it is right. */
+  /** The offset of this node's clock when the skew was detected, or 0 if the clock is correct. */
   clockOffMs = 0;
   readonly #trouble: (error: HearsayError) => void;
   readonly #now: () => Instant;
@@ -43,13 +44,13 @@ export class MapReports {
     return true;
   }
 
-  /** A node whose own snapshot is unreadable has reported that already. */
+  /** An unreadable local snapshot has already been reported, and is not reported twice. */
   #partial({ map, gap, lostRows }: Extract<MapEvent, { type: "mapPartial" }>): void {
     if (gap === "unread" && this.#hasSnapshotFailed?.(map)) return;
     this.#trouble(partialError(shownName(map), gap, lostRows));
   }
 
-  /** Reports this node's clock. All maps notice the same, so that a state that is known already is not reported again. */
+  /** Reports clock skew once, although every open map detects it. */
   #clockOff(offMs: number): void {
     if ((offMs === 0) === (this.clockOffMs === 0)) return;
     this.clockOffMs = offMs;
@@ -68,7 +69,7 @@ export class MapReports {
     this.#trouble(new HearsayError("ERR_CLOCK", message));
   }
 
-  /** Another node has the name as another kind. There are at most as many reports as open names times kinds. */
+  /** Reports that another node uses the name for a different kind, once for each name and kind. */
   kindDiffers(name: string, ours: KindNames, theirs: KindNames): void {
     const what = storeNameOf(theirs, name);
     if (this.#reportedKinds.has(what)) return;
@@ -81,7 +82,7 @@ export class MapReports {
   }
 }
 
-/** `a counter`, `a map, observed-remove` */
+/** Describes a kind for an error message, such as "a counter" or "a map, observed-remove". */
 export function describeKind({ label }: KindNames): string {
   return label === "set" || label === "counter" ? `a ${label}` : `a map, ${label}`;
 }
@@ -122,13 +123,13 @@ export function unclaimedVotesError(store: string): HearsayError {
   return new HearsayError("ERR_MEMORY_LOST", message, { received: "restarted" });
 }
 
-/** Names what a failed hand-over has left behind. */
+/** Describes, for an error message, the data that a failed hand-over has not transferred. */
 export function untransferredPart(store: string, hasRecentWrite: boolean): string {
   const name = JSON.stringify(shownName(store));
   return hasRecentWrite ? `the latest writes to ${name}` : `the hand-over of ${name}`;
 }
 
-/** A map is ready with a copy that may be incomplete. */
+/** The error for a map that is ready although its copy may be incomplete. */
 export function partialError(name: string, gap: SearchGap = "lost", lostRows = 0): HearsayError {
   const quoted = JSON.stringify(name);
   if (gap === "full") {
@@ -159,7 +160,7 @@ function waitingError(store: string, members: readonly string[]): HearsayError {
   return new HearsayError("ERR_TIMEOUT", message, { received: members });
 }
 
-/** The name that the application has given a store. */
+/** The name under which the application has opened a store, without the kind. */
 export function shownName(store: string): string {
   return readStoreName(store)?.name ?? store;
 }

@@ -1,12 +1,12 @@
 /**
- * Writes to maps, and the copies that an application waits for.
+ * Sends writes to the protocol's state machine, and waits until `copies` other replicas confirm them.
  *
- *     write ──▶ machine ──▶ set on this node                  copies 0: done
- *                 └──▶ other nodes ──▶ confirmed              copies 1: done
- *                 too few within timeoutMs                    ERR_TIMEOUT; the value stays set on this node
+ *     write ──▶ machine ──▶ applied locally                 copies: 0 resolves
+ *                  └──▶ one other replica confirms          copies: 1 resolves
+ *                  too few confirm within timeoutMs         ERR_TIMEOUT; the write is not undone
  *
- * A write that is the only one in its turn of the event loop is sent at once. When a program writes more in a turn, all is sent
- * together at the end of the turn.
+ * A single write is sent immediately. If the application makes several writes in one event-loop
+ * iteration, they are batched and sent at the end of that iteration.
  *
  * @module
  */
@@ -28,7 +28,7 @@ import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 /** Only a write with `copies: "all"` has a result. */
 export type PendingWrite = Promise<WriteResult | void>;
 
-/** A write without its copies. */
+/** A write as the application requests it, without the state for tracking confirmations. */
 export type AskedWrite = OmitAwaited<MapWrite>;
 type OmitAwaited<W> = W extends unknown ? Omit<W, "awaited"> : never;
 
@@ -36,17 +36,17 @@ export type WritingHost = MapHost &
   Required<Pick<MapHost, "nextTurn">> &
   Pick<NodeMapHost, "replicasOf">;
 
-/** After a pause of this length, a write is a lone one. */
+/** A write after a longer pause than this is never batched. */
 const LONE_MS = 50;
 
-/** A write that waits for copies. */
+/** A write that waits for confirmations from other replicas. */
 interface Awaited {
   readonly store: string;
   readonly options: CheckedWriteOptions;
   readonly resolve: (result?: WriteResult) => void;
   readonly reject: (error: Error) => void;
   readonly endsAt: Instant;
-  /** Why it has failed when its time is over. */
+  /** Creates the error for a timeout. */
   readonly late: () => Error;
 }
 
@@ -55,25 +55,25 @@ export class MapWrites {
   readonly #awaited = new LazyMap<number, Awaited>();
   #tickets: number;
   #lastAt: Instant | undefined;
-  /** Writes since the event loop last went on. */
+  /** The number of writes in the current event-loop iteration. */
   #inTurn = 0;
-  /** Writes in the turn before. */
+  /** The number of writes in the previous iteration. */
   #inLastTurn = 0;
-  /** Stores whose writes were gathered in this turn. */
+  /** The stores that have batched writes in the current iteration. */
   readonly #gathered = new LazySet<string>();
-  /** When the next time limit may end. */
+  /** The earliest time at which a write can time out. */
   #checksAt: Instant = NEVER;
   #cancelCheck: () => void = noop;
   #isRefusing = false;
 
-  /** `firstTicket` is chosen at random: an earlier run of this node may still get confirmations. */
+  /** Choose `firstTicket` at random, because confirmations for this node's previous process may still arrive. */
   constructor(host: WritingHost, firstTicket: number) {
     this.#host = host;
     this.#tickets = firstTicket;
   }
 
   /**
-   * Returns a promise if there is something to wait for.
+   * Returns `undefined` if the write has already completed.
    * @throws HearsayError `ERR_STATE`, and the error of a write that the machine refuses
    */
   write(store: string, asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
@@ -85,18 +85,18 @@ export class MapWrites {
       copies === 0
         ? this.#command(writeOf(this.#host, store, asked, undefined, pace))
         : this.#keep(store, options, (awaited) => writeOf(this.#host, store, asked, awaited, pace));
-    // The caller waits for the network, so the event loop goes on anyway.
+    // The caller waits for the network, so this iteration ends without a callback.
     if (isOnlyOne && this.#awaited.size > 0) return isDone;
     if (this.#inTurn++ === 0) this.#host.nextTurn(this.#onTurn);
     return isDone;
   }
 
-  /** The last hand-over begins, so no later write could reach another replica. */
+  /** Rejects all further writes. After the final hand-over has begun, they could not reach another replica. */
   refuse(): void {
     this.#isRefusing = true;
   }
 
-  /** Sends the writes that were gathered. */
+  /** Sends the batched writes. */
   spread(): void {
     const isMany = this.#inTurn >= MANY_WRITES;
     for (const store of this.#gathered) {
@@ -121,7 +121,7 @@ export class MapWrites {
     this.#inTurn = 0;
   };
 
-  /** Enough nodes have confirmed the write. */
+  /** Settles a write when the protocol reports its confirmations. */
   kept({ ticket, copies = 0, unconfirmed = [] }: { ticket: number } & Partial<WriteResult>): void {
     const awaited = this.#awaited.get(ticket);
     if (awaited === undefined) return;
@@ -135,7 +135,7 @@ export class MapWrites {
     } else awaited.resolve(options.copies === "all" ? { copies, unconfirmed } : undefined);
   }
 
-  /** A map was closed here: its writes wait no longer. */
+  /** Rejects the pending writes of a map that was closed on this node. */
   abandon(store: string, error: Error): void {
     for (const [ticket, awaited] of this.#awaited) {
       if (awaited.store === store) this.#fail(ticket, error);
@@ -147,7 +147,7 @@ export class MapWrites {
     for (const ticket of this.#awaited.keys()) this.#fail(ticket, error);
   }
 
-  /** Resolves when there are enough copies. */
+  /** Resolves when enough replicas have confirmed the write. */
   #keep(
     store: string,
     options: CheckedWriteOptions,
@@ -186,7 +186,7 @@ export class MapWrites {
     this.#cancelCheck = this.#host.after(at - this.#host.now(), () => this.#checkTimeouts());
   }
 
-  /** Gives up the writes whose time is over. */
+  /** Rejects the writes that have timed out. */
   #checkTimeouts(): void {
     const now = this.#host.now();
     let next: Instant = NEVER;
@@ -222,7 +222,7 @@ export class MapWrites {
   }
 }
 
-/** The command of a write, made without copying what is asked: programs write thousands of times a second. */
+/** Builds the command of a write field by field, because an object spread is too slow for this hot path. */
 function writeOf(
   host: MapHost,
   store: string,

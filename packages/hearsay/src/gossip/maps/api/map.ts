@@ -1,11 +1,13 @@
 /**
- * A shared map, as an application holds it. Every node that has the map open gets what any of them sets.
+ * The replicated map that `node.map` returns. This class encodes, decodes and validates values; a
+ * `MapBackend` stores and replicates them.
  *
- *     set ── encoding ──▶ this node, at once ──▶ some others, at once ──▶ all others, eventually
- *                            │
- *     get ◀── encoding ──────┴──▶ watchers
+ *     set ── encode ──▶ local replica ──▶ some replicas immediately ──▶ all replicas eventually
+ *                          │
+ *     get ◀── decode ──────┴──▶ watchers
  *
- * Made by `node.map`. Of two concurrent writes of a key the later one wins, or the map keeps both values: see docs/maps.md.
+ * If two nodes write a key concurrently, the later write wins or the map keeps both values,
+ * depending on the option `conflict`. See docs/maps.md.
  * @module
  */
 import { abortable, checkInteger, HearsayError, optionError } from "../../../core/kernel/index.ts";
@@ -68,7 +70,7 @@ export type MapChange<V> =
  */
 export type MergeValues<V> = (values: readonly V[], key: string) => V;
 
-/** How values are encoded, JSON by default, and how several values become one. */
+/** How a map encodes its values (JSON by default), and how it merges concurrent values. */
 export interface MapForm<V> {
   readonly encoding: TopicEncoding<V> | undefined;
   readonly merge: MergeValues<V> | undefined;
@@ -83,7 +85,7 @@ const JSON_VALUES: TopicEncoding<unknown> = jsonEncoding<unknown>();
 export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChange<V>> {
   #form: MapForm<V>;
   readonly #checks: ReplicaChecks | undefined;
-  /** The calls that wait for an asynchronous schema, and the changes that do. */
+  /** Keep calls and changes, respectively, in order while an asynchronous schema validates them. */
   readonly #calls: ValidationQueue;
   readonly #changes: ValidationQueue;
 
@@ -261,7 +263,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     };
     const change: ChangeValues = (all) =>
       andThen(this.#changes.inTime(this.#decodeAll(all)), (decoded) => {
-        // Unlike `get`, it fails where a value cannot be read or merged: the result replaces them all.
+        // Unlike `get`, an update fails if a value cannot be decoded or merged, because its result replaces all values.
         const values = valueOf(decoded).map(valueOf);
         const { merge } = this.#form;
         const current = merge && values.length > 1 ? merge(values, key) : values[0];
@@ -416,7 +418,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
     return stored.map(parseJson).flatMap((json) => (json.error === undefined ? [json.value] : []));
   }
 
-  /** @internal For backups. Every map of a node has them. @deprecated Internal. */
+  /** @internal For backups. Every map of a cluster node has these checks. @deprecated Internal. */
   get checks(): ReplicaChecks {
     return this.#checks as ReplicaChecks;
   }
@@ -455,7 +457,7 @@ export class ReplicatedMap<V = unknown, Input = any> extends SharedValue<MapChan
 
   /**
    * @internal Opening the map again can add missing options: `holdAll` opens maps without an
-   * encoding. `configure` applies the other options; if it throws, the map keeps its form.
+   * encoding. `configure` applies the other options; if it throws, the map is unchanged.
    * @throws HearsayError `ERR_OPTION`
    * @deprecated Internal.
    */

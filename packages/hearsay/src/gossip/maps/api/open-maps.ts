@@ -57,7 +57,7 @@ export interface OpenMap {
 interface Refusal {
   readonly at: Instant;
   readonly error: HearsayError;
-  /** The other replicas at that time. */
+  /** The other replicas at the time of the refusal. */
   readonly replicas: readonly string[];
 }
 

@@ -1,10 +1,11 @@
 /**
- * A shared set, as an application holds it. Of a concurrent addition and removal, the addition wins.
+ * The replicated set that `node.set` returns. It is an observed-remove set: a deletion removes only
+ * the additions that the deleting node has seen, so a concurrent addition wins.
  *
- *     ann  add x ──────────────▶ add x again ──▶ x stays
- *     bob           ──▶ has x ──▶ delete x  ──▶ what bob had seen is gone
+ *     node A  add x ──┬──▶ add x again ──┐
+ *                     │                  ├──▶ x is in the set
+ *     node B          └──▶ delete x ─────┘
  *
- * Made by `node.set`.
  * @module
  */
 import type { MapRowChange } from "../protocol/index.ts";

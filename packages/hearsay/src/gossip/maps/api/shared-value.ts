@@ -1,7 +1,8 @@
 /**
- * What shared maps, sets and counters have in common: reads are local, writes go through the machine, changes are watched.
+ * The base class of replicated maps, sets and counters. Reads use the local replica, writes go to
+ * the backend, and watchers receive every change.
  *
- *     write ──▶ this node, at once ──▶ all other replicas, at once; after a fault, eventually
+ *     write ──▶ local replica ──▶ other replicas: immediately, or by anti-entropy after a failure
  *                  │
  *     read  ◀──────┴──▶ watchers
  *
@@ -69,7 +70,7 @@ export interface MapView {
 
 const KEYS_EXPECTED = 'an object, such as { prefix: "user:" }';
 
-/** What a shared value needs of its node. */
+/** What a map, set or counter needs from its node. */
 export interface SharedPorts {
   /** @internal @deprecated Internal. */
   readonly calls: Calls;
@@ -84,14 +85,14 @@ export interface SharedPorts {
   /** @throws HearsayError `ERR_MESSAGE_TOO_LARGE` */
   checkValue(bytes: Uint8Array): void;
   /**
-   * Returns a promise if there is something to wait for.
+   * Returns `undefined` if the write has already completed.
    * @throws HearsayError if the machine refuses the write
    */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
   /**
-   * Whether a policy or a database keeps each acknowledged update.
+   * Whether a quorum or the database stores each acknowledged update.
    * @throws HearsayError as `updates` does
    */
   isLinearizable(): boolean;
@@ -99,11 +100,11 @@ export interface SharedPorts {
   isPartial?(): boolean;
   /** @internal */
   trouble?(error: HearsayError): void;
-  /** @internal `undefined` if no database has the map. */
+  /** @internal `undefined` unless the map is durable. */
   scan?(after: string | undefined): Promise<ScannedPage> | undefined;
   /** The rows of a durable map, which has no `store`. */
   table(): MapTable | undefined;
-  /** `undefined` unless it is a durable map. */
+  /** `undefined` unless the map is durable. */
   isMigrating(): boolean | undefined;
   store(): MapStore | undefined;
   holders(): readonly string[];
@@ -112,9 +113,9 @@ export interface SharedPorts {
   isLoading?(): boolean;
   /** @internal */
   useAsCache?(maxBytes: number): void;
-  /** This node no longer holds it. */
+  /** Closes this node's replica. */
   close(options: CloseOptions): Promise<void>;
-  /** The encoding cannot read the value of a key. */
+  /** Reports that the encoding cannot decode the value of a key. */
   undecodable(key: string, error: unknown): void;
   onError(error: unknown): void;
   readonly after: After;
@@ -130,7 +131,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   readonly name: string;
   protected readonly ports: SharedPorts;
   readonly #emitter: Emitter<C>;
-  /** The types of its changes. */
+  /** The values of `type` that its changes can have. */
   readonly #types: readonly C["type"][];
   /** Encoded size of the change that is being delivered. */
   #bytes = 0;
@@ -140,7 +141,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   #changes = 0;
   #watchers = 0;
   #hasReportedPartial = false;
-  /** Why it cannot be written any more. */
+  /** The reason why writes are refused, once the map or its node has closed. */
   #ended: string | undefined;
 
   constructor(name: string, ports: SharedPorts, types: readonly C["type"][]) {
@@ -173,7 +174,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#ended === undefined && this.ports.isPartial?.() === true;
   }
 
-  /** @internal Bounds the tombstones of a last-writer-wins map that is ready, and may lose old values. @deprecated Internal. */
+  /** @internal Limits the memory for tombstones in a last-writer-wins map that is ready. The map may then lose old values. @deprecated Internal. */
   useAsCache(maxBytes: number): void {
     if (this.#ended === undefined) this.ports.useAsCache?.(maxBytes);
   }
@@ -285,7 +286,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#ended === undefined ? this.ports.store() : undefined;
   }
 
-  /** The keys and values, of a store or of a durable map. */
+  /** The local keys and values, whether the map is in memory or durable. */
   protected get contents(): Pick<MapStore, "size" | "values" | "keys"> | undefined {
     return this.#table ?? this.store;
   }
@@ -297,7 +298,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** Decodes a change, and passes it to `emit`. */
   protected abstract tell(change: MapRowChange, isLocal: boolean): void;
 
-  /** Gives a change to the watchers. The size of `row` counts in their buffers. */
+  /** Delivers a change to the watchers. The size of `row` counts against their buffer limits. */
   protected emit(change: C, row: MapRowChange): void {
     if (this.#ended !== undefined) return;
     this.#bytes = row.values.reduce((sum, { length }) => sum + length, row.key.length);
@@ -312,7 +313,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
   /** @internal @deprecated Internal. */
   protected readonly countWrite = (): void => void this.#writes++;
 
-  /** Returns a promise if there is something to wait for. */
+  /** Returns `undefined` if the write has already completed. */
   protected write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined {
     this.checkOpen();
     const pending =
@@ -336,7 +337,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     return this.#keysWith(prefix);
   }
 
-  /** Deletes the chosen keys that are here now, except keys that are written meanwhile. */
+  /** Deletes the local keys that the options select, except keys that are written during the call. */
   protected async deleteChosen(asked: ClearOptions): Promise<void> {
     const { prefix, ...options } = CLEAR_OPTIONS.resolve(asObject(asked, KEYS_EXPECTED));
     // A prefix that a program has forgotten to fill must not delete everything.
@@ -362,7 +363,7 @@ export abstract class SharedValue<C extends { readonly type: string }> {
     }
   }
 
-  /** Does not spare keys that change meanwhile: in a partial map, a mere read is such a change. */
+  /** Also deletes keys that change during the call, because in a partial map even a read counts as a change. */
   async #removeScanned(prefix: string, remove: (key: string) => Promise<unknown>): Promise<void> {
     let after: string | undefined;
     do {

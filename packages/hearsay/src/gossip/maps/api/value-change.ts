@@ -1,12 +1,12 @@
 /**
- * The function of `map.update`, as both kinds of maps call it. Most functions return at once, and
- * then need no timer for their timeout.
+ * Calls the function that the application passes to `map.update`, for in-memory and durable maps.
+ * Only an asynchronous function gets a timer for its timeout, because most functions are synchronous.
  * @module
  */
 
 type Changed = Uint8Array | undefined;
 
-/** Makes the next value of a key. It gets several values after concurrent writes, the latest first. */
+/** Computes the next value of a key. After concurrent writes it receives several values, latest first. */
 export type ChangeValues = (values: readonly Uint8Array[]) => Changed | Promise<Changed>;
 
 export type ChangeOutcome = { readonly value: Changed } | { readonly error: unknown };

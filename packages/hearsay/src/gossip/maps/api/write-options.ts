@@ -1,5 +1,5 @@
 /**
- * The options of calls of maps, sets and counters.
+ * The options of the methods of maps, sets and counters.
  * @module
  */
 import {
@@ -117,7 +117,7 @@ export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
   readonly isTake?: boolean;
 };
 
-/** Time to live of an entry, in ms: a year. A longer one is refused. */
+/** The longest time to live of an entry, in ms: a year. A larger `ttlMs` is refused. */
 const MAX_TTL_MS = 365 * DAY_MS;
 
 const signal = SIGNAL_OPTION;
