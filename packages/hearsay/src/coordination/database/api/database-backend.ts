@@ -10,7 +10,7 @@ import {
   within,
 } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
-import type { DurableResult, DurableTable, ScannedPage, Version } from "../protocol/index.ts";
+import type { DurableResult, DurableTable, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
@@ -22,6 +22,7 @@ import type {
   BackendOptions,
   MapBackend,
   KeyUpdates,
+  ScannedPage,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
 import type { CheckedWriteOptions, WriteResult } from "../../../gossip/maps/api/write-options.ts";

@@ -7,7 +7,7 @@
  */
 import { HearsayError } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
-import type { DurableCommand, DurableEvent, DurableTable, ScannedPage } from "../protocol/index.ts";
+import type { DurableCommand, DurableEvent, DurableTable } from "../protocol/index.ts";
 import type { MapEvent } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
@@ -19,6 +19,7 @@ import type {
   BackendOptions,
   MapBackend,
   KeyUpdates,
+  ScannedPage,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { MapUpdates } from "../../updates/api/map-updates.ts";
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";

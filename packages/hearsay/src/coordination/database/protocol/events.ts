@@ -111,7 +111,7 @@ export type DurableCommand =
   | { readonly type: "plainChanged"; readonly map: string; readonly keys: readonly string[] };
 
 /** Some keys of a map with their values, in the database's order. */
-export interface ScannedPage {
+export interface ScanResult {
   readonly entries: readonly (readonly [key: string, value: Uint8Array])[];
   /** The key after which the next page starts; `undefined` on the last page. */
   readonly next: string | undefined;
@@ -120,7 +120,7 @@ export interface ScannedPage {
 /** What an operation resolves with. A `swap` that has lost has the current `version`. */
 export interface DurableResult {
   readonly version?: Version;
-  readonly page?: ScannedPage;
+  readonly page?: ScanResult;
   readonly sum?: number;
   readonly isDrained?: boolean;
   readonly copies?: number;

@@ -23,7 +23,6 @@ export type {
   DurableFailure,
   DurableResult,
   Operation,
-  ScannedPage,
   Version,
 } from "./events.ts";
 export type { DurableTable } from "./table.ts";
