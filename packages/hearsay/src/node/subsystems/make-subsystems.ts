@@ -33,8 +33,10 @@ import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Rings } from "../../coordination/rings/api/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../../cluster/topics/api/topics.ts";
-import { detachedStore } from "../../gossip/maps/api/detached-store.ts";
+import { detachedStore } from "../../cluster/maps/api/detached-store.ts";
 import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import { MapBackends } from "../../coordination/database/api/map-backends.ts";
+import type { UpdatingNode } from "../../coordination/updates/api/own-updates.ts";
 
 export type SubsystemOptions = Omit<CheckedNodeOptions, "metadataCodec">;
 
@@ -167,15 +169,19 @@ function makeMaps(
   host: NodeSubsystemHost,
   undecodable: Undecodable,
   readiness: Readiness,
-): Maps {
+): Maps<UpdatingNode> {
   const mapHost = makeMapHost(host, ports, seeds.length > 0 || !!discovery, storage);
   return new Maps({
     calls: host.calls,
     options: withinHeap(options, ports.heapBytes),
     host: mapHost,
-    durableNode: database && host,
+    backends: (shared) =>
+      new MapBackends({
+        ...shared,
+        durableNode: database && host,
+        soon: ports.clock.soon?.bind(ports.clock),
+      }),
     separated: (store) => separatedReplicas(host.need(), store, ports.clock.now()),
-    soon: ports.clock.soon?.bind(ports.clock),
     snapshots: mapHost.snapshots,
     rng: ports.rng,
     readiness,

@@ -7,45 +7,18 @@
  * @module
  */
 import { HearsayError, later, RESPONSE_MS, SECOND_MS } from "../../../core/kernel/index.ts";
-import type { AbortOptions, Instant, Latch } from "../../../core/kernel/index.ts";
-import { DURABLE } from "../../../coordination/database/protocol/index.ts";
-import type { DurableCommand } from "../../../coordination/database/protocol/index.ts";
+import type { Instant } from "../../../core/kernel/index.ts";
 import { KIND_NAMES, storeNameOf } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore, NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import type { RunningNode } from "../../../node/lifecycle/running-node.ts";
-import type { DurablePorts } from "../../../coordination/database/api/durable-commands.ts";
 import { describeKind, partialError } from "../../../gossip/maps/api/map-reports.ts";
+import type { ReplicaChecks } from "../../../gossip/maps/api/map-backend.ts";
+import type { BackendProvider } from "./backend-provider.ts";
+import type { AntiEntropy } from "../../../gossip/anti-entropy/index.ts";
+import type { Membership } from "../../../gossip/swim/index.ts";
+import type { OpenMap } from "../../../gossip/maps/api/open-maps.ts";
 
-/** What a map offers to backups. @internal */
-export interface ReplicaChecks {
-  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
-  loaded(options?: AbortOptions): Promise<void>;
-  /** Resolves when the map is loaded, unless a partition may separate it from another replica. */
-  connected(): Promise<void>;
-  /** Resolves when this replica has every write that another replica or the database had at the time of the call. */
-  complete(): Promise<void>;
-}
-
-export interface CheckedMap {
-  /** The name in the cluster. */
-  readonly store: string;
-  readonly shared: { readonly name: string; ready(options: { complete: true }): Promise<void> };
-  readonly ready: Latch;
-  readonly backend: { readonly table?: unknown };
-  /** Rejects when the replica first refuses a value that is too large. */
-  readonly blocked: Latch;
-  /** The latest time that the replica has refused rows of another node, unless a check has passed since. */
-  refusal?: Refusal | undefined;
-}
-
-interface Refusal {
-  readonly at: Instant;
-  readonly error: HearsayError;
-  /** The other replicas at that time. */
-  readonly replicas: readonly string[];
-}
-
-export interface ReplicaChecksPorts extends Pick<DurablePorts, "durableNode"> {
+export interface ReplicaChecksDependencies {
+  readonly backends: Pick<BackendProvider, "pollDatabase" | "isCaughtUp">;
   readonly host: NodeMapHost;
   /** The replicas that were declared dead, and that may still run. @internal */
   separated?(store: string): readonly string[];
@@ -58,7 +31,10 @@ const POLL_MS = 10;
 const PULLS_AT_ONCE = 32;
 const NAMED_REPLICAS = 5;
 
-export function replicaChecks(ports: ReplicaChecksPorts, open: () => CheckedMap): ReplicaChecks {
+export function replicaChecks(
+  dependencies: ReplicaChecksDependencies,
+  open: () => OpenMap,
+): ReplicaChecks {
   return {
     loaded(options) {
       const { ready, blocked } = open();
@@ -66,14 +42,14 @@ export function replicaChecks(ports: ReplicaChecksPorts, open: () => CheckedMap)
         (ready.isSettled ? [ready] : [ready, blocked]).map((l) => l.wait(options)),
       );
     },
-    connected: () => new Verification(ports, open()).connected(),
-    complete: () => new Verification(ports, open()).complete(),
+    connected: () => new Verification(dependencies, open()).connected(),
+    complete: () => new Verification(dependencies, open()).complete(),
   };
 }
 
 /** The lost replicas of a store, except those whose process is known to have exited, and those that an operator has removed. */
 export function separatedReplicas(
-  { antiEntropy, membership }: RunningNode,
+  { antiEntropy, membership }: { antiEntropy: AntiEntropy | undefined; membership: Membership },
   store: string,
   now: Instant,
 ): string[] {
@@ -84,21 +60,21 @@ export function separatedReplicas(
 }
 
 class Verification {
-  readonly #ports: ReplicaChecksPorts;
-  readonly #open: CheckedMap;
+  readonly #dependencies: ReplicaChecksDependencies;
+  readonly #open: OpenMap;
   readonly #name: string;
   readonly #since: Instant;
 
-  constructor(ports: ReplicaChecksPorts, open: CheckedMap) {
-    this.#ports = ports;
+  constructor(dependencies: ReplicaChecksDependencies, open: OpenMap) {
+    this.#dependencies = dependencies;
     this.#open = open;
     this.#name = JSON.stringify(open.shared.name);
-    this.#since = ports.host.now();
+    this.#since = dependencies.host.now();
   }
 
   /** A durable map has a store only while it migrates. */
   get #store(): MapStore | undefined {
-    return this.#ports.host.store(this.#open.store);
+    return this.#dependencies.host.store(this.#open.store);
   }
 
   async connected(): Promise<void> {
@@ -132,7 +108,7 @@ class Verification {
   }
 
   async #pullAll(): Promise<void> {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const name = this.#open.store;
     const refusals = this.#store?.map.refusals;
     const pulls = new Map<string, Pull>();
@@ -165,7 +141,7 @@ class Verification {
   }
 
   #advance({ transfer }: MapStore, pullFrom: string, pull: Pull): void {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     const now = host.now();
     const isOpen = transfer.pulls.has(pullFrom);
     if (pull.repeatAt !== undefined && !isOpen && !pull.isShared) return void (pull.isDone = true);
@@ -176,11 +152,10 @@ class Verification {
   }
 
   async #pollDatabase(): Promise<void> {
-    const node = this.#ports.durableNode;
-    const map = this.#open.store;
-    node?.need().driver.command(DURABLE, { type: "poll" } satisfies DurableCommand);
+    const { backends } = this.#dependencies;
+    backends.pollDatabase();
     do await this.#pause(() => this.#databaseError());
-    while (node?.need().durable?.isCaughtUp(map) !== true);
+    while (!backends.isCaughtUp(this.#open.store));
   }
 
   #checkRefusal(): void {
@@ -192,7 +167,7 @@ class Verification {
   #checkDeparted(): void {
     const { refusal, store } = this.#open;
     if (refusal?.error.code !== "ERR_MESSAGE_TOO_LARGE") return;
-    const replicas = this.#ports.host.replicasOf(store);
+    const replicas = this.#dependencies.host.replicasOf(store);
     if (replicas.some((name) => !refusal.replicas.includes(name))) return;
     if (replicas.length > 0 && replicas.length === refusal.replicas.length) return;
     const message = `${refusal.error.message}. The replica with that key may have exited; if the key is gone, start another replica or restart this node`;
@@ -200,7 +175,7 @@ class Verification {
   }
 
   #checkConnected(): void {
-    const { host, separated } = this.#ports;
+    const { host, separated } = this.#dependencies;
     const { store, shared } = this.#open;
     for (const kind of Object.values(KIND_NAMES)) {
       const other = storeNameOf(kind, shared.name);
@@ -220,7 +195,7 @@ class Verification {
   }
 
   async #pause(timeoutError: () => HearsayError): Promise<void> {
-    const { host } = this.#ports;
+    const { host } = this.#dependencies;
     this.#checkRefusal();
     if (host.now() - this.#since >= TIMEOUT_MS) throw timeoutError();
     await new Promise<void>((resolve) => host.after(POLL_MS, resolve));

@@ -10,7 +10,7 @@ import {
   within,
 } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
-import type { DurableResult, DurableTable, ScannedPage, Version } from "../protocol/index.ts";
+import type { DurableResult, DurableTable, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { noop } from "../../../runtime/calls/noop.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
@@ -21,9 +21,10 @@ import type {
   BackendListener,
   BackendOptions,
   MapBackend,
+  KeyUpdates,
+  ScannedPage,
 } from "../../../gossip/maps/api/map-backend.ts";
 import type { AskedWrite, PendingWrite } from "../../../gossip/maps/api/map-writes.ts";
-import type { KeyUpdates } from "../../updates/api/own-updates.ts";
 import type { CheckedWriteOptions, WriteResult } from "../../../gossip/maps/api/write-options.ts";
 
 /** The default timeout of a write. */

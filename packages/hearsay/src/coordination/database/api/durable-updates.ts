@@ -8,12 +8,12 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import type { DurableResult, Operation, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
-import type { KeyUpdates } from "../../updates/api/own-updates.ts";
+import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import { callChange } from "../../../gossip/maps/api/value-change.ts";
 import type { ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";
 
-interface KeyPorts {
+interface KeyDependencies {
   operate(key: string, operation: Operation, timeoutMs: number): Promise<DurableResult>;
   /** `undefined` until the map is ready. */
   cached(key: string): Version | undefined;
@@ -28,11 +28,11 @@ interface Progress {
 
 export class DurableUpdates implements KeyUpdates {
   readonly #host: NodeMapHost;
-  readonly #keys: KeyPorts;
+  readonly #keys: KeyDependencies;
   /** The end of the last update of each key. The next one waits for it instead of racing against it. */
   readonly #last = new Map<string, Promise<void>>();
 
-  constructor(host: NodeMapHost, keys: KeyPorts) {
+  constructor(host: NodeMapHost, keys: KeyDependencies) {
     this.#host = host;
     this.#keys = keys;
   }

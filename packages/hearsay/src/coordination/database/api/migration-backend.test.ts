@@ -1,9 +1,8 @@
 /** How a durable map uses its plain store and its old ring. */
 import { expect, test } from "vitest";
 import { KIND_NAMES } from "../../../gossip/maps/protocol/index.ts";
-import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
-import { GossipBackend } from "../../../cluster/maps/api/gossip-backend.ts";
+import { GossipBackend } from "../../../gossip/maps/api/gossip-backend.ts";
 import { MigrationBackend } from "./migration-backend.ts";
 import { OldRings } from "./old-rings.ts";
 import {
@@ -11,8 +10,6 @@ import {
   methodSpies,
   takeArguments,
 } from "../../../cluster/maps/api/test/port-doubles.ts";
-
-const MAJORITY = resolveRingOptions({ policy: "majority" });
 
 function setUp({ isPlainOpen = false, isLent = false } = {}) {
   const clock = new SteppedClock();
@@ -41,7 +38,7 @@ function setUp({ isPlainOpen = false, isLent = false } = {}) {
   const plain = new GossipBackend("m", KIND_NAMES["last-writer-wins"], ports as never);
   const backend = new MigrationBackend(plain, isPlainOpen, ports as never);
   const listener = methodSpies("ready", "failed", "changed");
-  backend.open(listener, { policy: MAJORITY });
+  backend.open(listener, { policy: "majority" });
   const deliver = (type: string, facts = {}) =>
     backend.deliver({ type, map: "m", ...facts } as never);
   const sent = () => clock.advance().then(() => takeArguments(ports.commands.send));
@@ -166,9 +163,9 @@ test("a durable map needs a hand-over only while it has a plain store", () => {
 test("a map that is opened again does not start again, and forgets forwardUpdates", () => {
   const { backend, updates, listener, opened } = setUp();
   updates.forwarding.mockReturnValue("forwarding");
-  backend.configure({ policy: MAJORITY, forwardUpdates: true });
+  backend.configure({ policy: "majority", forwardUpdates: true });
   expect(backend.updates()).toBe("forwarding");
-  backend.open(listener, { policy: MAJORITY });
+  backend.open(listener, { policy: "majority" });
   expect(backend.updates()).toBe(backend.database.updates());
   expect(opened).toHaveBeenCalledOnce();
 });

@@ -1,31 +1,32 @@
 /**
- * The contract between an open map and the mechanism that keeps its data.
+ * The contract between an open map and the backend that stores its data. All backends except the
+ * first are in coordination/.
  *
- *     GossipBackend       a replicated store: sets, counters, and the maps of a node without requests
- *     QuorumBackend       the same, with a leader that orders updates under the map's policy
+ *     GossipBackend       an in-memory CRDT: sets, counters, and the maps of a node without requests
+ *     QuorumBackend       a GossipBackend with a leader that orders updates under the map's policy
  *     DatabaseBackend     a cache of rows in the database
  *     MigrationBackend    wraps a DatabaseBackend, and the GossipBackend that has the map's earlier data
  *
  * @module
  */
 import type { CrdtLimits } from "../../crdt/index.ts";
-import type { DurableTable, ScannedPage } from "../../../coordination/database/protocol/index.ts";
-import type { MapEvent, MapStore } from "../protocol/index.ts";
-import type { ResolvedRingOptions } from "../../../coordination/agreement/api/ring-options.ts";
+import type { MapEvent, MapStore, KindNames } from "../protocol/index.ts";
 import type { AskedWrite, PendingWrite } from "./map-writes.ts";
-import type { KeyUpdates } from "../../../coordination/updates/api/own-updates.ts";
-import type { CheckedWriteOptions, CloseOptions } from "./write-options.ts";
+import type { CheckedWriteOptions, CloseOptions, CheckedUpdateOptions } from "./write-options.ts";
+import type { ChangeValues } from "./value-change.ts";
+import type { AbortOptions } from "../../../core/kernel/index.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
 
 /** The options of `node.map` that choose and configure a backend. */
 export interface BackendOptions {
-  readonly policy?: ResolvedRingOptions | undefined;
+  readonly policy?: RingPolicy | undefined;
   readonly durable?: boolean | undefined;
   readonly forwardUpdates?: boolean | undefined;
 }
 
 export type ChangedEntries = Pick<Extract<MapEvent, { type: "mapChanged" }>, "changes" | "isLocal">;
 
-/** The open map that a backend serves. */
+/** The callbacks with which a backend notifies its open map. */
 export interface BackendListener {
   /** `from` is the node that has provided the copy. */
   ready(from?: string): void;
@@ -36,7 +37,7 @@ export interface BackendListener {
 export interface MapBackend {
   /** Reads use either a store or a table. Both are `undefined` while the node does not run. */
   readonly store?: MapStore | undefined;
-  readonly table?: DurableTable | undefined;
+  readonly table?: MapTable | undefined;
   /** The names of the other live replicas. */
   readonly replicas: readonly string[];
   readonly isLoading: boolean;
@@ -47,29 +48,75 @@ export interface MapBackend {
   readonly hasPolicy?: boolean;
   open(listener: BackendListener, options: BackendOptions): void;
   /**
-   * The program opens the map again, possibly with further options.
+   * Called when the application opens the map again, possibly with more options.
    * @throws HearsayError `ERR_OPTION`
    */
   configure(options: BackendOptions): void;
   /**
-   * Rejects the keys that this backend cannot look up.
+   * Throws for a key that this backend cannot look up.
    * @throws HearsayError `ERR_OPTION`
    */
   checkLookupKey?(key: string, limits: CrdtLimits): void;
-  /** Returns a promise if there is something to wait for. */
+  /** Returns `undefined` if the write has already completed. */
   write(asked: AskedWrite, options: CheckedWriteOptions): PendingWrite | undefined;
   /** @throws HearsayError `ERR_STATE` if the node has no requests */
   updates(): KeyUpdates;
   /** Whether `table` may lack rows of the database. */
   readonly isPartial?: boolean;
-  /** Absent if no database has the map. */
+  /** Reads one page of rows from the database. Absent unless the map is durable. */
   scan?(after: string | undefined): Promise<ScannedPage>;
-  /** @throws HearsayError as `updates` does */
+  /**
+   * Whether a quorum or the database stores each acknowledged update.
+   * @throws HearsayError as `updates` does
+   */
   isLinearizable(): boolean;
-  /** The replicated store of this name has ended its search, or cannot be opened. */
+  /** Called when the map's store has finished looking for a replica to copy, or cannot be opened. */
   storeOpened?(error?: Error): void;
-  /** `remove` takes the map from the program, and returns the error for calls that still wait. */
+  /** `remove` removes the map from the open maps, and returns the error for pending calls. */
   close(remove: () => Error, options: CloseOptions): Promise<void>;
   /** Closes without a hand-over. Absent if the backend cannot tell that its map is idle. */
   evict?(remove: () => Error, keepSnapshot: boolean): void;
+}
+
+/** The operations behind `add`, `latest` and `update` of one map. */
+export interface KeyUpdates {
+  add(key: string, amount: number, options: CheckedUpdateOptions): Promise<number>;
+  read(key: string, options: CheckedUpdateOptions): Promise<Uint8Array[]>;
+  update(key: string, change: ChangeValues, options: CheckedUpdateOptions): Promise<void>;
+}
+
+/** The checks with which a backup verifies that a replica is complete. @internal */
+export interface ReplicaChecks {
+  /** Like `ready`, but rejects if a value that is too large blocks the first copy. */
+  loaded(options?: AbortOptions): Promise<void>;
+  /** Resolves when the map is loaded, unless a partition may separate it from another replica. */
+  connected(): Promise<void>;
+  /** Resolves when this replica has every write that another replica or the database had at the time of the call. */
+  complete(): Promise<void>;
+}
+
+/** The local rows of a map that a database stores. */
+export interface MapTable extends Pick<MapStore, "size" | "values" | "keys"> {
+  /** The estimated memory use of all rows. */
+  readonly bytes: number;
+  /** The number of tombstones. */
+  readonly deleted: number;
+  /** The part of `bytes` that the tombstones use. */
+  readonly deletedBytes: number;
+  row(key: string): { readonly expiresAt: number | undefined } | undefined;
+}
+
+/** One page of a map's keys and values, in the database's order. */
+export interface ScannedPage<V = Uint8Array> {
+  readonly entries: readonly (readonly [key: string, value: V])[];
+  /** The key after which the next page starts; `undefined` on the last page. */
+  readonly next: string | undefined;
+}
+
+/** Chooses the backend of each map. */
+export interface BackendFactory {
+  /** @throws HearsayError `ERR_OPTION`, `ERR_STATE` if this node has no backend for the options */
+  check(name: string, options: BackendOptions): void;
+  /** The backend for a name that is not open. */
+  create(name: string, kind: KindNames, options: BackendOptions): MapBackend;
 }

@@ -1,5 +1,5 @@
 /**
- * The options of calls of maps, sets and counters.
+ * The options of the methods of maps, sets and counters.
  * @module
  */
 import {
@@ -8,11 +8,12 @@ import {
   DAY_MS,
   HOUR_MS,
   option,
+  optionError,
+  callOptionTable,
 } from "../../../core/kernel/index.ts";
-import { optionError, callOptionTable } from "../../../core/kernel/index.ts";
 import type { AbortOptions, AbortSignalLike, OptionTable } from "../../../core/kernel/index.ts";
-import { SIGNAL_OPTION } from "../../../coordination/agreement/api/ring-options.ts";
-import type { Resolved } from "../../../coordination/agreement/api/ring-options.ts";
+import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options of a write to a replicated map, set or counter. */
 export interface WriteOptions extends AbortOptions {
@@ -116,7 +117,7 @@ export type CheckedUpdateOptions = Resolved<ReadOptions, "timeoutMs"> & {
   readonly isTake?: boolean;
 };
 
-/** Time to live of an entry, in ms: a year. A longer one is refused. */
+/** The longest time to live of an entry, in ms: a year. A larger `ttlMs` is refused. */
 const MAX_TTL_MS = 365 * DAY_MS;
 
 const signal = SIGNAL_OPTION;
