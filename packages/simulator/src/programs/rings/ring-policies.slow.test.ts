@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { isNightly, SEED } from "../../../../../scripts/gate.mjs";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
-import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/runtime/options/policy-option.ts";
 import { MEMBERSHIP_PRESETS } from "../../../../hearsay/src/gossip/swim/index.ts";
 import { runCampaign } from "../../campaign/program-campaign.ts";
 import type { Trial } from "../../campaign/trial.ts";

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
-import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/runtime/options/policy-option.ts";
 import type { Discovery, HearsayError } from "../../../../hearsay/src/core/kernel/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import type { NodeOptions } from "../../../../hearsay/src/node/options/node-options.ts";
-import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/runtime/options/policy-option.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** Instances that count with one map. The voters are as old as their names suggest. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Ring } from "../../../../hearsay/src/coordination/rings/api/ring.ts";
-import type { RingPolicy } from "../../../../hearsay/src/coordination/agreement/api/ring-options.ts";
+import type { RingPolicy } from "../../../../hearsay/src/runtime/options/policy-option.ts";
 import type { SingleRun } from "../../../../hearsay/src/coordination/locks/api/single-options.ts";
 import { GROUP_PREFIX } from "../../../../hearsay/src/coordination/updates/protocol/index.ts";
 import type { Actors, Turn } from "./actors.ts";

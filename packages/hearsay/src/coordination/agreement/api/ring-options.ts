@@ -3,40 +3,14 @@
  * @module
  */
 import type { QuorumRule } from "../protocol/index.ts";
-import {
-  checkInteger,
-  checkNames,
-  HearsayError,
-  option,
-  optionError,
-  callOptionTable,
-} from "../../../core/kernel/index.ts";
-import type { AbortOptions, Arbiter, OptionRow, OptionTable } from "../../../core/kernel/index.ts";
+import { HearsayError, option, optionError, callOptionTable } from "../../../core/kernel/index.ts";
+import type { Arbiter, OptionRow, OptionTable } from "../../../core/kernel/index.ts";
 import type { OwnerRules } from "../../../cluster/ownership/index.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
-
-/**
- * Decides which sides of a partition continue to work:
- *
- * - `"all"`: every side
- * - `"majority"`: the side with a majority of the voters
- * - `"oldest"`: the side with the oldest voter
- * - `"none"`: no side
- * - `{ quorum }`: each side with at least that many members
- * - `{ arbiter }`: the side that the arbiter chooses
- *
- * `"listed-majority"` works like `"majority"`, but also recovers a lost quorum 20 s after discovery
- * has stopped listing the missing voters. If those voters are only partitioned, both sides can then
- * work.
- */
-export type RingPolicy =
-  | "all"
-  | "majority"
-  | "listed-majority"
-  | "oldest"
-  | "none"
-  | { readonly quorum: number }
-  | { readonly arbiter: Arbiter };
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
+import { asObject } from "../../../runtime/options/option-helpers.ts";
+import type { RingPolicy } from "../../../runtime/options/policy-option.ts";
+import { POLICY_OPTION } from "../../../runtime/options/policy-option.ts";
 
 /**
  * Options of `node.ring`. Use the same options on every node, because nodes with different options
@@ -79,28 +53,11 @@ export interface ResolvedRingOptions extends OwnerRules {
   readonly fingerprint: string;
 }
 
-const POLICIES: ReadonlySet<unknown> = new Set<RingPolicy>([
-  "all",
-  "majority",
-  "listed-majority",
-  "oldest",
-  "none",
-]);
-/** The quorum of a policy. A larger quorum is refused. */
-const MAX_QUORUM = 65_536;
-
 /**
  * Bytes of a ring's name. Longer ones are refused with `ERR_OPTION`. The limit is the same as for a
  * topic.
  */
 const MAX_RING_BYTES = 128;
-
-const EXPECTED_POLICY = `${[...POLICIES].join(", ")}, { quorum: number } or { arbiter }`;
-
-/** The row of the option `policy`, which jobs, locks and maps also have. @internal */
-export const POLICY_OPTION: OptionRow<RingPolicy | undefined> = option.parsed<
-  RingPolicy | undefined
->(EXPECTED_POLICY, (_, policy) => (ruleOf(policy as RingPolicy), policy as RingPolicy), undefined);
 
 /** The row of the option `tags`, which jobs and locks also have. @internal */
 export const TAGS_OPTION: OptionRow<RingOptions["tags"]> = option.parsed<RingOptions["tags"]>(
@@ -122,18 +79,6 @@ export const RING_NAME_OPTION: OptionRow<string | undefined> = option.parsed<str
   undefined,
 );
 
-/** The row of the option `signal`. @internal */
-export const SIGNAL_OPTION: OptionRow<AbortOptions["signal"]> = option.rule(
-  "an AbortSignal",
-  (signal) => typeof (signal as AbortOptions["signal"])?.addEventListener === "function",
-  undefined,
-);
-
-/** Options after their table has resolved them: those without a default are `undefined`. @internal */
-export type Resolved<T, Defaulted extends keyof T = never> = {
-  readonly [K in keyof Required<T>]: K extends Defaulted ? NonNullable<T[K]> : T[K] | undefined;
-};
-
 export const RING_OPTIONS: OptionTable<Resolved<RingOptions>> = callOptionTable<
   Resolved<RingOptions>
 >(
@@ -148,12 +93,6 @@ export const RING_OPTIONS: OptionTable<Resolved<RingOptions>> = callOptionTable<
   },
   { group: "ring" },
 );
-
-/** The last argument of a call. @throws HearsayError `ERR_OPTION` if it is not an object */
-export function asObject<T>(options: T, expected = "an object"): T {
-  if (typeof options === "object" && options !== null) return options;
-  throw optionError("options", expected, options);
-}
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveRingOptions(
@@ -174,21 +113,8 @@ export function arbiterOf(policy: RingPolicy): Arbiter | undefined {
 }
 
 function ruleOf(policy: RingPolicy): QuorumRule {
-  if (typeof policy !== "object" || policy === null) {
-    if (policy === "listed-majority") return "majority";
-    if (POLICIES.has(policy)) return policy;
-    throw optionError("policy", EXPECTED_POLICY, policy);
-  }
-  if ("arbiter" in policy) {
-    checkNames(policy, { arbiter: true }, "policy");
-    const { read, swap } = (policy.arbiter ?? {}) as Partial<Arbiter>;
-    if (typeof read === "function" && typeof swap === "function") return "arbiter";
-    throw optionError("policy.arbiter", "an object with read and swap", policy.arbiter);
-  }
-  if ("swap" in policy) throw optionError("policy", "{ arbiter }", "the arbiter itself");
-  checkNames(policy, { quorum: true }, "policy");
-  checkInteger("policy.quorum", policy.quorum, 1, MAX_QUORUM);
-  return policy.quorum;
+  if (typeof policy === "object") return "arbiter" in policy ? "arbiter" : policy.quorum;
+  return policy === "listed-majority" ? "majority" : policy;
 }
 
 /** @throws HearsayError `ERR_OPTION` */

@@ -16,8 +16,8 @@ import {
 import type { AbortOptions, Instant, OptionTable, Waiter } from "../../../core/kernel/index.ts";
 import type { Group, ClaimHandle } from "./group.ts";
 import type { Groups } from "./groups.ts";
-import { SIGNAL_OPTION } from "./ring-options.ts";
-import type { Resolved } from "./ring-options.ts";
+import { SIGNAL_OPTION } from "../../../runtime/options/option-helpers.ts";
+import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options of `ring.once`. */
 export interface OnceOptions extends AbortOptions {
