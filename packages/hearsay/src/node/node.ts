@@ -41,7 +41,7 @@ import { inspection, showAs } from "../runtime/calls/inspection.ts";
 import type { LibraryHook } from "./lifecycle/close-hooks.ts";
 import type { ResolvedNodeOptions } from "./lifecycle/engine.ts";
 import { Lifecycle } from "./lifecycle/lifecycle.ts";
-import { SeedPorts } from "./lifecycle/seed-ports.ts";
+import { SeedPorts } from "./running/seed-ports.ts";
 import { describeFailure, resolveAll } from "../gossip/bootstrap/api/seeds.ts";
 import type { JoinResult } from "../gossip/bootstrap/api/seeds.ts";
 import type { MapOptions } from "../gossip/maps/api/open-options.ts";

@@ -8,7 +8,7 @@
  */
 import { addressBytes, formatAddress, parseIp } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Address, Rng } from "../../../hearsay/src/core/kernel/index.ts";
-import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import type { SimulatedNodes } from "../../../hearsay/src/node/simulated-nodes.ts";
 import type { Transport } from "../../../hearsay/src/runtime/host/transport.ts";
 import { addressOfIndex } from "../network/address-book.ts";

@@ -3,7 +3,7 @@
  * simulation of many deployments does not grow.
  * @module
  */
-import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import type { HearsayNode } from "../../../hearsay/src/node/node.ts";
 
 export class LatestNode {

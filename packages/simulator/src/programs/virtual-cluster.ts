@@ -20,7 +20,7 @@ import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/inde
 import type { Database, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import { GossipNode } from "../../../hearsay/src/gossip/node/api/gossip.ts";
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
-import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
 import type { GossipOptions } from "../../../hearsay/src/gossip/node/api/gossip-options.ts";
 import type { NodeOptions } from "../../../hearsay/src/node/options/node-options.ts";

@@ -13,7 +13,7 @@
  */
 import { later, NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Instant } from "../../../hearsay/src/core/kernel/index.ts";
-import { noop } from "../../../hearsay/src/runtime/calls/noop.ts";
+import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import type { Clock } from "../../../hearsay/src/runtime/host/clock.ts";
 import { cancellable } from "../time/timeline.ts";
 import type { Due, Timeline } from "../time/timeline.ts";

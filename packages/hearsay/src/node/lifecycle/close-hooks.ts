@@ -4,7 +4,7 @@
  */
 import { HearsayError, LazyMap, LazySet, optionError } from "../../core/kernel/index.ts";
 import type { Unsubscribe } from "../../runtime/events/emitter.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 
 /** Marks a hook of hearsay or of an adapter, and describes its part to the automatic shutdown. @internal */

@@ -12,9 +12,9 @@
 import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import { isLivingMember } from "../../cluster/ownership/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
-import type { NodeSubsystemHost } from "./running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 interface DrainingNode extends NodeSubsystemHost {
   readonly subsystems: Subsystems;

@@ -11,7 +11,7 @@ import { checkNodeOptions } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { logChosenAddress, reportRefusal } from "../../runtime/driver/reports.ts";
 import { reportConflict } from "./conflict-report.ts";
-import { compose } from "./running-node.ts";
+import { compose } from "../running/running-node.ts";
 
 /** @internal */
 export interface Engine {

@@ -6,12 +6,12 @@ import { RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
 import type { Work } from "../../runtime/calls/work.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { MapFlush } from "../../cluster/maps/api/maps.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import { FIRST_JOIN_MS } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
 import type { Deadline, Limit } from "./deadline.ts";
 import type { ShutdownRun } from "./shutdown-run.ts";
-import type { NodeSubsystemHost } from "./running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /** What a shutdown needs of its node. */
 export interface ShutdownNode extends NodeSubsystemHost {

@@ -7,7 +7,7 @@
 import { HearsayError } from "../../core/kernel/index.ts";
 import { isLargeCluster, nextTurn } from "../../runtime/calls/pacing.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import { CloseHooks } from "./close-hooks.ts";
 import { Deadline } from "./deadline.ts";
 import { Drain } from "./drain.ts";

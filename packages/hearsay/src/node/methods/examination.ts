@@ -21,7 +21,7 @@ import {
 import type { MembershipOptions, MemberView, PathTried } from "../../gossip/swim/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import type { Lifecycle } from "../lifecycle/lifecycle.ts";
-import type { RunningNode } from "../lifecycle/running-node.ts";
+import type { RunningNode } from "../running/running-node.ts";
 import { paced, nextTurn } from "../../runtime/calls/pacing.ts";
 
 // Enough to show a pattern, and done in seconds.

@@ -12,7 +12,7 @@
  * @module
  */
 import { DEFAULT_CLOSE_TIMEOUT_MS } from "../../runtime/options/network-options.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import type { ManagedNode } from "../../runtime/host/managed-node.ts";
 import { HttpServers } from "./http-servers.ts";
 

@@ -15,7 +15,7 @@ import type { ReportedCapacity } from "../../cluster/diagnosis/api/index.ts";
 import type { Capacity } from "../../runtime/subsystem/capacity.ts";
 import type { Subsystem } from "../../runtime/subsystem/subsystem.ts";
 import type { NodeRequests } from "../../cluster/requests/api/node-requests.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /** Each map or ring that `stats` lists becomes a time series, so their number is bounded. */
 export const LISTED_NAMES = 16;

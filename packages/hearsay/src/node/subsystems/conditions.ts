@@ -11,7 +11,7 @@ import type { ReportedCondition } from "../../cluster/diagnosis/api/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import { LISTED_NAMES } from "./capacities.ts";
 import type { MadeSubsystems } from "./make-subsystems.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 type Condition = Omit<ReportedCondition, "member">;
 

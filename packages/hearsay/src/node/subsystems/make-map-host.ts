@@ -9,7 +9,7 @@ import type { MapNode } from "../../gossip/maps/protocol/index.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { Snapshots } from "../../cluster/maps/api/snapshots.ts";
 import type { ReplicaStorage } from "../../cluster/maps/api/replica-storage.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 const TENANT = "antiEntropy";
 

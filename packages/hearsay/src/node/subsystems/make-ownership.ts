@@ -16,7 +16,7 @@ import { Locks } from "../../coordination/locks/api/locks.ts";
 import { Singles } from "../../coordination/locks/api/singles.ts";
 import { WorkSurvey } from "../../coordination/locks/api/work-survey.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 type Options = Pick<
   CheckedNodeOptions,

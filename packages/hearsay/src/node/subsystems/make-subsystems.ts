@@ -34,7 +34,7 @@ import type { Rings } from "../../coordination/rings/api/rings.ts";
 import { makeOwnership } from "./make-ownership.ts";
 import { Topics } from "../../cluster/topics/api/topics.ts";
 import { detachedStore } from "../../cluster/maps/api/detached-store.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 import { MapBackends } from "../../coordination/database/api/map-backends.ts";
 import type { UpdatingNode } from "../../coordination/updates/api/own-updates.ts";
 

@@ -25,7 +25,7 @@ import type { Readiness } from "../../gossip/bootstrap/api/readiness.ts";
 import type { Topics } from "../../cluster/topics/api/topics.ts";
 import { Capacities } from "./capacities.ts";
 import { Conditions } from "./conditions.ts";
-import type { NodeSubsystemHost } from "../lifecycle/running-node.ts";
+import type { NodeSubsystemHost } from "../running/running-node.ts";
 
 /**
  * A value that breaks a schema in the same way is reported once in this time. Often enough to be

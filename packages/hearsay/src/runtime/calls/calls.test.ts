@@ -5,7 +5,7 @@ import { VirtualCluster } from "../../../../simulator/src/index.ts";
 import * as hearsay from "../../entry/index.ts";
 import type { Rings } from "../../coordination/rings/api/rings.ts";
 import { readSource } from "../../node/test/source-docs.ts";
-import { noop } from "./noop.ts";
+import { noop } from "../noop.ts";
 import { Calls } from "./calls.ts";
 import { SLICE_CALLS } from "./time-slice.ts";
 

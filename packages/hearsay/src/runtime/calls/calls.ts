@@ -8,7 +8,7 @@ import { abortable, HearsayError } from "../../core/kernel/index.ts";
 import type { AbortOptions } from "../../core/kernel/index.ts";
 import { detached } from "../host/clock.ts";
 import type { Clock } from "../host/clock.ts";
-import { noop } from "./noop.ts";
+import { noop } from "../noop.ts";
 import { withCallerFrames } from "./caller-frames.ts";
 import { callListener } from "./listener.ts";
 import { OpenWaits } from "./open-waits.ts";

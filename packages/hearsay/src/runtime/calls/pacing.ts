@@ -6,7 +6,7 @@
  */
 import { later } from "../../core/kernel/index.ts";
 import type { Clock } from "../host/clock.ts";
-import { noop } from "./noop.ts";
+import { noop } from "../noop.ts";
 
 // A faster pace shortens the examination, and delays acks.
 /** Members that `examine` tests concurrently. The other members wait. */

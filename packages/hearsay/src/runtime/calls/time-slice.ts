@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../host/clock.ts";
-import { noop } from "./noop.ts";
+import { noop } from "../noop.ts";
 
 /** A slice begins after this many calls, because watching the event loop costs more than a call. */
 const UNWATCHED_CALLS = 8;

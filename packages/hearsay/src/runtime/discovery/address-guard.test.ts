@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { Address } from "../../core/kernel/index.ts";
 import { MemoryNetwork } from "../host/memory-network.ts";
 import { DEAF_LISTENER } from "../host/transport.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { fakeHosts, pass } from "../../node/test/fake-hosts.ts";
 import { SteppedClock } from "../../node/test/stepped-clock.ts";
 import { AddressGuard } from "./address-guard.ts";

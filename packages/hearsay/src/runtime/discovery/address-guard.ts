@@ -10,7 +10,7 @@ import type { Troubles } from "../events/troubles.ts";
 import type { Ports } from "../host/clock.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "../host/transport.ts";
 import type { Transport } from "../host/transport.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 
 type GuardPorts = Pick<Ports, "clock" | "ownHosts">;
 export type AddressTroubles = Pick<Troubles, "reportThrottled" | "warnIfUnheard">;

@@ -9,7 +9,7 @@
  */
 import type { HandshakeUse, StreamEnvelope, WrappedStream } from "../../core/codec/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { StreamListener, Transport, TransportStream } from "../host/transport.ts";
 
 /** A stream and its envelope. Both are replaced if the peer declines the handshake. */

@@ -18,7 +18,7 @@ import { LINK_OPENER } from "../../core/composition/index.ts";
 import { DecodeError, HearsayError, later, LazyMap, LazySet } from "../../core/kernel/index.ts";
 import { REPORT_INTERVAL_MS, RESPONSE_MS, waitFor } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { DialedStream } from "./dialed-stream.ts";
 import type { HostIo } from "./host-effects.ts";
 

@@ -4,7 +4,7 @@
  */
 import { Fifo, LazySet, option, optionError, optionTable } from "../../core/kernel/index.ts";
 import type { OptionTable } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { Calls } from "../calls/calls.ts";
 import { callListener } from "../calls/listener.ts";
 

@@ -11,7 +11,7 @@ import type {
   Rng,
   SnapshotStore,
 } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { ManagedNode, UnreferencedHandles } from "./managed-node.ts";
 import type { HostNetworks } from "./networks.ts";
 import type { Transport } from "./transport.ts";

@@ -10,7 +10,7 @@ import { labelRule, packetEnvelope, sealing } from "../../core/codec/test/sealin
 import { NodeMachine, PeerTable } from "../../core/composition/index.ts";
 import { instant, Sfc32 } from "../../core/kernel/index.ts";
 import { HyParView } from "../../gossip/hyparview/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { Driver } from "../driver/driver.ts";
 import type { DriverOptions } from "../driver/driver.ts";
 import { MemoryNetwork } from "./memory-network.ts";

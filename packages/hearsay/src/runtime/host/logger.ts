@@ -5,7 +5,7 @@
  */
 import { errorAsJson } from "../../core/kernel/index.ts";
 import type { Logger } from "./clock.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 
 /** winston ignores a message in the second argument, but accepts a whole entry in the first. */
 type Winston = Record<keyof Logger, (entry: object) => unknown>;

@@ -22,7 +22,7 @@ import {
   parseAddress,
 } from "../../core/kernel/index.ts";
 import type { Address, StreamFailure } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "./transport.ts";
 import type { StreamListener, Transport, TransportListener, TransportStream } from "./transport.ts";
 

@@ -4,7 +4,7 @@ import { crc32, PlainEnvelope } from "../../core/codec/index.ts";
 import type { NodeMachine } from "../../core/composition/index.ts";
 import { NEVER, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { Driver } from "../driver/driver.ts";
 import type { Transport, TransportStream } from "./transport.ts";
 

@@ -11,7 +11,7 @@
  */
 import { HearsayError } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { DEAF_LISTENER, INERT_STREAM } from "./transport.ts";
 import type {
   DatagramTransport,

@@ -17,7 +17,7 @@
  * @module
  */
 import type { Address, StreamFailure } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 
 /** Receives datagrams from a transport. */
 export interface DatagramListener {

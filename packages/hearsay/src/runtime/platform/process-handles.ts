@@ -3,7 +3,7 @@
  * @module
  */
 import { HOUR_MS, LazySet } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { UnreferencedHandles } from "../host/managed-node.ts";
 import { realTime } from "./real-time.ts";
 

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { DEAF_LISTENER } from "../host/transport.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { Address } from "../../core/kernel/index.ts";
 import { sourceHost, toAddress } from "./socket-address.ts";
 import { TcpStreams } from "./tcp.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import dns from "node:dns/promises";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import type { AbortSignalLike } from "../../core/kernel/index.ts";
 import { systemCode } from "./socket-error.ts";
 

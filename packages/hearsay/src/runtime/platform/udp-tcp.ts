@@ -5,7 +5,7 @@
 import { randomInt } from "node:crypto";
 import { addressHost, addressPort, parseAddress } from "../../core/kernel/index.ts";
 import type { Address } from "../../core/kernel/index.ts";
-import { noop } from "../calls/noop.ts";
+import { noop } from "../noop.ts";
 import { pairTransports } from "../host/transport-pair.ts";
 import type { DatagramTransport, Transport } from "../host/transport.ts";
 import { ifTaken } from "./if-taken.ts";

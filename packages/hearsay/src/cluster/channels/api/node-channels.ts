@@ -17,7 +17,7 @@ import {
 } from "../../../core/kernel/index.ts";
 import type { NodeEvent, OptionTable, Waiter } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";

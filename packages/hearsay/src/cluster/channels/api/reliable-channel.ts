@@ -12,7 +12,7 @@ import { HearsayError, later, optionError, SECOND_MS } from "../../../core/kerne
 import { waitFor, within } from "../../../core/kernel/index.ts";
 import type { AbortOptions, ErrorCode, Waiter } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { encodeArgument } from "../../requests/api/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
 import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";

@@ -18,7 +18,7 @@ import {
 import type { MapEvent, ReplicaEvent } from "../../../gossip/maps/protocol/index.ts";
 import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { ReplicatedCounter } from "../../../gossip/maps/api/counter.ts";
 import { ClosingMaps, deadlineAfter } from "./closing-maps.ts";

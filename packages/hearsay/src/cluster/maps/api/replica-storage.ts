@@ -7,7 +7,7 @@
 import { later } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 
 /** How long opening a map waits for one call of the store, in ms. A map without its snapshot is better than a start that hangs. */
 const READ_TIMEOUT_MS = 10_000;

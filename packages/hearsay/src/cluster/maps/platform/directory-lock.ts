@@ -18,7 +18,7 @@ import type { Server } from "node:net";
 import os from "node:os";
 import { join, resolve as resolvePath } from "node:path";
 import { RESPONSE_MS } from "../../../core/kernel/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { hasExited } from "../../../runtime/platform/host-process.ts";
 import { realTime } from "../../../runtime/platform/real-time.ts";
 

@@ -17,7 +17,7 @@ import type { FileHandle } from "node:fs/promises";
 import { join } from "node:path";
 import { HearsayError, HOUR_MS, optionError } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { DirectoryLock } from "./directory-lock.ts";
 import { escapeCapitals } from "./snapshot-names-0.2.ts";
 import { PipeLock } from "./pipe-lock.ts";

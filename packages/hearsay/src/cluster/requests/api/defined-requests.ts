@@ -4,7 +4,7 @@
  */
 import { abortable } from "../../../core/kernel/index.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { RequestHandler } from "../../../runtime/options/request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";
 import type { RequestDefinition } from "../../../runtime/schemas/definitions.ts";

@@ -21,7 +21,7 @@ import { MAX_HANDLER_BYTES, UPDATE_REQUESTS } from "../protocol/index.ts";
 import type { RequestReceived, RequestsCommand } from "../protocol/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { checkShortText } from "../../../runtime/options/request-options.ts";
 import type { ReceivedRequest, RequestHandler } from "../../../runtime/options/request-options.ts";
 import { decodeValue, encodeValue } from "./request-value.ts";

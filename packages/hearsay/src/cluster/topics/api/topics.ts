@@ -17,7 +17,7 @@ import type { NodeChannels } from "../../channels/api/node-channels.ts";
 import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import type { EventBuffer } from "../../../runtime/events/emitter.ts";
 import type { Clock, Ports } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { Publications, soon } from "./publications.ts";

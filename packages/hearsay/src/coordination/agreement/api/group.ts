@@ -20,7 +20,7 @@ import type { Instant } from "../../../core/kernel/index.ts";
 import { hasTags, preferredMember, weightOf } from "../../../cluster/ownership/index.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import type { DrainingMembers } from "./draining-members.ts";

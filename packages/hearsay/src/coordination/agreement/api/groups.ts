@@ -13,7 +13,7 @@ import type { Clock } from "../../../runtime/host/clock.ts";
 import type { Readiness } from "../../../gossip/bootstrap/api/readiness.ts";
 import { arbiterOf, resolveRingOptions } from "./ring-options.ts";
 import type { ResolvedRingOptions } from "./ring-options.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { ArbiterClient } from "./arbiter-client.ts";
 import { DrainingMembers } from "./draining-members.ts";
 import { Group } from "./group.ts";

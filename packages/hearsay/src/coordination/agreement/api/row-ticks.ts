@@ -16,7 +16,7 @@ import type { AbortOptions, DatabaseServices, Instant, Rng } from "../../../core
 import type { Group } from "./group.ts";
 import type { Groups } from "./groups.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { claimInRing, isTaken, tickKey } from "./ticks.ts";
 import type { Tick } from "./ticks.ts";
 import { detached } from "../../../runtime/host/clock.ts";

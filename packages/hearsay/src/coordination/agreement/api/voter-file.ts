@@ -11,7 +11,7 @@ import { describeThrown, HearsayError } from "../../../core/kernel/index.ts";
 import type { SnapshotStore } from "../../../core/kernel/index.ts";
 import type { ReplicaStorage } from "../../../cluster/maps/api/replica-storage.ts";
 import { storedRingName } from "../protocol/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 
 /** `failed` follows each attempt that fails. Then one of the other two ends the write. */
 export interface WriteOutcomes {

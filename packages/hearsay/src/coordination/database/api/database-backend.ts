@@ -12,7 +12,7 @@ import {
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
 import type { DurableResult, DurableTable, Version } from "../protocol/index.ts";
 import type { NodeMapHost } from "../../../gossip/maps/protocol/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { deadlineAfter } from "../../../cluster/maps/api/closing-maps.ts";
 import type { DurableCommands } from "./durable-commands.ts";
 import { DurableUpdates } from "./durable-updates.ts";

@@ -9,7 +9,7 @@ import { HearsayError } from "../../../core/kernel/index.ts";
 import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
 import type { DurableCommand, DurableEvent, DurableTable } from "../protocol/index.ts";
 import type { MapEvent } from "../../../gossip/maps/protocol/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import { DatabaseBackend } from "./database-backend.ts";
 import type { DurableCommands } from "./durable-commands.ts";

@@ -7,7 +7,7 @@ import { CONVERGENCE_MS, LazyMap } from "../../../core/kernel/index.ts";
 import { storedRingOf } from "../../agreement/protocol/index.ts";
 import { GROUP_PREFIX } from "../../updates/protocol/index.ts";
 import type { VoterFile } from "../../agreement/api/voter-file.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { resolveRingOptions } from "../../agreement/api/ring-options.ts";
 import type { ResolvedRingOptions } from "../../agreement/api/ring-options.ts";
 import type { RingPolicy } from "../../../runtime/options/policy-option.ts";

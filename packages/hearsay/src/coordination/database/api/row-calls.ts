@@ -20,7 +20,7 @@ import type {
 import { DURABLE } from "../protocol/index.ts";
 import type { RowStoreCall, DurableCommand, DurableEvent } from "../protocol/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { detached } from "../../../runtime/host/clock.ts";
 import type { CoordinationHost } from "../../agreement/api/coordination-host.ts";

@@ -4,7 +4,7 @@
  */
 import type { ClaimEnd } from "../../agreement/protocol/index.ts";
 import { HearsayError, later, waitFor } from "../../../core/kernel/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import type { JobFailures } from "./job-failures.ts";
 import type { SingleFunction, SingleRun } from "./single-options.ts";

@@ -6,7 +6,7 @@ import { HearsayError, later } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Group } from "../../agreement/api/group.ts";
 import type { Work } from "../../../runtime/calls/work.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import { overdueError } from "./job-call.ts";
 import { STOP_WITHIN_MS } from "./single-options.ts";

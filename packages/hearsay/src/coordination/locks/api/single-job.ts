@@ -24,7 +24,7 @@ import { HaltWatch } from "../../rings/api/halt-watch.ts";
 import type { OwnHalt } from "../../rings/api/ring-context.ts";
 import type { RingHalt } from "../../rings/api/ring-view.ts";
 import type { Rings } from "../../rings/api/rings.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { JobCall, reasonOf } from "./job-call.ts";
 import { JobFailures } from "./job-failures.ts";
 import type { JobFailure } from "./job-failures.ts";

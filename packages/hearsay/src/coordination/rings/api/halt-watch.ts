@@ -5,7 +5,7 @@
 import { later, REPORT_INTERVAL_MS } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 
 export class HaltWatch {
   readonly #clock: Pick<Clock, "now" | "wake">;

@@ -11,7 +11,7 @@
 import { CONVERGENCE_MS, later, LazySet } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
 import { isLivingMember } from "../../../cluster/ownership/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { AskingContext } from "./ring-context.ts";
 
 /**

@@ -19,7 +19,7 @@ import { HandlerRefusal } from "../../../cluster/requests/api/handlers.ts";
 import type { CancellableRequest } from "../../../cluster/requests/api/handlers.ts";
 import { MapGroup } from "./map-group.ts";
 import { leftError, shownName } from "../../../gossip/maps/api/map-reports.ts";
-import { MigratingUpdates } from "../../database/api/migrating-updates.ts";
+import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";

@@ -22,7 +22,7 @@ import type { AskedUpdate, CompareAndSwap, SwapResult } from "../protocol/index.
 import type { NodeRequests } from "../../../cluster/requests/api/node-requests.ts";
 import type { Rings } from "../../rings/api/rings.ts";
 import type { RequestOptions } from "../../../runtime/options/request-options.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { MapGroup } from "./map-group.ts";
 import { StrandedError } from "./stranded-calls.ts";
 import type { StrandedCalls } from "./stranded-calls.ts";

@@ -1,7 +1,7 @@
 /** The requests that updates send to a leader: their order, time limits and retries. */
 import { expect, test } from "vitest";
 import { SteppedClock } from "../../../node/test/stepped-clock.ts";
-import { MigratingUpdates } from "../../database/api/migrating-updates.ts";
+import { MigratingUpdates } from "./migrating-updates.ts";
 import { OwnUpdates } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import { StrandedCalls } from "./stranded-calls.ts";

@@ -22,7 +22,7 @@ import type { ReadyBy } from "./readiness.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { askProvider, providerHangs, providerListsNothing, withdrawalFailed } from "./listing.ts";
 import type { Listing } from "./listing.ts";
 

@@ -11,7 +11,7 @@ import type {
   HearsayError,
 } from "../../../core/kernel/index.ts";
 import type { Ports, Resolver } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { DEFAULT_PORT, advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { AddressTroubles } from "../../../runtime/discovery/address-guard.ts";
 import { askProvider, providerHangs } from "./listing.ts";

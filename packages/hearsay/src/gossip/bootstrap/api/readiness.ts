@@ -12,7 +12,7 @@ import type { AbortOptions, NodeEvent } from "../../../core/kernel/index.ts";
 import type { MemberEvent } from "../../swim/index.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import type { Clock } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 
 export interface ReadinessDependencies {
   readonly clock: Clock;

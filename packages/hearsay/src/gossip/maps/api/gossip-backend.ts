@@ -6,7 +6,7 @@
 import { HearsayError, optionError } from "../../../core/kernel/index.ts";
 import { storeNameOf } from "../protocol/index.ts";
 import type { HostedMaps, KindNames, MapStore, ReplicaReference } from "../protocol/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { BackendListener, BackendOptions, MapBackend, KeyUpdates } from "./map-backend.ts";
 import type { AskedWrite, MapWrites, PendingWrite, WritingHost } from "./map-writes.ts";
 import type { CheckedWriteOptions, CloseOptions } from "./write-options.ts";

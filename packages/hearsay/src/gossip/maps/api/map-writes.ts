@@ -22,7 +22,7 @@ import {
 import type { Instant } from "../../../core/kernel/index.ts";
 import { MANY_WRITES, mutationOf } from "../protocol/index.ts";
 import type { MapCommand, MapHost, MapWrite, NodeMapHost } from "../protocol/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { CheckedWriteOptions, WriteResult } from "./write-options.ts";
 
 /** Only a write with `copies: "all"` has a result. */

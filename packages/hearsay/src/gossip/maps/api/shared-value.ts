@@ -15,7 +15,7 @@ import type { After } from "../../../runtime/schemas/validation-queue.ts";
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { EventBuffer, MissedEvents, Unsubscribe } from "../../../runtime/events/emitter.ts";
 import { inspection, showAs } from "../../../runtime/calls/inspection.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { asObject } from "../../../runtime/options/option-helpers.ts";
 import { CLEAR_OPTIONS, CLOSE_OPTIONS, KEY_OPTIONS } from "./write-options.ts";
 import type {

@@ -25,7 +25,7 @@ import {
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
 import { timedResolver } from "../../../runtime/discovery/timed-resolver.ts";
 import type { Resolver } from "../../../runtime/host/clock.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { checkSeeds } from "../../../runtime/options/network-options.ts";
 import { commandBroadcast, pause } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";

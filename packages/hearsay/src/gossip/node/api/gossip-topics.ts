@@ -6,7 +6,7 @@ import { checkNames, checkOptions } from "../../../core/kernel/index.ts";
 import { nameOfOrigin } from "../../broadcast/index.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import type { MessagesMissed } from "../../reliable-broadcast/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { checkTopicCount } from "../../topic/api/topic-limits.ts";
 import {
   checkSameOptions,

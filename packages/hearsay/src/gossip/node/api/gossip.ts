@@ -51,7 +51,7 @@ import { composeWire } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
 import { reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";

@@ -36,7 +36,7 @@ import type {
 import { Emitter } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import {
   checkFilter,
   checkSerfName,

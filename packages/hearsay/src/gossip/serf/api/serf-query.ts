@@ -9,7 +9,7 @@
  */
 import { decodeUtf8 } from "../../../core/codec/index.ts";
 import { Waiters } from "../../../core/kernel/index.ts";
-import { noop } from "../../../runtime/calls/noop.ts";
+import { noop } from "../../../runtime/noop.ts";
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import type { SubsystemHost } from "../../../runtime/subsystem/subsystem-host.ts";
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { later } from "../../../core/kernel/index.ts";
-import { GROUP_PREFIX } from "../../updates/protocol/index.ts";
-import { OwnUpdates } from "../../updates/api/own-updates.ts";
-import type { UpdatingNode } from "../../updates/api/own-updates.ts";
+import { GROUP_PREFIX } from "../protocol/index.ts";
+import { OwnUpdates } from "./own-updates.ts";
+import type { UpdatingNode } from "./own-updates.ts";
 import type { KeyUpdates } from "../../../gossip/maps/api/map-backend.ts";
 import type { ChangeValues } from "../../../gossip/maps/api/value-change.ts";
 import type { CheckedUpdateOptions } from "../../../gossip/maps/api/write-options.ts";

@@ -28,7 +28,7 @@ import {
   StreamMessageReader,
 } from "../../gossip/swim/index.ts";
 import type { MembershipConfig, MemberView } from "../../gossip/swim/index.ts";
-import { noop } from "../../runtime/calls/noop.ts";
+import { noop } from "../../runtime/noop.ts";
 import { DialedStream } from "../../runtime/driver/dialed-stream.ts";
 import type { HostIo } from "../../runtime/driver/host-effects.ts";
 import type { Pacer } from "../../runtime/driver/pacer.ts";
