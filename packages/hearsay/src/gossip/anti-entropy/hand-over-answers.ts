@@ -150,7 +150,7 @@ export class HandOverAnswers {
   /** The comparison is sent before the answer, so that a search can still end with the sender as its source. */
   #succeed(store: string, peer: PeerId, context: InputContext): void {
     const { search, succession } = this.#parts.stores.find(store).comparison;
-    succession?.custody.accept(context.now);
+    succession?.unreplicated.accept(context.now);
     if (search?.isOn() === true) this.#parts.compare([store], peer, context, true);
   }
 
@@ -158,7 +158,7 @@ export class HandOverAnswers {
   #redirect(peer: PeerId, { question: { store, ticket } }: Asker, { effects }: InputContext): void {
     const { peers, replicas, stores } = this.#parts;
     const row = stores.get(store);
-    const successor = replicas.named(row?.comparison.succession?.custody.successor ?? "");
+    const successor = replicas.named(row?.comparison.succession?.unreplicated.successor ?? "");
     const other = row === undefined ? replicas.of(store).find((one) => one !== peer) : successor;
     if (other === undefined || other === peer) return;
     effects.post(peer, { type: "handOverHint", store, ticket, member: peers.nameOf(other) });

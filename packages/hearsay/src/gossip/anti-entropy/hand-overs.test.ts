@@ -7,7 +7,7 @@ import type { HandOver, HandOverAnswer } from "./messages.ts";
 
 class ClosingReplica {
   readonly log: string[] = [];
-  readonly custody = {
+  readonly unreplicated = {
     version: 1,
     wroteAt: 0,
     successor: undefined,
@@ -32,7 +32,7 @@ class ClosingReplica {
 
   constructor(listed = [1, 2]) {
     const succession = {
-      custody: this.custody,
+      unreplicated: this.unreplicated,
       isNeeded: () => true,
       isLoading: () => this.isLoading,
       fingerprint: () => ({}),
@@ -101,8 +101,8 @@ test.for<[HandOverAnswer["state"][], string]>([
 
 test("a confirmation does not cover later writes", () => {
   const replica = new ClosingReplica([1]).begin();
-  replica.custody.version++;
-  expect(replica.answer(1, "complete").custody.successor).toBeUndefined();
+  replica.unreplicated.version++;
+  expect(replica.answer(1, "complete").unreplicated.successor).toBeUndefined();
   expect(replica.begin().answer(1, "complete", 1).runUntil()).toBe(
     "ask 1, done at 0, ask 1, loss at 2000",
   );
@@ -133,7 +133,7 @@ test.for([
   "only a short silence of a partner with all rows is no loss: %i ms, %s",
   ([ms, isShared, outcome]) => {
     const replica = new ClosingReplica([1]);
-    replica.custody.isShared = isShared;
+    replica.unreplicated.isShared = isShared;
     expect(replica.begin(ms).runUntil()).toBe(`ask 1, ${outcome} at ${ms}`);
   },
 );
@@ -145,7 +145,7 @@ test.for([
   "a write %i ms before the last replica was declared dead ends as %s",
   ([ms, outcome]) => {
     const replica = new ClosingReplica([]);
-    replica.custody.wroteAt = -ms;
+    replica.unreplicated.wroteAt = -ms;
     replica.lost.onFailed(replica.now);
     replica.lost.onReplica("m", "1", false, replica.now);
     expect(replica.begin().runUntil()).toBe(`${outcome} at 0`);

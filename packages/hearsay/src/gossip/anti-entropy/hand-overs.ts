@@ -172,8 +172,8 @@ export class HandOvers {
   review(store: string, context: InputContext): void {
     const state = this.states.get(store);
     if (state === undefined || this.#isEnding(store)) return;
-    const custody = this.#successionOf(store)?.custody;
-    if (custody !== undefined) custody.successor = undefined;
+    const unreplicated = this.#successionOf(store)?.unreplicated;
+    if (unreplicated !== undefined) unreplicated.successor = undefined;
     this.#end(store, state, false, context);
     this.states.delete(store);
   }
@@ -239,9 +239,9 @@ export class HandOvers {
   /** A successor that has crashed has handed nothing over in turn, so the next command asks again. */
   #forgetSuccessor(member: string): void {
     for (const store of this.states.keys()) {
-      const custody = this.#successionOf(store)?.custody;
-      if (custody?.successor !== member || this.#isRunning(store)) continue;
-      custody.successor = undefined;
+      const unreplicated = this.#successionOf(store)?.unreplicated;
+      if (unreplicated?.successor !== member || this.#isRunning(store)) continue;
+      unreplicated.successor = undefined;
       this.states.delete(store);
     }
   }
@@ -262,7 +262,7 @@ export class HandOvers {
   #stateFor(store: string, now: Instant): HandOverState | undefined {
     const succession = this.#successionOf(store);
     if (!this.#isEnding(store) || succession?.isNeeded() !== true) return undefined;
-    const { version } = succession.custody;
+    const { version } = succession.unreplicated;
     const last = this.states.get(store);
     const running = this.#isRunning(store) ? last : undefined;
     if (last?.version === version && (last.isOver || last === running)) return running;
@@ -304,8 +304,9 @@ export class HandOvers {
     const state = this.states.get(store);
     if (state === undefined) return;
     if (answer === "complete") {
-      const { custody } = this.#successionOf(store) as StoreSuccession;
-      if (custody.version === state.version) custody.successor = this.#parts.peers.nameOf(peer);
+      const { unreplicated } = this.#successionOf(store) as StoreSuccession;
+      if (unreplicated.version === state.version)
+        unreplicated.successor = this.#parts.peers.nameOf(peer);
       return this.#end(store, state, false, context);
     }
     if (answer === undefined) state.answers.delete(peer);
@@ -375,7 +376,7 @@ export class HandOvers {
       // The replicas get their time to answer from now on.
       const answeredAt = earlier(state.copyingUntil, later(now, RESPONSE_MS));
       if (answeredAt > state.silentUntil) state.silentUntil = answeredAt;
-      state.version = succession.custody.version;
+      state.version = succession.unreplicated.version;
     }
     return state.isDeferred;
   }
@@ -402,10 +403,10 @@ export class HandOvers {
    */
   #isProbablySlow(store: string, { since, answers }: HandOverState, now: Instant): boolean {
     if (now - since >= SILENT_WITHIN_MS) return false;
-    const { custody } = this.#successionOf(store) as StoreSuccession;
-    if (custody.version === 0 && this.#searches.isUndecided(store)) return true;
+    const { unreplicated } = this.#successionOf(store) as StoreSuccession;
+    if (unreplicated.version === 0 && this.#searches.isUndecided(store)) return true;
     const partner = this.#partnerOf(store);
-    return custody.isShared && partner !== undefined && answers.get(partner) !== "refused";
+    return unreplicated.isShared && partner !== undefined && answers.get(partner) !== "refused";
   }
 
   /**
@@ -426,7 +427,7 @@ export class HandOvers {
   /** Whether a replica that was declared dead, and may still be running, lacks a write of this node. */
   #hasLostReplica(store: string, now: Instant): boolean {
     const at = this.#parts.lost.since(store, now);
-    const wroteAt = this.#successionOf(store)?.custody.wroteAt ?? -Infinity;
+    const wroteAt = this.#successionOf(store)?.unreplicated.wroteAt ?? -Infinity;
     return at !== undefined && wroteAt > at - DETECTION_MS;
   }
 
@@ -439,14 +440,14 @@ export class HandOvers {
   /** The partner of the last comparison, if it is still listed. */
   #partnerOf(store: string): PeerId | undefined {
     const { peers, replicas } = this.#parts;
-    const name = this.#successionOf(store)?.custody.partner;
+    const name = this.#successionOf(store)?.unreplicated.partner;
     return replicas.of(store).find((peer) => peers.nameOf(peer) === name);
   }
 
   /** The replicas, in the order in which they are asked. Without a directory, any member may be one. */
   #candidatesOf(store: string, { named }: HandOverState, { rng }: InputContext): PeerId[] {
     const { replicas, unlisted } = this.#parts;
-    const isShared = this.#successionOf(store)?.custody.isShared === true;
+    const isShared = this.#successionOf(store)?.unreplicated.isShared === true;
     const next = replicas.treeOf(store).successors(isShared ? MAX_ASKED - 1 : Infinity);
     const others = unlisted.sample(unlisted.size, NO_PEER, rng);
     const all = [this.#partnerOf(store), replicas.named(named), ...next, ...others];

@@ -250,7 +250,7 @@ export interface UnreplicatedWrites {
 
 /** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
 export interface StoreSuccession {
-  readonly custody: UnreplicatedWrites;
+  readonly unreplicated: UnreplicatedWrites;
   /** Whether the store has contents to hand over. */
   isNeeded(): boolean;
   /** Whether the store's snapshot is still being read or merged. */

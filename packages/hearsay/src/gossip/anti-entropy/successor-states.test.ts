@@ -17,7 +17,7 @@ test.for([
   const note = (step: string) => () => log.push(step);
   const succession = {
     fingerprint: () => ({ high: 0, low: facts.includes("equal") ? 0 : 1 }),
-    custody: { accept: note("accept") },
+    unreplicated: { accept: note("accept") },
     pull: note("pull"),
     isPulling: () => !log.includes("pulled"),
     endPull() {},

@@ -105,7 +105,8 @@ export class ClosingMaps {
     return [...open.keys(), ...this.#unowned.map(({ store }) => store)].some((name) => {
       const store = this.#dependencies.host.store(name);
       return (
-        store === undefined || (store.hasContents && store.copies.custody.successor === undefined)
+        store === undefined ||
+        (store.hasContents && store.copies.unreplicated.successor === undefined)
       );
     });
   }
@@ -131,7 +132,10 @@ export class ClosingMaps {
   /** Describes what a failed hand-over of this store has left behind. */
   describe(name: string): string {
     const store = this.#dependencies.host.store(name);
-    return untransferredPart(name, store?.copies.custody.hasRecentWrite(store.heardAt) === true);
+    return untransferredPart(
+      name,
+      store?.copies.unreplicated.hasRecentWrite(store.heardAt) === true,
+    );
   }
 
   /**

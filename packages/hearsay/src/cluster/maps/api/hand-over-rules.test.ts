@@ -10,8 +10,12 @@ const OPEN = new Map([["m", {}]]);
 
 function setUp() {
   const clock = new SteppedClock();
-  const custody = { successor: undefined as string | undefined, hasRecentWrite: () => true };
-  const store = { hasContents: true, hasReplicas: false, copies: { isEnding: false, custody } };
+  const unreplicated = { successor: undefined as string | undefined, hasRecentWrite: () => true };
+  const store = {
+    hasContents: true,
+    hasReplicas: false,
+    copies: { isEnding: false, unreplicated },
+  };
   const snapshots = { isExclusive: true, ...methodSpies("discardVotes", "isNeeded", "scan") };
   const host = {
     ...methodSpies("command", "wallMs"),
@@ -128,7 +132,7 @@ test("a drain is repeated only after it has ended, and while a map lacks a succe
     ["b", 0],
     [undefined, 1],
   ] as const) {
-    store.copies.custody.successor = successor;
+    store.copies.unreplicated.successor = successor;
     closing.drain(OPEN);
     closing.drain(OPEN);
     expect(sent("handOver")).toHaveLength(count);

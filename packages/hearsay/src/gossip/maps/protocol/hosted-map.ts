@@ -203,7 +203,7 @@ export class HostedMap {
         changes: store.changes,
         isSearching: store.search.isOn,
         loaded: this.#isMerging ? "merging" : store.isLoading ? "waiting" : "none",
-        hasSuccessor: store.copies.custody.successor !== undefined,
+        hasSuccessor: store.copies.unreplicated.successor !== undefined,
       },
       disk: snapshots === undefined ? "none" : snapshots.write ? "writable" : "readOnly",
       maySearch: this.isOpening && this.#maySearch?.() === true,

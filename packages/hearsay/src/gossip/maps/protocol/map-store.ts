@@ -198,7 +198,7 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
       ...parts,
       search,
       clock: this.clock,
-      custody: this.copies.custody,
+      unreplicated: this.copies.unreplicated,
       hold: (bytes) => room.hold(bytes),
       changes: () => this.changes,
       merge: (rows, context, turn) => {
@@ -576,9 +576,9 @@ export class MapStore<C extends SharedCrdt = SharedCrdt> implements Store {
     // A row that was left out would be missing behind the next checkpoint. The records wait until there is room.
     this.room.checkAll(rows, this.map);
     const hasGained = this.takeRows(rows, turn);
-    if (hasGained) this.copies.custody.wroteAt = turn.now;
+    if (hasGained) this.copies.unreplicated.wroteAt = turn.now;
     // The ring may end with this node, so a hand-over that began earlier must be repeated.
-    if (hasGained && this.copies.isEnding) this.copies.custody.accept(turn.now);
+    if (hasGained && this.copies.isEnding) this.copies.unreplicated.accept(turn.now);
   }
 
   #reportFull(turn: StoreTurn): void {

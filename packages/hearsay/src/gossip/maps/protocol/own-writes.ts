@@ -68,7 +68,7 @@ interface Part {
 export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOffering {
   wanted: StoreCopies["wanted"];
   isEnding = false;
-  readonly custody: UnreplicatedWrites = new UnreplicatedWrites();
+  readonly unreplicated: UnreplicatedWrites = new UnreplicatedWrites();
   /** Whether the deprecated mutation `handOn` waits for `mapHandedOn`. */
   isHandingOn = false;
   readonly offering: StoreOffering = this;
@@ -140,7 +140,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     if (!rows.every((row) => map.covers(row))) return undefined;
     // With an offer without rows, a node of 0.3 asks whether this node has the whole map.
     if (rows.length === 0 && !this.#store.isInStep()) return undefined;
-    if (!this.isEnding) this.custody.accept(now);
+    if (!this.isEnding) this.unreplicated.accept(now);
     return this.#self;
   }
 
@@ -197,7 +197,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
   handedOver(turn: StoreTurn): void {
     if (!this.isHandingOn) return;
     this.isHandingOn = false;
-    const { successor, isShared, wroteAt } = this.custody;
+    const { successor, isShared, wroteAt } = this.unreplicated;
     const isComplete = successor !== undefined;
     const unconfirmed = Number(!isComplete && !isShared && wroteAt > -Infinity);
     turn.notify<MapEvent>({ type: "mapHandedOn", map: this.#store.name, isComplete, unconfirmed });
@@ -226,7 +226,7 @@ export class OwnWrites<C extends SharedCrdt> implements StoreCopies, StoreOfferi
     // An addition may be in another sum of this node by the time it is offered again.
     const offered = asked.type === "add" ? OWN_SUMS : key;
     if (awaited !== undefined) this.awaited.add(awaited, offered);
-    this.custody.wrote(turn.now);
+    this.unreplicated.wrote(turn.now);
     this.#store.changed([key], turn);
     if (asked.pace === "gathered") {
       this.#gather(key, awaited?.ticket);

@@ -64,6 +64,9 @@ test.for([true, false])(
     const ann = scene.node("ann", {}, true);
     scene.compare(ann, scene.node("bob", {}, searches));
     const expected = searches ? undefined : "bob";
-    expect([ann.store.inStepWith, ann.store.copies.custody.partner]).toEqual([expected, expected]);
+    expect([ann.store.inStepWith, ann.store.copies.unreplicated.partner]).toEqual([
+      expected,
+      expected,
+    ]);
   },
 );

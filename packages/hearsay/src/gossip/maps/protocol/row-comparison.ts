@@ -319,7 +319,7 @@ export class RowComparison implements Comparison {
     }
     // A pull sends no rows, and can run before the replicas know each other. So it does not put the two stores in step.
     if (comparisonId < PULL_IDS) return;
-    if (!asks) store.copies.custody.compared(sender, false, turn.now);
+    if (!asks) store.copies.unreplicated.compared(sender, false, turn.now);
     store.nothingMissing(sender, turn, asks, hasContext);
   }
 
@@ -401,7 +401,7 @@ function summaryOf(store: MapStore): StoreSummary {
     isDue: () => store.forgetting.wantsContext || store.isLoading,
     agreed(holder, wallMs, turn) {
       store.heard(holder, wallMs, turn);
-      store.copies.custody.compared(holder, true, turn.now);
+      store.copies.unreplicated.compared(holder, true, turn.now);
       // The fingerprints cover `earlyMs`.
       store.forgetting.inherit(store.forgetting.earlyMs);
       store.nothingMissing(holder, turn, false, false);
@@ -438,7 +438,7 @@ function successionOf(store: MapStore, rows: RowComparison): StoreSuccession {
   const { copies } = store;
   const { pulls } = store.transfer;
   return {
-    custody: copies.custody,
+    unreplicated: copies.unreplicated,
     isNeeded: () => store.hasContents,
     isLoading: () => store.loading.isPending,
     isRequested: () => copies.isHandingOn,

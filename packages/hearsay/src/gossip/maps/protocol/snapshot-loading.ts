@@ -41,7 +41,7 @@ export interface LoadingStore {
   readonly forgetting: Forgetting;
   readonly folding: CounterFolding | undefined;
   readonly clock: HybridClock;
-  readonly custody: UnreplicatedWrites;
+  readonly unreplicated: UnreplicatedWrites;
   /** Sets the number of bytes that count against the memory limits. */
   hold(bytes: number): void;
   changes(): number;
@@ -220,7 +220,7 @@ export class SnapshotLoading {
     const alive = rows.filter((row) => !map.wasDeleted(row, horizonMs, nowMs));
     const [changes, refusals] = [store.changes(), map.refusals];
     const context = isLast && !loaded.hasRefused ? loaded.context : [];
-    if (store.merge(alive, context, turn)) store.custody.accept(turn.now);
+    if (store.merge(alive, context, turn)) store.unreplicated.accept(turn.now);
     loaded.hasRefused ||= map.refusals !== refusals;
     loaded.ownChanges += store.changes() - changes;
   }
@@ -253,7 +253,7 @@ export class SnapshotLoading {
     if (revived.length > 0) {
       for (const row of revived) map.deleteAgain(row, nowMs);
       store.changed([...new Set(revived.map(({ key }) => key))], turn);
-      store.custody.accept(turn.now);
+      store.unreplicated.accept(turn.now);
     }
     return this.#unchecked === undefined;
   }

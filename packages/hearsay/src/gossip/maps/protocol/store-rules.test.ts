@@ -71,14 +71,14 @@ describe("a write", () => {
     "with the pace %s is sent once, and voids an earlier hand-over",
     (pace) => {
       const { store, mutate, spread } = setUp();
-      store.copies.custody.successor = "peer";
+      store.copies.unreplicated.successor = "peer";
       const delta = mutate(setOf("k", { pace, awaited: ONE }));
       const direct = delta ? [store.copies.wanted] : [];
       for (let i = 0; i < 2; i++) mutate({ type: "spread" });
       expect([...direct, ...spread.mock.calls.map(([, wanted]) => wanted)]).toMatchObject([
         { copies: 1 },
       ]);
-      expect(store.copies.custody).toMatchObject({ successor: undefined, wroteAt: 0 });
+      expect(store.copies.unreplicated).toMatchObject({ successor: undefined, wroteAt: 0 });
     },
   );
 
@@ -127,7 +127,7 @@ describe("a write", () => {
     const { store, receive, written, turn } = setUp();
     const confirm = (delta = written()) => [
       store.copies.confirm(store.codec.writeDelta(delta), turn().now),
-      store.copies.custody.version,
+      store.copies.unreplicated.version,
     ];
     expect(confirm()).toEqual([undefined, 0]);
     receive("a");
@@ -251,7 +251,7 @@ describe("agreed rows", () => {
       mutate({ type: "ending", isEnding });
       const records = [Uint8Array.of(0xc1), writeAgreedRows(store, written("a").rows)];
       for (let i = 0; i < 2; i++) mutate({ type: "agreed", records });
-      expect([store.size, drop.mock.calls.length, store.copies.custody]).toMatchObject([
+      expect([store.size, drop.mock.calls.length, store.copies.unreplicated]).toMatchObject([
         1,
         2,
         { wroteAt: 0, version: Number(isEnding) },
@@ -295,7 +295,7 @@ describe("a snapshot", () => {
       true,
     ]);
     tendAt(100);
-    expect([memory.loaded, store.size, store.copies.custody.version]).toEqual([0, 1, 1]);
+    expect([memory.loaded, store.size, store.copies.unreplicated.version]).toEqual([0, 1, 1]);
     expect([store.loading.isPending, store.map.hasSeen("peer", 1)]).toEqual([false, true]);
   });
 
@@ -335,7 +335,7 @@ describe("a snapshot", () => {
     tendAt(scene.now);
     mutate({ type: "load", saved: written(), patienceMs: 0 });
     mutate({ type: "takeUp" });
-    expect([keys(), store.copies.custody.version]).toEqual([[...kept, "own"].sort(), 2]);
+    expect([keys(), store.copies.unreplicated.version]).toEqual([[...kept, "own"].sort(), 2]);
     expect(events("mapChanged").at(-1)).toMatchObject({
       changes: [{ key: "deleted", values: [] }],
     });

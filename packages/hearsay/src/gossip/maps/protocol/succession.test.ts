@@ -40,7 +40,9 @@ describe("a hand-over", () => {
     node
       .mutate({ type: "load", saved: writer().store.map.save(), patienceMs: 0 })
       .mutate({ type: "takeUp" });
-    expect(node.run(50).receive(1, answer("complete")).store.copies.custody.successor).toBe("1");
+    expect(node.run(50).receive(1, answer("complete")).store.copies.unreplicated.successor).toBe(
+      "1",
+    );
   });
 
   test("quadruples the asked replicas every 50 ms, until it has asked all", () => {
@@ -52,7 +54,7 @@ describe("a hand-over", () => {
 
   test("asks the partner of the last comparison first", () => {
     const node = writer(1, 2, 3);
-    node.store.copies.custody.compared("2", true, node.scene.turn.now);
+    node.store.copies.unreplicated.compared("2", true, node.scene.turn.now);
     expect(handOver(node).receivers("handOver")).toEqual([2]);
   });
 
@@ -89,16 +91,15 @@ describe("a hand-over", () => {
 
   test("is void once the map has been reopened", () => {
     const node = handOver(writer(1)).receive(1, answer("complete")).ending(false);
-    expect(node.store.copies.custody.successor).toBeUndefined();
+    expect(node.store.copies.unreplicated.successor).toBeUndefined();
     expect(handOver(node).receivers("handOver")).toEqual([1, 1]);
   });
 
   test("loses its successor only when that member crashes", () => {
     const node = handOver(writer(1, 2)).receive(1, answer("complete"));
-    expect([2, 1].map((peer) => node.down(peer, "failed").store.copies.custody.successor)).toEqual([
-      "1",
-      undefined,
-    ]);
+    expect(
+      [2, 1].map((peer) => node.down(peer, "failed").store.copies.unreplicated.successor),
+    ).toEqual(["1", undefined]);
   });
 
   test("repeats its question after a lost session", () => {
@@ -161,7 +162,7 @@ describe("a successor", () => {
     const { node, closing, states } = askedBy(new ScriptedReplica([1]).open(), "a", "b");
     expect(states()).toEqual(["comparing"]);
     const { store } = node.serve(1, closing);
-    expect([states(), store.size, store.copies.custody.version]).toEqual([["complete"], 2, 1]);
+    expect([states(), store.size, store.copies.unreplicated.version]).toEqual([["complete"], 2, 1]);
   });
 
   test("confirms equal rows at once, but only if it knows the forgotten deletions", () => {

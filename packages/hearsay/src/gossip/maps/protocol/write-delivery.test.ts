@@ -287,9 +287,12 @@ describe("a summary", () => {
     const [different, equal] = [nodeWith(1), nodeWith(1).set("k")].map(
       (peer) => peer.run(1000).sent("summary")[0]!,
     );
-    const { custody } = node.store.copies;
-    expect([node.receive(1, different!).receivers("talk"), custody.isShared]).toEqual([[1], false]);
-    expect([node.receive(1, equal!).receivers("talk"), custody.isShared]).toEqual([[], true]);
+    const { unreplicated } = node.store.copies;
+    expect([node.receive(1, different!).receivers("talk"), unreplicated.isShared]).toEqual([
+      [1],
+      false,
+    ]);
+    expect([node.receive(1, equal!).receivers("talk"), unreplicated.isShared]).toEqual([[], true]);
   });
 
   test("leads to the map that differs among many", () => {
