@@ -22,10 +22,15 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   ),
   usage("the same, with encryption and a label", "cluster a b key=k1 label=dc1"),
   usage(
-    "topics over randomLinks or hyparview; `topics` checks that all nodes have all messages",
-    "cluster a b c topics=randomLinks",
+    "a topic, as `createNode` runs it; `topics` checks that every subscriber has received each message or reported its loss",
+    "cluster a b c topics=pubsub",
     "publish a",
     "topics",
+  ),
+  usage(
+    "a topic on toolkit protocols, Plumtree over an overlay, which `createNode` does not run; `topics` checks that all nodes have all messages",
+    "cluster a b c topics=randomLinks",
+    "cluster a b c topics=hyparview",
   ),
   usage(
     "a second failure detector (heartbeat, phi or gems); `judgements` checks its verdicts for half a minute",

@@ -196,7 +196,8 @@ function viewsIn(
   names: ReadonlyMap<string, string>,
 ): readonly StoryView[] {
   const { event, at, node } = entry;
-  if (!("member" in event)) return [];
+  // The event of a broken link has a `member` too, which is only a name.
+  if (!("member" in event) || typeof event.member !== "object") return [];
   const { name: about, state } = event.member as { name: string; state: MemberState };
   const text = sentence(entry, (address) => names.get(address) ?? address) ?? "";
   return [{ at: at - startedAt, node, about, state, text }];

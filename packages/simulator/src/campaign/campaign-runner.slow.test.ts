@@ -71,6 +71,12 @@ test("one seed in eight has topics, and keeps what they promise; with them a see
   expect(withThem!.replaceAll(added, "")).toBe(without!.replaceAll(added, ""));
 });
 
+test("seeds with topics run what createNode runs, and also the toolkit protocols", () => {
+  const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
+  const protocols = seeds.flatMap((seed) => / topics=(\w+)/.exec(planOf(seed).text)?.[1] ?? []);
+  expect(new Set(protocols)).toEqual(new Set(["pubsub", "randomLinks", "hyparview"]));
+});
+
 test("one seed in eight has state, and keeps what it promises; with it a seed tells the same story", () => {
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const telling = seeds.filter((seed) => / state=on/.test(planOf(seed).text));

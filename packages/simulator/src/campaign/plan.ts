@@ -13,6 +13,7 @@ import type { MembershipPreset } from "../../../hearsay/src/gossip/swim/index.ts
 import { agreementBoundMs } from "../checkers/liveness.ts";
 import { DETECTORS } from "../hosted/detectors.ts";
 import { mapsWord } from "../hosted/map-kinds.ts";
+import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
 import { optionNames } from "../option-names.ts";
 import type { OptionNames } from "../option-names.ts";
@@ -65,6 +66,8 @@ export interface Plan {
 /** As many as a range of names in a scenario can have. */
 const MAX_NODES = 1024;
 const PRESETS: readonly MembershipPreset[] = ["local", "local", "local", "lan"];
+/** Half of the seeds with topics run what `createNode` runs. The others test the toolkit protocols. */
+const TOPICS: readonly TopicProtocol[] = ["randomLinks", "pubsub", "pubsub", "hyparview"];
 /**
  * One seed of so many has keys, one has topics, and so on for each part and each rare fault. Most
  * seeds stay fast, and 64 seeds have each of them.
@@ -122,8 +125,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const isSealed = has(options.sealed, rng);
   const topicsRng = new Sfc32(seed, STREAMS.parts);
   const hasTopics = has(options.topics, topicsRng);
-  const overlay = pickOne(["randomLinks", "hyparview"], topicsRng);
-  const topics = hasTopics ? ` topics=${overlay}` : "";
+  const protocol = pickOne(TOPICS, topicsRng);
+  const topics = hasTopics ? ` topics=${protocol}` : "";
   const [mapsRng, stateRng, detectorRng] = [stream("maps"), stream("state"), stream("detector")];
   const conflict = pickOne(["observed-remove", "last-writer-wins"] as const, stream("conflict"));
   const maps = has(options.maps, mapsRng) ? ` ${mapsWord(conflict)}` : "";

@@ -29,7 +29,8 @@ export class Incarnations implements Checker {
     // During a step, the node itself may have a new incarnation already.
     this.#learn(node);
     const { type, member } = event as MembershipEvent;
-    if (member === undefined || type === "conflict") return undefined;
+    // The event of a broken link has a `member` too, which is only a name.
+    if (typeof member !== "object" || type === "conflict") return undefined;
     const highest = this.#highest.get(member.name);
     if (highest === undefined) return `reports the member ${member.name}, which never existed`;
     this.looks++;

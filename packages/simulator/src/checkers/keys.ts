@@ -46,7 +46,8 @@ export class Keys implements Checker {
   event({ node, event }: WorldEvent): string | undefined {
     const cluster = this.#cluster as Cluster;
     const { type, member } = event as MembershipEvent;
-    if (member === undefined || type === "conflict" || !cluster.hasSecrets) return undefined;
+    // The event of a broken link has a `member` too, which is only a name.
+    if (typeof member !== "object" || type === "conflict" || !cluster.hasSecrets) return undefined;
     this.#mergeGroups();
     this.looks++;
     const root = this.#rootOf(node);

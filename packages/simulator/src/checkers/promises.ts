@@ -30,7 +30,7 @@ export class Promises implements Checker {
     if (event.type !== "delivered") return undefined;
     this.looks++;
     const { origin, payload } = event as Delivered;
-    const what = describe(event as Delivered);
+    const what = publicationText(event as Delivered);
     const run = this.#runOf(node);
     const text = payload.join();
     const got = this.#publications.get(what);
@@ -66,6 +66,6 @@ export class Promises implements Checker {
   }
 }
 
-function describe({ origin, epoch, number }: PublicationId): string {
+export function publicationText({ origin, epoch, number }: PublicationId): string {
   return `publication ${number} of ${origin} (epoch ${epoch})`;
 }

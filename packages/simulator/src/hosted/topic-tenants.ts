@@ -1,5 +1,6 @@
 /**
- * The machines for topics in a simulated cluster: the same as on sockets.
+ * The toolkit protocols behind `topics=randomLinks` and `topics=hyparview`: Plumtree with repair,
+ * on an overlay. `createNode` does not run this combination; `shared-topic.ts` has what it runs.
  * @module
  */
 import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
@@ -16,7 +17,14 @@ import type { NodeContext } from "../world/node-spec.ts";
 
 export type TopicOverlay = typeof RANDOM_LINKS | typeof HYPARVIEW;
 
-export const TOPIC_OVERLAYS: ReadonlySet<string> = new Set<TopicOverlay>([RANDOM_LINKS, HYPARVIEW]);
+/** The values of `topics=`. */
+export type TopicProtocol = "pubsub" | TopicOverlay;
+
+export const TOPIC_PROTOCOLS: ReadonlySet<string> = new Set<TopicProtocol>([
+  "pubsub",
+  RANDOM_LINKS,
+  HYPARVIEW,
+]);
 
 /** For links with a latency of some milliseconds. */
 const PLUMTREE: Partial<PlumtreeConfig> = {

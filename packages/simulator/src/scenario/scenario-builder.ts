@@ -347,7 +347,7 @@ export class Scenario {
     return this.#append("counts");
   }
 
-  /** Makes each node publish on a topic. Needs a cluster setting such as `topics=randomLinks`. */
+  /** Makes each node publish on a topic. Needs a cluster setting such as `topics=pubsub`. */
   publish(names: Names): this {
     return this.#append("publish", namesText(names));
   }

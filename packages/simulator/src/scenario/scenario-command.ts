@@ -14,7 +14,7 @@ import type { KindLabel } from "../../../hearsay/src/gossip/maps/protocol/index.
 import type { Latency } from "../network/distributions.ts";
 import type { Memory } from "../world/node-spec.ts";
 import type { Place, Protocol } from "../network/place.ts";
-import type { TopicOverlay } from "../hosted/topic-tenants.ts";
+import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
 export type ScenarioCommand =
   | ClusterCommand
@@ -37,8 +37,8 @@ export interface ClusterCommand {
   readonly key?: string;
   /** The label of all nodes. */
   readonly label?: string;
-  /** The overlay for topics, if nodes have them. */
-  readonly topics?: TopicOverlay;
+  /** The protocol for topics, if nodes have them. */
+  readonly topics?: TopicProtocol;
   /** The kind of the shared map, if there is one. */
   readonly maps?: KindLabel;
   /** Whether nodes have state. */

@@ -30,8 +30,9 @@ export function applyCommand(
       // The world reports unknown names.
       cluster.world.addressOf(command.name);
       return write(command, parts);
+    case "publish":
+      return parts.publish(command.names, cluster);
     default:
-      if (command.type === "publish") parts.need("topics");
       if (command.type === "tell") parts.need("state");
       for (const name of command.names) applyToNode(name, command, cluster);
   }
@@ -40,15 +41,13 @@ export function applyCommand(
 /** Carries out a command for one of its nodes. */
 function applyToNode(
   name: string,
-  command: Exclude<NodeCommand, { type: "tags" | "set" | "delete" }>,
+  command: Exclude<NodeCommand, { type: "tags" | "set" | "delete" | "publish" }>,
   cluster: Cluster,
 ): void {
   const { world } = cluster;
   switch (command.type) {
     case "add":
       return cluster.add(name, undefined, command.at, command.as);
-    case "publish":
-      return cluster.publish(name);
     case "tell":
       return cluster.tell(name);
     case "leave":

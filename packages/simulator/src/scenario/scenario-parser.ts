@@ -32,8 +32,8 @@ import type { Protocol } from "../network/place.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 import { LATEST_PROTOCOL } from "../../../hearsay/src/gossip/swim/index.ts";
 import { Words } from "./scenario-words.ts";
-import { TOPIC_OVERLAYS } from "../hosted/topic-tenants.ts";
-import type { TopicOverlay } from "../hosted/topic-tenants.ts";
+import { TOPIC_PROTOCOLS } from "../hosted/topic-tenants.ts";
+import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
 /** One region, with enough spread that datagrams overtake each other. */
 const DEFAULT_LATENCY = "1..10ms";
@@ -127,8 +127,8 @@ function cluster(words: Words): ClusterCommand {
   const seeds = seedNames === "" ? [] : words.names(seedNames.split(","));
   for (const name of seeds) words.expect(names.includes(name), "seeds among the named nodes");
   const [key, label, topics] = [take("key", ""), take("label", ""), take("topics", "")];
-  const overlays = [...TOPIC_OVERLAYS].join(" or ");
-  words.expect(topics === "" || TOPIC_OVERLAYS.has(topics), `topics=${overlays}`);
+  const protocols = [...TOPIC_PROTOCOLS].join(" or ");
+  words.expect(topics === "" || TOPIC_PROTOCOLS.has(topics), `topics=${protocols}`);
   const [maps, state] = [take("maps", "off"), take("state", "off")];
   const mapKinds = ["off", ...MAP_KINDS.keys()].join(" or ");
   words.expect(maps === "off" || MAP_KINDS.has(maps), `maps=${mapKinds}`);
@@ -144,7 +144,7 @@ function cluster(words: Words): ClusterCommand {
   const more = {
     ...(key !== "" && { key }),
     ...(label !== "" && { label }),
-    ...(topics !== "" && { topics: topics as TopicOverlay }),
+    ...(topics !== "" && { topics: topics as TopicProtocol }),
     ...(mapKind !== undefined && { maps: mapKind }),
     ...(state === "on" && { state: true }),
     ...(detector !== "" && { detector: detector as DetectorName }),

@@ -38,7 +38,7 @@ test.each([
   ["cluster a\nmembers b", 'line 2: no node is named "b"'],
   [
     "cluster a\npublish a",
-    "line 2: the nodes have no topics; enable them as in: cluster a b topics=randomLinks",
+    "line 2: the nodes have no topics; enable them as in: cluster a b topics=pubsub",
   ],
   ["cluster a\ntell a", "line 2: the nodes have no state; enable it as in: cluster a b state=on"],
   ["cluster a\nset a x=1", "line 2: the nodes share no map; enable it as in: cluster a b maps=on"],

@@ -7,7 +7,7 @@
  * @module
  */
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { DirectoryView, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import type { PartChecker } from "../checkers/checker.ts";
 import { Promises } from "../checkers/promises.ts";
@@ -15,13 +15,16 @@ import { Scuttlebutt } from "../checkers/scuttlebutt.ts";
 import { SecondDetector } from "../checkers/second-detector.ts";
 import { Totals } from "../checkers/totals.ts";
 import type { Cluster } from "../cluster/cluster.ts";
+import { directoryOf } from "../hosted/directory.ts";
 import { Detectors } from "../hosted/detectors.ts";
 import type { NodeContext } from "../world/node-spec.ts";
 import type { ClusterCommand } from "./scenario-command.ts";
 import { SharedAggregates } from "../hosted/shared-aggregates.ts";
 import { SharedMaps } from "../hosted/shared-maps.ts";
+import { SharedTopic } from "../hosted/shared-topic.ts";
 import { watchedState } from "../hosted/state-tenants.ts";
 import { topicTenants } from "../hosted/topic-tenants.ts";
+import type { TopicOverlay } from "../hosted/topic-tenants.ts";
 import type { World } from "../world/world.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
@@ -30,7 +33,13 @@ export type StoryQuestion = "topics" | "maps" | "state" | "judgements" | "aggreg
 
 interface StoryPart {
   readonly checker: PartChecker;
-  tenants(node: string, context: NodeContext, own: Membership): readonly Tenant[];
+  /** The first call of `directory` adds the directory to the node. */
+  tenants(
+    node: string,
+    context: NodeContext,
+    own: Membership,
+    directory: () => DirectoryView,
+  ): readonly Tenant[];
   /** Called before the first node starts. */
   began?(world: World): void;
   /** Called when a run of a node begins. `kept` is what its application had stored. */
@@ -45,7 +54,7 @@ interface StoryPart {
 }
 
 const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
-  topics: "the nodes have no topics; enable them as in: cluster a b topics=randomLinks",
+  topics: "the nodes have no topics; enable them as in: cluster a b topics=pubsub",
   maps: "the nodes share no map; enable it as in: cluster a b maps=on",
   state: "the nodes have no state; enable it as in: cluster a b state=on",
   judgements: "the nodes have no detectors; enable them as in: cluster a b detector=gems",
@@ -56,17 +65,16 @@ export class StoryParts {
   readonly #parts: ReadonlyMap<StoryQuestion, StoryPart>;
   /** The map, if there is one. Commands write to it. */
   readonly maps: SharedMaps | undefined;
+  readonly #topic: SharedTopic | undefined;
 
   /** The parts of a new scenario. */
   constructor({ topics, maps, state, detector, aggregates }: ClusterCommand) {
     this.maps = maps && new SharedMaps(maps);
     const parts = new Map<StoryQuestion, StoryPart>();
-    if (topics !== undefined) {
-      parts.set(
-        "topics",
-        topicsPart((context, own) => topicTenants(topics, context, own)),
-      );
-    }
+    if (topics === "pubsub") {
+      this.#topic = new SharedTopic();
+      parts.set("topics", pubSubPart(this.#topic));
+    } else if (topics !== undefined) parts.set("topics", plumtreePart(topics));
     if (this.maps !== undefined) parts.set("maps", mapsPart(this.maps));
     if (state === true) parts.set("state", statePart());
     if (detector !== undefined) parts.set("judgements", judgementsPart(new Detectors(detector)));
@@ -79,7 +87,20 @@ export class StoryParts {
   }
 
   tenants(node: string, context: NodeContext, own: Membership): readonly Tenant[] {
-    return [...this.#parts.values()].flatMap((part) => part.tenants(node, context, own));
+    let directory: (Tenant & DirectoryView) | undefined;
+    const tenants = [...this.#parts.values()].flatMap((part) => {
+      return part.tenants(node, context, own, () => (directory ??= directoryOf(context, own)));
+    });
+    return directory === undefined ? tenants : [directory, ...tenants];
+  }
+
+  /**
+   * Makes each of these nodes publish a unique value.
+   * @throws HearsayError `ERR_STATE` if the nodes have no topics
+   */
+  publish(nodes: readonly string[], cluster: Cluster): void {
+    this.need("topics");
+    for (const node of nodes) (this.#topic ?? cluster).publish(node);
   }
 
   began(world: World): void {
@@ -130,13 +151,27 @@ export class StoryParts {
   }
 }
 
-function topicsPart(
-  tenants: (context: NodeContext, own: Membership) => readonly Tenant[],
-): StoryPart {
+function pubSubPart(topic: SharedTopic): StoryPart {
+  const { checker } = topic;
+  return {
+    checker,
+    tenants: (node, context, _, directory) => [topic.tenant(node, context, directory())],
+    began: (world) => topic.began(world),
+    started: (node) => topic.started(node),
+    event: (event) => topic.event(event),
+    wrong: ({ live }) => checker.missing(live),
+    fine: () => {
+      const { looks, losses } = checker;
+      return `${looks} deliveries, ${losses === 0 ? "none missing" : `${losses} reported as lost`}`;
+    },
+  };
+}
+
+function plumtreePart(overlay: TopicOverlay): StoryPart {
   const checker = new Promises();
   return {
     checker,
-    tenants: (_, context, own) => tenants(context, own),
+    tenants: (_, context, own) => topicTenants(overlay, context, own),
     started: (node) => checker.started(node),
     event: (event) => checker.event(event),
     wrong: ({ live }) => {

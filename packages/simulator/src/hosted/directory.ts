@@ -1,0 +1,17 @@
+/**
+ * The directory of a simulated node, as `createNode` makes it. Maps and `topics=pubsub` share it.
+ * @module
+ */
+import { Directory } from "../../../hearsay/src/cluster/directory/index.ts";
+import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
+import { zonesOf } from "../../../hearsay/src/node/machine/zones.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+
+export function directoryOf(
+  { name, peers, epochSeconds }: NodeContext,
+  membership: Membership,
+): Directory {
+  const epoch = Math.max(0, epochSeconds);
+  const zoneOf = zonesOf(membership, undefined);
+  return new Directory({ name, epoch, peers, zoneOf, degraded: membership.degraded });
+}

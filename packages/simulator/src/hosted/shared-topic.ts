@@ -1,0 +1,97 @@
+/**
+ * The topic of a scenario with `topics=pubsub`. It uses `PubSub` with the default options, as
+ * `node.topic()` of `createNode` does. Every node subscribes when it starts.
+ * @module
+ */
+import { deliveryConfigs } from "../../../hearsay/src/cluster/topics/api/delivery-options.ts";
+import {
+  packedSize,
+  packPayload,
+  PubSub,
+} from "../../../hearsay/src/cluster/topics/protocol/index.ts";
+import type { PubSubCommand } from "../../../hearsay/src/cluster/topics/protocol/index.ts";
+import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
+import { resolveCompositionConfig } from "../../../hearsay/src/core/composition/index.ts";
+import type { DirectoryView, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import { Subscriptions } from "../checkers/subscriptions.ts";
+import type { NodeContext } from "../world/node-spec.ts";
+import type { WorldEvent } from "../world/world-options.ts";
+import type { World } from "../world/world.ts";
+
+const TOPIC = "t";
+const { pubSub: CONFIG } = deliveryConfigs({}, resolveCompositionConfig().packetBytes);
+
+interface TopicNode {
+  readonly machine: PubSub;
+  readonly directory: DirectoryView;
+  readonly origin: string;
+  readonly epoch: number;
+}
+
+export class SharedTopic {
+  readonly checker: Subscriptions = new Subscriptions();
+  /** The latest run of each node. */
+  readonly #nodes = new Map<string, TopicNode>();
+  /** How many messages the latest run of each node has published. */
+  readonly #numbers = new Map<string, number>();
+  #publications = 0;
+  #world: World | undefined;
+
+  /** Sets the world of the nodes, before the first one starts. */
+  began(world: World): void {
+    this.#world = world;
+  }
+
+  tenant(node: string, context: NodeContext, directory: DirectoryView): Tenant {
+    const { name, peers, epochSeconds } = context;
+    const machine = new PubSub({ name, peers, directory, config: CONFIG });
+    this.#nodes.set(node, { machine, directory, origin: name, epoch: Math.max(0, epochSeconds) });
+    return machine;
+  }
+
+  /** A run of a node begins, and subscribes. */
+  started(node: string): void {
+    const world = this.#need();
+    this.#numbers.set(node, 0);
+    this.checker.started(node);
+    world.after(0, () => {
+      if (!world.isAlive(node)) return;
+      this.#command(node, { type: "subscribe", topic: TOPIC, isSubscribed: true });
+    });
+  }
+
+  /** Publishes a unique value. */
+  publish(node: string): void {
+    // The world reports unknown names.
+    this.#need().addressOf(node);
+    const { origin, epoch } = this.#nodes.get(node) as TopicNode;
+    const number = (this.#numbers.get(node) ?? 0) + 1;
+    const text = `${node} ${++this.#publications}`;
+    const payload = encodeUtf8(text);
+    const payloads = new Uint8Array(packedSize(payload.length));
+    packPayload(payload, payloads, 0);
+    const run = { topic: TOPIC, epoch, number, count: 1, payloads };
+    this.#command(node, { type: "publish", ...run, askAfterMs: undefined, trace: undefined });
+    this.#numbers.set(node, number);
+    this.checker.published(node, { origin, epoch, number }, payload);
+  }
+
+  /** Checks an event of a node, and describes the violation, if any. */
+  event({ node, event }: WorldEvent): string | undefined {
+    if (event.type === "subscriptionsSettled") {
+      // The condition of `topic.ready()`.
+      const { directory } = this.#nodes.get(node) as TopicNode;
+      if (directory.hasOthers && directory.isSettled("topic", TOPIC)) this.checker.ready(node);
+    }
+    return this.checker.event(node, event);
+  }
+
+  #command(node: string, command: PubSubCommand): void {
+    this.#need().command(node, (this.#nodes.get(node) as TopicNode).machine.name, command);
+  }
+
+  #need(): World {
+    if (this.#world === undefined) throw new Error("BUG: no world yet");
+    return this.#world;
+  }
+}
