@@ -43,7 +43,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "aggregates",
   ),
   usage(
-    "a map (on or observed-remove), a set or a counter; `set a x=5` adds five to a counter; `maps` checks that all replicas are equal and complete",
+    "a map (on or observed-remove), a set or a counter, as `createNode` runs them; `set a x=5` adds five to a counter; `maps` checks that all replicas are equal and complete",
     "cluster a b c maps=on",
     "cluster a b c maps=counter",
     "set a x=1 y=2",

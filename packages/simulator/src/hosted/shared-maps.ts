@@ -1,5 +1,6 @@
 /**
- * A shared map of the nodes in a scenario. It has the same host as on sockets.
+ * A shared map of the nodes in a scenario. As with `createNode`, it finds the other replicas in
+ * the directory, and searches them for its first copy.
  *
  *     start ──▶ HostedMaps ──▶ NodeMapHost ──▶ world
  *     kill  ──▶ a snapshot, as it would be in a file
@@ -8,9 +9,10 @@
  */
 import type { AntiEntropy } from "../../../hearsay/src/gossip/anti-entropy/index.ts";
 import { encodeUtf8 } from "../../../hearsay/src/core/codec/index.ts";
+import { FIRST_JOIN_MS } from "../../../hearsay/src/gossip/bootstrap/api/readiness.ts";
 import type { PNCounter } from "../../../hearsay/src/gossip/crdt/index.ts";
 import { HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
-import type { NodeEvent, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
+import type { DirectoryView, NodeEvent, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Membership } from "../../../hearsay/src/gossip/swim/index.ts";
 import {
   HostedMaps,
@@ -25,6 +27,7 @@ import {
 import type {
   KindLabel,
   LastWriterMap,
+  MapEvent,
   MapKind,
   MapMutation,
   MapNode,
@@ -67,6 +70,8 @@ export class SharedMaps {
   /** The map of each node's latest run. */
   readonly #machines = new Map<string, AntiEntropy>();
   readonly #runs = new Map<string, number>();
+  readonly #directories = new Map<string, DirectoryView>();
+  readonly #hosted = new Map<string, HostedMaps>();
   readonly #hosts = new Map<string, NodeMapHost>();
   #world: World | undefined;
   #ids = 0;
@@ -81,11 +86,17 @@ export class SharedMaps {
     this.#world = world;
   }
 
-  tenant(node: string, context: NodeContext, { sampler }: Membership): Tenant {
+  tenant(
+    node: string,
+    context: NodeContext,
+    { sampler }: Membership,
+    directory: DirectoryView,
+  ): Tenant {
     const { name, peers, epochSeconds } = context;
     const epoch = Math.max(0, epochSeconds);
-    const machine = mapMachine({ name, peers, sampler, epoch }, {}, PACKET_BYTES);
+    const machine = mapMachine({ name, peers, sampler, epoch, directory }, {}, PACKET_BYTES);
     this.#machines.set(node, machine);
+    this.#directories.set(node, directory);
     return machine;
   }
 
@@ -101,11 +112,30 @@ export class SharedMaps {
       config: CONFIG,
       replica: () => `${node}.${run}`,
       everyMs: CLOCK_MS,
-      // A search begins more comparisons, which would change the transcripts of known seeds.
-      searches: false,
+      isNodeReady: () => this.#directories.get(node)?.hasOthers === true,
+      maxJoinMs: FIRST_JOIN_MS,
     });
+    this.#hosted.set(node, maps);
     maps.open(MAP, this.#kind);
     host.after(0, () => maps.start());
+  }
+
+  /** Passes on the events that a map waits for while it opens, after the step that emitted them. */
+  event(node: string, event: NodeEvent): void {
+    const [host, maps] = [this.#hosts.get(node), this.#hosted.get(node)];
+    if (host === undefined || maps === undefined) return;
+    if (event.type === "join") host.after(0, () => maps.joined());
+    const { type } = event as MapEvent;
+    if (type === "mapLoading") maps.loading(this.#store);
+    if (type === "mapInStep" || type === "mapSearched" || type === "mapSearchEnded") {
+      host.after(0, () => maps.inStep(this.#store));
+    }
+  }
+
+  /** Whether a node's map has its first copy, and its replica is listed on the other nodes. */
+  isReady(node: string): boolean {
+    const isListed = this.#directories.get(node)?.isSettled("store", this.#store) === true;
+    return isListed && this.#hosted.get(node)?.isReady(this.#store) === true;
   }
 
   /** The snapshot that a process leaves when it ends now. */
@@ -175,6 +205,7 @@ export class SharedMaps {
       after,
       nextTurn: after.bind(undefined, 0),
       machine: () => this.#machines.get(node),
+      directory: () => this.#directories.get(node),
       send,
       ask: (command, done) => {
         send(command(++this.#ids));

@@ -1,5 +1,6 @@
 /** What maps promise, over whole nodes in virtual time, while everything around them goes wrong. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { Directory } from "../../../hearsay/src/cluster/directory/index.ts";
 import { ScenarioRunner } from "./scenario-runner.ts";
 
 /** What the last command of a story says. */
@@ -95,6 +96,21 @@ describe("a shared counter", () => {
 });
 
 describe("a shared map", () => {
+  test("is listed in the directory of every node when the scenario begins", () => {
+    const handled = vi.spyOn(Directory.prototype, "handle");
+    onTestFinished(() => handled.mockRestore());
+    told("cluster a b c maps=on");
+    const directories = [...new Set(handled.mock.contexts as Directory[])];
+    expect(directories.map((one) => one.membersWith("store", "map").length)).toEqual([2, 2, 2]);
+  });
+
+  test("of a newcomer searches for its first copy, without waiting for a round", () => {
+    const runner = new ScenarioRunner({ wire: "objects" });
+    const run = (...lines: string[]) => lines.flatMap((text) => runner.run({ number: 1, text }));
+    run("cluster a b c maps=on", "set a x=1", "run 5s", "add d", "join d a");
+    expect(run("run 200ms", "maps").at(-1)).toBe("4 maps of 1 keys, all the same");
+  });
+
   test("is the same everywhere, whoever has written", () => {
     const story = `cluster a b c d preset=local maps=on
       set a x=1 y=2

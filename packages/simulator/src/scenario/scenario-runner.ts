@@ -6,9 +6,9 @@
  *     runner.run({ number: 2, text: "run 5s" });      returns the events of the nodes, line by line
  *     runner.cluster                                  for everything else
  *
- * `cluster` forms the cluster before the scenario begins: times count from there, and earlier
- * events are left out. Incarnations are small numbers here, because the wall clock of scenarios
- * begins at second 1.
+ * `cluster` forms the cluster and waits until its parts are ready, before the scenario begins:
+ * times count from there, and earlier events are left out. Incarnations are small numbers here,
+ * because the wall clock of scenarios begins at second 1.
  * @module
  */
 import { addressHost, assertNever, HearsayError } from "../../../hearsay/src/core/kernel/index.ts";
@@ -81,6 +81,8 @@ const FIRST_KEY = "k1";
  * Longest time in which the nodes of `cluster` must find each other. Two state exchanges of `lan`.
  */
 const FORMATION_MS = 60_000;
+/** Time between two checks whether the parts of all nodes are ready. */
+const READY_STEP_MS = 10;
 /** Width of the times at the beginning of lines. */
 const TIME_WIDTH = 6;
 
@@ -181,6 +183,11 @@ export class ScenarioRunner {
       const message = `the nodes did not form a cluster within ${FORMATION_MS}ms`;
       throw new HearsayError("ERR_STATE", message);
     }
+    // Under heavy loss, a scenario may begin while a part is still opening.
+    const end = cluster.world.now + FORMATION_MS;
+    const isReady = (): boolean => names.every((name) => parts.isReady(name));
+    while (!(isReady() && cluster.agreed) && cluster.world.now < end)
+      cluster.world.run(READY_STEP_MS);
     this.#cluster = cluster;
     this.#startedAt = cluster.world.now;
     this.#reportedEvents = cluster.world.events.length;

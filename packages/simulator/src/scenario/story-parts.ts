@@ -46,6 +46,8 @@ interface StoryPart {
   started?(node: string, kept: Uint8Array | undefined): void;
   /** Checks an event of a node, and describes the violation, if any. */
   event?(event: WorldEvent): string | undefined;
+  /** Whether an application on this node would have stopped waiting for `ready()`. */
+  isReady?(node: string): boolean;
   left?(node: string): void;
   /** What is wrong after the faults, in sentences. */
   wrong(cluster: Cluster): string[];
@@ -109,6 +111,10 @@ export class StoryParts {
 
   started(node: string, kept: Uint8Array | undefined): void {
     for (const part of this.#parts.values()) part.started?.(node, kept);
+  }
+
+  isReady(node: string): boolean {
+    return [...this.#parts.values()].every((part) => part.isReady?.(node) !== false);
   }
 
   left(node: string): void {
@@ -186,13 +192,17 @@ function mapsPart(maps: SharedMaps): StoryPart {
   const checker = maps.checker();
   return {
     checker,
-    tenants: (node, context, own) => [maps.tenant(node, context, own)],
+    tenants: (node, context, own, directory) => [maps.tenant(node, context, own, directory())],
     began: (world) => maps.began(world),
+    isReady: (node) => maps.isReady(node),
     started: (node, kept) => {
       maps.started(node, kept);
       checker.started(node);
     },
-    event: ({ node, event }) => checker.event(node, event),
+    event: ({ node, event }) => {
+      maps.event(node, event);
+      return checker.event(node, event);
+    },
     wrong: ({ live }) => checker.differences(live),
     fine: ({ live }) => `${live.length} ${checker.contents(live)}, all the same`,
   };
