@@ -78,12 +78,14 @@ export class SharedTopic {
 
   /** Checks an event of a node, and describes the violation, if any. */
   event({ node, event }: WorldEvent): string | undefined {
-    if (event.type === "subscriptionsSettled") {
-      // The condition of `topic.ready()`.
-      const { directory } = this.#nodes.get(node) as TopicNode;
-      if (directory.hasOthers && directory.isSettled("topic", TOPIC)) this.checker.ready(node);
-    }
+    if (event.type === "subscriptionsSettled" && this.isReady(node)) this.checker.ready(node);
     return this.checker.event(node, event);
+  }
+
+  /** The condition of `topic.ready()`. */
+  isReady(node: string): boolean {
+    const { directory } = this.#nodes.get(node) as TopicNode;
+    return directory.hasOthers && directory.isSettled("topic", TOPIC);
   }
 
   #command(node: string, command: PubSubCommand): void {

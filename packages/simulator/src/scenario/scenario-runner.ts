@@ -183,7 +183,7 @@ export class ScenarioRunner {
       const message = `the nodes did not form a cluster within ${FORMATION_MS}ms`;
       throw new HearsayError("ERR_STATE", message);
     }
-    // Under heavy loss, a scenario may begin while a part is still opening.
+    // With a single node or heavy loss, a scenario may begin although a part is not ready.
     const end = cluster.world.now + FORMATION_MS;
     const isReady = (): boolean => names.every((name) => parts.isReady(name));
     while (!(isReady() && cluster.agreed) && cluster.world.now < end)

@@ -163,6 +163,7 @@ function pubSubPart(topic: SharedTopic): StoryPart {
     checker,
     tenants: (node, context, _, directory) => [topic.tenant(node, context, directory())],
     began: (world) => topic.began(world),
+    isReady: (node) => topic.isReady(node),
     started: (node) => topic.started(node),
     event: (event) => topic.event(event),
     wrong: ({ live }) => checker.missing(live),

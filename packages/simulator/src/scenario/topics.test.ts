@@ -4,7 +4,7 @@ import { ScenarioRunner } from "./scenario-runner.ts";
 test("with topics=pubsub, subscribers catch up after a partition, and a newcomer gets the history", () => {
   const runner = new ScenarioRunner({ wire: "objects" });
   const run = (...lines: string[]) => lines.flatMap((text) => runner.run({ number: 1, text }));
-  run("cluster a b c preset=local topics=pubsub", "run 2s", "isolate c");
+  run("cluster a b c preset=local topics=pubsub", "isolate c");
   const during = run("publish a", "renew", "publish a", "run 1s", "topics");
   expect(during.filter((line) => line.endsWith("b  runReceived"))).toHaveLength(2);
   expect(during.slice(-2)).toEqual([
