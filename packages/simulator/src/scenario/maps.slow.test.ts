@@ -104,10 +104,10 @@ describe("a shared map", () => {
     expect(directories.map((one) => one.membersWith("store", "map").length)).toEqual([2, 2, 2]);
   });
 
-  test("of a newcomer searches for its first copy, without waiting for a round", () => {
+  test.each([1, 2, 3])("of a newcomer searches for its first copy at once, seed %i", (seed) => {
     const runner = new ScenarioRunner({ wire: "objects" });
     const run = (...lines: string[]) => lines.flatMap((text) => runner.run({ number: 1, text }));
-    run("cluster a b c maps=on", "set a x=1", "run 5s", "add d", "join d a");
+    run(`cluster a b c maps=on seed=${seed}`, "set a x=1", "run 5s", "add d", "join d a");
     expect(run("run 200ms", "maps").at(-1)).toBe("4 maps of 1 keys, all the same");
   });
 
