@@ -22,10 +22,15 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
   ),
   usage("the same, with encryption and a label", "cluster a b key=k1 label=dc1"),
   usage(
-    "topics over randomLinks or hyparview; `topics` checks that all nodes have all messages",
-    "cluster a b c topics=randomLinks",
+    "a topic, as `createNode` runs it; `topics` checks that every subscriber has received each message or reported its loss",
+    "cluster a b c topics=pubsub",
     "publish a",
     "topics",
+  ),
+  usage(
+    "a topic on toolkit protocols, Plumtree over an overlay, which `createNode` does not run; `topics` checks that all nodes have all messages",
+    "cluster a b c topics=randomLinks",
+    "cluster a b c topics=hyparview",
   ),
   usage(
     "a second failure detector (heartbeat, phi or gems); `judgements` checks its verdicts for half a minute",
@@ -38,7 +43,7 @@ export const CLUSTER_USAGE: readonly ScenarioUsage[] = [
     "aggregates",
   ),
   usage(
-    "a map (on or observed-remove), a set or a counter; `set a x=5` adds five to a counter; `maps` checks that all replicas are equal and complete",
+    "a map (on or observed-remove), a set or a counter, as `createNode` runs them; `set a x=5` adds five to a counter; `maps` checks that all replicas are equal and complete",
     "cluster a b c maps=on",
     "cluster a b c maps=counter",
     "set a x=1 y=2",
