@@ -233,7 +233,7 @@ export interface StoreSearch {
 }
 
 /** Tracks whether a store may have the only copy of some writes. @internal */
-export interface UnreplicatedWrites {
+export interface StoreUnreplicatedWrites {
   /** Increases whenever the store becomes responsible for more contents, for example by a write. */
   readonly version: number;
   /** When this node last wrote to the store. */
@@ -250,7 +250,7 @@ export interface UnreplicatedWrites {
 
 /** A store that hands its contents over before it closes, and takes over those of other replicas. @internal */
 export interface StoreSuccession {
-  readonly unreplicated: UnreplicatedWrites;
+  readonly unreplicated: StoreUnreplicatedWrites;
   /** Whether the store has contents to hand over. */
   isNeeded(): boolean;
   /** Whether the store's snapshot is still being read or merged. */
