@@ -142,8 +142,8 @@ const EVENTS: readonly (readonly [path: string, name: string, ...inherited: stri
   ["gossip/ordering/ordered.ts", "Skipped"],
   ["gossip/detection/events.ts", "JudgementOf", "detector", "name", "silentMs", "reason"],
   ["node/events/node-events.ts", "MapReadyEvent"],
-  ["node/events/node-events.ts", "ReadyEvent"],
-  ["node/events/node-events.ts", "TroubleEvent"],
+  ["gossip/bootstrap/api/readiness.ts", "ReadyEvent"],
+  ["runtime/events/troubles.ts", "TroubleEvent"],
   ["node/events/node-events.ts", "TenantEvent"],
 ];
 
