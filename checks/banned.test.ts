@@ -14,7 +14,7 @@ test.each([
 ])("%s is refused in the core, and only there", (text) => {
   expect(lines(`\n${text}`)).toEqual([2]);
   for (const file of [
-    "hearsay/src/platform/a.ts",
+    "hearsay/src/runtime/platform/a.ts",
     "hearsay/src/entry/index.ts",
     "codec/a.test.ts",
     "codec/test/a.ts",

@@ -32,17 +32,17 @@ const planted: readonly Planted[] = [
   ["~/core/kernel/builtin.ts", `import "node:net";`, "no-restricted-imports"],
   ["~/entry/later.ts", `void import("node:net");`, "no-restricted-imports"],
   ["simulator/src/package.ts", `import "left-pad";`, "no-restricted-imports"],
-  ["~/platform/package.ts", `import "fs";`, "no-restricted-imports"],
-  ["~/platform/builtin.ts", `import "node:fs/promises";`],
+  ["~/runtime/platform/package.ts", `import "fs";`, "no-restricted-imports"],
+  ["~/runtime/platform/builtin.ts", `import "node:fs/promises";`],
   ["~/core/codec/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
-  ["~/platform/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
+  ["~/runtime/platform/support.ts", `import "./test/bytes.ts";`, "no-restricted-imports"],
   ["agent/src/support.ts", `import "@hearsay/terminal/test/processes";`, "no-restricted-imports"],
   ["~/core/codec/test/free.ts", `import "node:fs"; import "../test/bytes.ts"; Date.now();`],
 
-  ["~/api/simulated.ts", SIMULATOR, "no-restricted-imports"],
-  ["~/platform/simulated.ts", SIMULATOR, "no-restricted-imports"],
+  ["~/gossip/node/api/simulated.ts", SIMULATOR, "no-restricted-imports"],
+  ["~/runtime/platform/simulated.ts", SIMULATOR, "no-restricted-imports"],
   ["~/entry/sim.ts", SIMULATOR],
-  ["~/api/a.test.ts", SIMULATOR],
+  ["~/gossip/node/api/a.test.ts", SIMULATOR],
 
   ...GLOBALS.split(" ").map((name): Planted => [
     `simulator/src/${name}.ts`,
@@ -53,7 +53,7 @@ const planted: readonly Planted[] = [
   ["~/core/kernel/log.ts", "export const { log } = Math;", "no-restricted-properties"],
   ["~/core/kernel/locale.ts", `"a".localeCompare("b");`, "no-restricted-properties"],
   ["~/core/kernel/exact.ts", "export const a = { process: Math.sqrt(2) };"],
-  ["~/platform/clock.ts", "export const a = Date.now() + Math.random();"],
+  ["~/runtime/platform/clock.ts", "export const a = Date.now() + Math.random();"],
 ];
 
 const pathOf = (file: string) => `packages/${file.replace("~", "hearsay/src")}`;
