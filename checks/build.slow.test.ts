@@ -90,3 +90,8 @@ test("hearsay/gossip loads only gossip/ and the parts below it", () => {
   }
   expect([...parts].toSorted()).toEqual(["core", "entry", "gossip", "runtime"]);
 });
+
+test("the protocols do not import the sockets, so that browsers can load them", () => {
+  const protocols = readFileSync(join(root, "packages/hearsay/dist/shared/protocols.js"), "utf8");
+  expect(protocols.match(/^import .*"(?:node:.*|\.\/sockets\.js)";$/gmu)).toBeNull();
+});

@@ -29,7 +29,11 @@ const groups = [
   },
   { name: "rumors", test: /gossip.rumor-mongering/u },
   { name: "crdt", test: /gossip.crdt/u },
-  { name: "gossip", test: /gossip.node.api.gossip\.ts$|runtime.schemas.definitions\.ts$/u },
+  {
+    name: "gossip",
+    test: /(?:gossip.node.api.gossip|schemas.definitions|kernel.random|host.transport-pair)\.ts$/u,
+  },
+  // It imports Node's modules, so "gossip" must take all that it shares with the code for browsers.
   { name: "sockets", test: /gossip.node.platform.process-gossip\.ts$/u },
   {
     name: "protocols",
