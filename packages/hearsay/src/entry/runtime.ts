@@ -124,7 +124,7 @@ export type { SnapshotStore } from "../core/kernel/index.ts";
 /** @tier building-block */
 export { DEFAULT_PORT } from "../runtime/options/network-options.ts";
 /** @tier building-block */
-export { Driver } from "../runtime/driver/driver.ts";
+export { Driver } from "../node/running/public-driver.ts";
 /** @tier building-block */
 export { jsonCodec } from "../node/options/metadata.ts";
 /** @tier building-block */

@@ -1,7 +1,8 @@
 /** The compiler checks most of this file: an unused `@ts-expect-error` fails the type check. */
 import { expect, expectTypeOf, test } from "vitest";
 import type { CommandOf, EventOf } from "../../../hearsay/src/runtime/driver/protocol-types.ts";
-import type { Driver, DriverOptions } from "../../../hearsay/src/runtime/driver/driver.ts";
+import type { DriverOptions } from "../../../hearsay/src/runtime/driver/driver.ts";
+import type { Driver } from "../../../hearsay/src/node/running/public-driver.ts";
 import { NEVER } from "../../../hearsay/src/core/kernel/index.ts";
 import type {
   Command,

@@ -5,7 +5,7 @@
 import { StreamEnvelope } from "../../core/codec/index.ts";
 import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
 import { settle } from "../events/outcomes.ts";
-import { Driver } from "../../runtime/driver/driver.ts";
+import { Driver } from "../running/public-driver.ts";
 import type { NodeOptions } from "../options/node-options.ts";
 import { checkNodeOptions } from "../options/resolve-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";

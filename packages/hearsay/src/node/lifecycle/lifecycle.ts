@@ -15,7 +15,7 @@ import type { ProcessWanted } from "../../gossip/exits/protocol/index.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
 import { AddressGuard } from "../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
-import type { Driver } from "../../runtime/driver/driver.ts";
+import type { MachineDriver } from "../../runtime/driver/driver.ts";
 import type { UnreferencedHandles } from "../../runtime/host/managed-node.ts";
 import { NodeEmitter } from "../events/node-emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
@@ -61,7 +61,7 @@ export class Lifecycle implements ShutdownNode {
   readonly #released = new AbortController();
   #state: State = "new";
   #running: RunningNode | undefined;
-  #driver: Driver | undefined;
+  #driver: MachineDriver | undefined;
   #starting: Promise<void> | undefined;
   #hasRun = false;
   /** Completes the errors of later calls if the program has not closed the node itself. */

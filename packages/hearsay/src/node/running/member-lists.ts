@@ -32,7 +32,7 @@ import { noop } from "../../runtime/noop.ts";
 import { DialedStream } from "../../runtime/driver/dialed-stream.ts";
 import type { HostIo } from "../../runtime/driver/host-effects.ts";
 import type { Pacer } from "../../runtime/driver/pacer.ts";
-import type { Driver } from "../../runtime/driver/driver.ts";
+import type { MachineDriver } from "../../runtime/driver/driver.ts";
 
 // Each holds a whole list in memory.
 /** Member lists that `seenBy` reads at a time. More are refused with `ERR_QUEUE_FULL`. */
@@ -45,7 +45,7 @@ export class MemberLists {
   /** Each fails a request that is under way. */
   readonly #open = new LazySet<(reason: string) => void>();
 
-  constructor(driver: Driver) {
+  constructor(driver: Pick<MachineDriver, "direct" | "onStop">) {
     this.#pacer = driver.direct.pacer;
     this.#io = driver.direct.io;
     driver.onStop(() => this.#close());

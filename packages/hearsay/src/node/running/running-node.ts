@@ -32,7 +32,7 @@ import { blueprintOf } from "../machine/blueprint.ts";
 import type { Blueprint, NodeHooks } from "../machine/blueprint.ts";
 import type { BroadcastTenants } from "../../cluster/topics/api/broadcast-tenants.ts";
 import type { Ports } from "../../runtime/host/clock.ts";
-import type { Driver, InputHandler } from "../../runtime/driver/driver.ts";
+import type { MachineDriver, InputHandler } from "../../runtime/driver/driver.ts";
 import type { NodeWire } from "../../runtime/driver/node-wire.ts";
 import { advertisedAddress, DEFAULT_PORT } from "../../runtime/options/network-options.ts";
 import type { CheckedNodeOptions } from "../options/resolve-options.ts";
@@ -60,7 +60,7 @@ export type NodeSubsystemHost = SubsystemHost<RunningNode, HearsayEvent>;
 export interface RunningNode {
   /** Seconds since 1970 at boot. */
   readonly epoch: number;
-  readonly driver: Driver;
+  readonly driver: MachineDriver;
   /** Of the largest datagram that it sends. */
   readonly packetBytes: number;
   readonly machine: NodeMachine;
@@ -149,7 +149,7 @@ export function compose(
   options: Options,
   ports: Ports,
   wire: NodeWire,
-  driver: Driver,
+  driver: MachineDriver,
   bound: Address,
   host: NodeHost,
 ): RunningNode {
@@ -224,7 +224,7 @@ function seedSourceOf(
   options: Options,
   ports: Ports,
   { machine: { address }, membership, exchange, agreement }: MadeNode,
-  driver: Driver,
+  driver: MachineDriver,
   host: NodeHost,
 ): SeedSource {
   const { clock, resolver, rng } = ports;

@@ -124,11 +124,8 @@ export interface DriverStats {
   readonly worstLatenessMs: number;
 }
 
-/**
- * Runs a node machine on a transport and a clock. Name the protocols, as in
- * `new Driver<HyParView | Plumtree>(…)`, to have commands checked and events narrowed.
- */
-export class Driver<T extends Tenant = Tenant> implements TransportListener {
+/** Runs a node machine on a transport and a clock. Programs use the subclass `Driver`. */
+export class MachineDriver<T extends Tenant = Tenant> implements TransportListener {
   readonly #options: DriverOptions;
   readonly #envelope: Envelope;
   /** Reported by `bind`, because `onTrouble` may refer to the driver. */

@@ -9,7 +9,7 @@ import type { AddressGuard } from "../discovery/address-guard.ts";
 import type { Troubles } from "../events/troubles.ts";
 import { detached } from "../host/clock.ts";
 import type { Ports } from "../host/clock.ts";
-import { Driver } from "./driver.ts";
+import { MachineDriver } from "./driver.ts";
 import type { NodeWire } from "./node-wire.ts";
 import { reportDropped, reportRefusal } from "./reports.ts";
 import type { CheckedNetworkOptions } from "../options/network-options.ts";
@@ -26,9 +26,9 @@ export function makeDriver(
   troubles: Troubles,
   guard: AddressGuard,
   onEvent: (event: NodeEvent) => void,
-): Driver {
+): MachineDriver {
   const { clock, rng } = ports;
-  return new Driver({
+  return new MachineDriver({
     transport: transport ?? guard.protect(ports.transport(bind.host, bind.port, tcpOnly)),
     clock,
     rng,

@@ -11,7 +11,7 @@ import { NodeMachine, PeerTable } from "../../core/composition/index.ts";
 import { instant, Sfc32 } from "../../core/kernel/index.ts";
 import { HyParView } from "../../gossip/hyparview/index.ts";
 import { noop } from "../noop.ts";
-import { Driver } from "../driver/driver.ts";
+import { MachineDriver } from "../driver/driver.ts";
 import type { DriverOptions } from "../driver/driver.ts";
 import { MemoryNetwork } from "./memory-network.ts";
 
@@ -26,7 +26,7 @@ const clock = {
 
 async function start(wire: Wire, name = "a", network = new MemoryNetwork({ defer: setImmediate })) {
   const [neighbours, troubles]: [string[], string[]] = [[], []];
-  const driver = new Driver<HyParView>({
+  const driver = new MachineDriver<HyParView>({
     ...wire,
     transport: network.transport(),
     clock,

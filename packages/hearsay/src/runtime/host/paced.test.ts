@@ -5,7 +5,7 @@ import type { NodeMachine } from "../../core/composition/index.ts";
 import { NEVER, Sfc32 } from "../../core/kernel/index.ts";
 import type { Address, Instant } from "../../core/kernel/index.ts";
 import { noop } from "../noop.ts";
-import { Driver } from "../driver/driver.ts";
+import { MachineDriver } from "../driver/driver.ts";
 import type { Transport, TransportStream } from "./transport.ts";
 
 const FROM = "127.0.0.1:1" as Address;
@@ -19,7 +19,7 @@ function driverOf(machine = { deadline: NEVER }) {
     now += 2;
     seen.push(text);
   };
-  const driver = new Driver({
+  const driver = new MachineDriver({
     transport: {} as Transport,
     clock: {
       now: () => now as Instant,

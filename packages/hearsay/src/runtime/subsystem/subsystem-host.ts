@@ -5,12 +5,12 @@
 import type { Command, HearsayError } from "../../core/kernel/index.ts";
 import type { NodeWire } from "../driver/node-wire.ts";
 import type { Calls } from "../calls/calls.ts";
-import type { Driver } from "../driver/driver.ts";
+import type { MachineDriver } from "../driver/driver.ts";
 import type { NodeMachine } from "../../core/composition/index.ts";
 
 /** What every node has while it runs. Each feature adds the protocols that it uses. */
 export interface RunningMachine {
-  readonly driver: Driver;
+  readonly driver: MachineDriver;
   readonly machine: NodeMachine;
 }
 

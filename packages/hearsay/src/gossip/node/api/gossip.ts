@@ -40,7 +40,7 @@ import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
-import type { Driver, DriverStats } from "../../../runtime/driver/driver.ts";
+import type { MachineDriver, DriverStats } from "../../../runtime/driver/driver.ts";
 import type {
   CommandArgument,
   EventOf,
@@ -105,7 +105,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #inquiries = new OpenCommands();
   readonly #ready = new Latch();
   readonly #stopped = new AbortController();
-  #driver: Driver | undefined;
+  #driver: MachineDriver | undefined;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
   #closing: Promise<void> | undefined;

@@ -8,14 +8,14 @@ import type { ReliableCommand } from "../../reliable-broadcast/index.ts";
 import type { Inquired } from "../../overlay/index.ts";
 import type { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
-import type { Driver } from "../../../runtime/driver/driver.ts";
+import type { MachineDriver } from "../../../runtime/driver/driver.ts";
 import type { GossipMachine } from "./gossip-machine.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
 export interface RunningGossip extends GossipMachine {
   readonly options: CheckedGossipOptions;
   readonly ports: Ports;
-  readonly driver: Driver;
+  readonly driver: MachineDriver;
   readonly troubles: Troubles;
   /** Aborts when the node stops. */
   readonly signal: AbortSignalLike;
