@@ -8,7 +8,7 @@ import { SESSION_OPTIONS, Sessions } from "./sessions.ts";
 const SIZES = [1, 2, 3, 5];
 /** The longest pause between two shutdowns, or between two starts. */
 const SPACINGS_MS = [0, 5, 50, 500, 8000];
-/** More sessions than a ledger holds, so that some are only in the snapshots. */
+/** More sessions than a replicated state holds, so that some are only in the snapshots. */
 const MANY = 300;
 
 /** Instances by the number of their disk, and what their users were told. */

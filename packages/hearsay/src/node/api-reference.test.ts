@@ -5,7 +5,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { eventOf, methodsOf, wordsOf } from "./test/class-docs.ts";
+import { eventOf, methodsOf, unionMembersOf } from "./test/class-docs.ts";
 import type { DocumentedMethod, DocumentedType } from "./test/class-docs.ts";
 import { cell } from "./test/source-docs.ts";
 
@@ -166,7 +166,7 @@ function section({ title, intro, from }: Group): string {
 }
 
 function eventRows(): string[][] {
-  const ofMembers = wordsOf("hearsay/src/gossip/swim/events.ts", "MemberEvent").map(
+  const ofMembers = unionMembersOf("hearsay/src/gossip/swim/events.ts", "MemberEvent").map(
     ({ type, meaning }) => ({ type, meaning, fields: ["member", "reason", "isSelf"] }),
   );
   const others = EVENTS.map(([path, name, ...inherited]) => {
@@ -181,7 +181,7 @@ function eventRows(): string[][] {
 }
 
 function errorRows(): string[][] {
-  const codes = wordsOf("hearsay/src/core/kernel/errors.ts", "ErrorCode");
+  const codes = unionMembersOf("hearsay/src/core/kernel/errors.ts", "ErrorCode");
   const present = codes.filter(({ meaning }) => !meaning.startsWith("Deprecated"));
   return present.map(({ type, meaning }) => {
     expect(meaning, `${type} needs a comment`).not.toBe("");

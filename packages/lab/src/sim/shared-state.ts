@@ -17,7 +17,7 @@ import type { Trial, VirtualCluster } from "hearsay/sim";
 import { Counts } from "./counts.ts";
 import { expectWithin } from "./expect-within.ts";
 import { cutPower } from "./power-cut.ts";
-import { WriteLedger } from "./write-ledger.ts";
+import { WriteHistory } from "./write-history.ts";
 
 interface Load {
   readonly name: string;
@@ -101,7 +101,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
       .toSorted()
       .join(" ");
   };
-  const ledger = new WriteLedger<HearsayNode>((node, key) => mapOf(node).get(key)?.write);
+  const history = new WriteHistory<HearsayNode>((node, key) => mapOf(node).get(key)?.write);
   const finished = new Set<HearsayNode>();
   const counts = new Counts();
   let isOver = false;
@@ -114,7 +114,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
         "all nodes have the same map",
         areEqual,
       ).catch((error: unknown) => error);
-      ledger.check(cluster.nodes);
+      history.check(cluster.nodes);
       if (unequal !== undefined) throw unequal;
     },
     counters: async (cluster) => {
@@ -161,16 +161,16 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
       for (let i = 0; i < load.writes; i++) {
         // Of an earlier process of this node, if this one has its last write.
         const inherited = `${node.name}/${draw(load.keys)}`;
-        const isOurs = ledger.isUpToDate(node, inherited);
+        const isOurs = history.isUpToDate(node, inherited);
         const key = isOurs ? inherited : `${run}/${draw(load.keys)}`;
         const isDeletion = platform.random() < DELETED;
-        const write = ledger.begin(key, isDeletion ? "delete" : "set");
+        const write = history.begin(key, isDeletion ? "delete" : "set");
         const size = load.sizes[draw(load.sizes.length)] as number;
         writeState(node, i);
         try {
           if (isDeletion) await map.delete(key, COPIES);
           else await map.set(key, { write, size }, COPIES);
-          ledger.acknowledged(key, write, node);
+          history.acknowledged(key, write, node);
         } catch (error) {
           expectRefusal(error);
         }
@@ -179,7 +179,7 @@ export function sharedState(seed: number, chosen: readonly SharedStateCheck[] = 
       }
       finished.add(node);
     },
-    always: ({ nodes }) => ledger.look(nodes),
+    always: ({ nodes }) => history.look(nodes),
     check: async (cluster) => {
       const areFinished = (): boolean => cluster.nodes.every((node) => finished.has(node));
       await expectWithin(cluster, "10m", "all nodes have finished their writes", areFinished);

@@ -1,7 +1,7 @@
 /**
  * A trial of sessions: nodes send values on a channel and ask each other, while their links break and are evicted.
  *
- * A ledger outside the cluster notes what was sent, what arrived, and what the senders were told. Its checkers are named in errors:
+ * A history outside the cluster notes what was sent, what arrived, and what the senders were told. Its checkers are named in errors:
  * `repeated`, `reordered`, `lost`, `ran` (a request that was said not to have run), and in a mild trial `failed`.
  */
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
@@ -34,7 +34,7 @@ export interface Tally {
   relays: number;
 }
 
-class Ledger {
+class SessionHistory {
   count = 0;
   isOver = false;
   open = 0;
@@ -72,10 +72,10 @@ class Ledger {
  * also end right after they have sent.
  */
 export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally): Trial {
-  const ledger = new Ledger();
+  const history = new SessionHistory();
   const streams = new Map<string, Set<() => void>>();
   const failed = (what: string): void => {
-    if (mood === "mild") ledger.broken.push(`failed: ${what}`);
+    if (mood === "mild") history.broken.push(`failed: ${what}`);
   };
   let isCut = false;
   return {
@@ -102,10 +102,10 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
       };
       // One seed stays, or the others would not find each other again.
       const mayEnd = mood === "wild" && node.name !== "n1";
-      void talk({ node, platform, ledger, tally, failed, breakOne, mayEnd });
+      void talk({ node, platform, history, tally, failed, breakOne, mayEnd });
     },
     always: (cluster) => {
-      ledger.throwIfBroken();
+      history.throwIfBroken();
       if (mood === "wild" || isCut) return;
       isCut = true;
       cluster.setTimeout(
@@ -116,25 +116,25 @@ export function sessionTrial(seed: number, mood: "mild" | "wild", tally: Tally):
     },
     check: async (cluster) => {
       await cluster.sleep(mood === "mild" ? "18s" : "1s");
-      ledger.isOver = true;
-      await settle(cluster, ledger);
+      history.isOver = true;
+      await settle(cluster, history);
     },
   };
 }
 
-async function settle(cluster: VirtualCluster, ledger: Ledger): Promise<void> {
+async function settle(cluster: VirtualCluster, history: SessionHistory): Promise<void> {
   // What a process had not flushed when it was killed is gone with it.
   const owed = (): number[] => {
     const living = new Set(cluster.nodes);
     const isOwed = (node: HearsayNode): boolean => living.has(node) || closed.has(node);
-    return [...ledger.owed].filter(([, node]) => isOwed(node)).map(([id]) => id);
+    return [...history.owed].filter(([, node]) => isOwed(node)).map(([id]) => id);
   };
-  const isQuiet = (): boolean => ledger.open === 0 && owed().length === 0;
+  const isQuiet = (): boolean => history.open === 0 && owed().length === 0;
   await cluster.until(isQuiet, { within: "90s" }).catch(() => {});
-  ledger.throwIfBroken();
-  const [gap] = ledger.gaps;
+  history.throwIfBroken();
+  const [gap] = history.gaps;
   if (gap !== undefined) throw new Error(`lost: value ${gap[0]}, though ${gap[1]} arrived`);
-  if (!isQuiet()) throw new Error(`lost: ${ledger.open} requests, and values ${owed().join(" ")}`);
+  if (!isQuiet()) throw new Error(`lost: ${history.open} requests, and values ${owed().join(" ")}`);
 }
 
 /** Nodes whose `close` has ended without a trouble, and not by a kill. */
@@ -144,7 +144,7 @@ const clocks = new WeakMap<HearsayNode, Ports["clock"]>();
 interface Talker {
   readonly node: HearsayNode;
   readonly platform: VirtualPlatform;
-  readonly ledger: Ledger;
+  readonly history: SessionHistory;
   readonly tally: Tally;
   readonly mayEnd: boolean;
   failed(what: string): void;
@@ -152,20 +152,20 @@ interface Talker {
 }
 
 async function talk(talker: Talker): Promise<void> {
-  const { node, platform, ledger, tally, failed } = talker;
+  const { node, platform, history, tally, failed } = talker;
   const sent = new Map<string, number[]>();
   const latest = new Map<string, number>();
   let isClean = true;
   let isEnded = false;
   const channel = node.channel<Value>("values", {
     message: (value, from) => {
-      ledger.arrive(value, latest.get(from) ?? 0);
+      history.arrive(value, latest.get(from) ?? 0);
       latest.set(from, value.id);
     },
     down: (member, lost) => {
       failed(`${node.name} has lost ${member}`);
       for (const id of lost === 0 ? [] : (sent.get(member) ?? []).slice(-lost)) {
-        ledger.owed.delete(id);
+        history.owed.delete(id);
       }
       sent.delete(member);
     },
@@ -175,43 +175,43 @@ async function talk(talker: Talker): Promise<void> {
     else isClean = false;
   });
   node.handle("work", async ({ id }: Value) => {
-    ledger.run(id);
+    history.run(id);
     await platform.sleep(id % 50);
     return id;
   });
   const value = (after?: number): Value => {
     const size = platform.random() < 0.03 ? 5000 : 10;
-    return { id: ++ledger.count, after, padding: "x".repeat(size) };
+    return { id: ++history.count, after, padding: "x".repeat(size) };
   };
   const send = (to: string): void => {
     const ids = sent.get(to) ?? [];
     const one = value(ids.at(-1));
     const isLarge = platform.random() < 0.005;
     sent.set(to, [...ids, one.id]);
-    ledger.owed.set(one.id, node);
+    history.owed.set(one.id, node);
     tally.values++;
     channel.send(to, isLarge ? { ...one, padding: "x".repeat(200_000) } : one).catch(() => {
-      ledger.owed.delete(one.id);
+      history.owed.delete(one.id);
       isEnded = true;
     });
   };
   const ask = async (to: string): Promise<void> => {
     const one = value();
     const isHasty = platform.random() < 0.2;
-    ledger.open++;
+    history.open++;
     tally.requests++;
     try {
       const answer = await node.requestTo(to, "work", one, { timeoutMs: isHasty ? 15 : 10_000 });
-      if (answer !== one.id) ledger.broken.push(`reordered: the answer to ${one.id}`);
+      if (answer !== one.id) history.broken.push(`reordered: the answer to ${one.id}`);
     } catch (error) {
       if (!isHasty) failed(String(error));
-      if (error instanceof RequestError && !error.mayHaveRun) ledger.neverRan.add(one.id);
-      if (ledger.neverRan.has(one.id) && ledger.ran.has(one.id))
-        ledger.broken.push(`ran: ${one.id}`);
+      if (error instanceof RequestError && !error.mayHaveRun) history.neverRan.add(one.id);
+      if (history.neverRan.has(one.id) && history.ran.has(one.id))
+        history.broken.push(`ran: ${one.id}`);
     }
-    ledger.open--;
+    history.open--;
   };
-  for (let step = 0; !ledger.isOver; step++) {
+  for (let step = 0; !history.isOver; step++) {
     if (isEnded) return;
     await platform.sleep(step < 60 ? 200 * platform.random() : 1000 * platform.random());
     const members = channel.members();

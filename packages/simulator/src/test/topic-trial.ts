@@ -1,5 +1,5 @@
 /**
- * A trial of topics: nodes publish, subscribe and close topics, and a ledger outside the cluster notes who got what.
+ * A trial of topics: nodes publish, subscribe and close topics, and a history outside the cluster notes who got what.
  *
  * Its checkers are named in errors: `repeated`, `reordered`, `lost` (published after `ready`, and neither delivered nor reported),
  * and `reported` (said to be lost, though a log has it, or more than was published).
@@ -34,7 +34,7 @@ interface Subscription {
 
 const TOPICS = ["all", "some", "few"];
 
-class TopicLedger {
+class TopicHistory {
   isOver = false;
   readonly messages: Message[] = [];
   readonly subscriptions: Subscription[] = [];
@@ -68,7 +68,7 @@ class TopicLedger {
 
 /** With an odd seed the logs are short, so that messages are lost. Every third seed has zones. */
 export function topicTrial(seed: number, tally: TopicTally): Trial {
-  const ledger = new TopicLedger();
+  const history = new TopicHistory();
   const hasWholeLog = seed % 2 === 0;
   return {
     options: (name) => ({
@@ -76,18 +76,18 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
       tags: seed % 3 === 0 ? { zone: `${Number(name.slice(1)) % 3}` } : {},
     }),
     network: { latencyMs: [0.5, 1 + (seed % 20)] },
-    program: (node, platform) => void act(node, platform, ledger, tally),
-    always: () => ledger.throwIfBroken(),
+    program: (node, platform) => void act(node, platform, history, tally),
+    always: () => history.throwIfBroken(),
     check: async (cluster: VirtualCluster) => {
       await cluster.sleep("2s");
-      ledger.isOver = true;
-      const fault = (): string | undefined => ledger.fault(new Set(cluster.nodes), hasWholeLog);
+      history.isOver = true;
+      const fault = (): string | undefined => history.fault(new Set(cluster.nodes), hasWholeLog);
       // A segment that was sent under heavy loss can take 200 s: see `campaign/plan.ts`.
       for (let i = 0; i < 120; i++) {
         await cluster.sleep("2s");
         if (fault() === undefined) break;
       }
-      ledger.throwIfBroken();
+      history.throwIfBroken();
       if (fault() !== undefined) throw new Error(fault());
     },
   };
@@ -96,7 +96,7 @@ export function topicTrial(seed: number, tally: TopicTally): Trial {
 async function act(
   node: HearsayNode,
   platform: VirtualPlatform,
-  ledger: TopicLedger,
+  history: TopicHistory,
   tally: TopicTally,
 ): Promise<void> {
   const open = new Map<string, Subscription>();
@@ -107,16 +107,16 @@ async function act(
     const [got, missed] = [new Set<number>(), new Map<string, number>()];
     const one: Subscription = { node, topic, firstId: Infinity, isClosed: false, got, missed };
     const take = (id: number): void => {
-      const { publisher } = ledger.messages[id] as Message;
+      const { publisher } = history.messages[id] as Message;
       const last = latest.get(publisher) ?? new Map<string, number>();
-      if (seen.has(id)) ledger.broken.push(`repeated: ${id} at ${node.name}`);
-      else if (id < (last.get(topic) ?? 0)) ledger.broken.push(`reordered: ${id} at ${node.name}`);
+      if (seen.has(id)) history.broken.push(`repeated: ${id} at ${node.name}`);
+      else if (id < (last.get(topic) ?? 0)) history.broken.push(`reordered: ${id} at ${node.name}`);
       latest.set(publisher, last.set(topic, id));
       seen.add(id);
       got.add(id);
     };
     open.set(topic, one);
-    ledger.subscriptions.push(one);
+    history.subscriptions.push(one);
     node.topic<number>(topic).subscribe(
       ({ value, hops }) => {
         take(value);
@@ -130,7 +130,7 @@ async function act(
         },
       },
     );
-    const isReady = (): void => void (one.firstId = ledger.messages.length);
+    const isReady = (): void => void (one.firstId = history.messages.length);
     node.topic(topic).ready().then(isReady, ignore);
   };
   const toggle = (topic: string): void => {
@@ -142,15 +142,15 @@ async function act(
   node.on("trouble", ignore);
   subscribe("all");
   if (platform.random() < 0.6) subscribe("some");
-  for (let step = 0; !ledger.isOver; step++) {
+  for (let step = 0; !history.isOver; step++) {
     await platform.sleep((step < 20 ? 300 : 3000) * platform.random());
-    if (ledger.isOver) return;
+    if (history.isOver) return;
     const topic = TOPICS[Math.floor(platform.random() * TOPICS.length)] as string;
     if (topic !== "all" && platform.random() < 0.2) toggle(topic);
     for (let count = 1 + 3 * platform.random(); count >= 1; count--) {
-      const id = ledger.messages.length;
+      const id = history.messages.length;
       const message = { id, topic, publisher: node };
-      ledger.messages.push(message);
+      history.messages.push(message);
       // A node that has left takes no more.
       const refused = (): void => void (message.topic = "");
       node.topic<number>(topic).publish(id).catch(refused);

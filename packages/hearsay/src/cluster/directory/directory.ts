@@ -2,9 +2,9 @@
  * The directory: each node has a row with the open names of each member. `core/kernel/directory.ts` has
  * its guarantees.
  *
- * A member sends its changes to all in a wave. The echo names the members that have one of the
+ * A member sends its changes to all in an acknowledged multicast. The acknowledgement names the members that have one of the
  * opened names too, each with the version of its row. When this node has those versions, the change
- * is settled. The first wave of a process is a survey: its echo names all members that have any
+ * is settled. The first multicast of a process is a survey: its acknowledgement names all members that have any
  * name open.
  * @see docs/protocols/directory.md
  * @module
@@ -38,10 +38,10 @@ import type {
   TenantInput,
   TenantWire,
 } from "../../core/kernel/index.ts";
-import { EVERY_ZONE, Waves } from "../../core/multicast/index.ts";
+import { EVERY_ZONE, AckedMulticasts } from "../../core/multicast/index.ts";
 import { MemberRing } from "./member-ring.ts";
-import { MissingRows, WAVE_GRACE_MS } from "./missing-rows.ts";
-import { isWholeRow, JOIN_NEWS_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
+import { MissingRows, MULTICAST_GRACE_MS } from "./missing-rows.ts";
+import { isWholeRow, JOIN_GOSSIP_MS, NEWCOMER_VERSION, Newcomers } from "./newcomers.ts";
 import { OwnRow } from "./own-row.ts";
 import { PacedPosts } from "./paced-posts.ts";
 import { directoryKey, DirectoryTable, namesAmong, versionHash } from "./table.ts";
@@ -65,7 +65,7 @@ export interface DirectoryOptions {
 }
 
 /**
- * Time between two checks with a neighbour. Waves miss a member only while the members change,
+ * Time between two checks with a neighbour. Multicasts miss a member only while the members change,
  * which has checks of its own. Little traffic at rest.
  */
 const ROUND_MS = 5000;
@@ -77,7 +77,7 @@ const MAX_DIRECTORY_BACKLOG_BYTES: number = 32 << 20;
 
 type Effects = DirectoryContext["effects"];
 
-interface DelayedEcho {
+interface DelayedAck {
   readonly origin: string;
   readonly versions: readonly RowVersion[];
 }
@@ -104,16 +104,16 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   private readonly posts = new PacedPosts();
   private readonly missing: MissingRows;
   private readonly newcomers: Newcomers;
-  private readonly waves: Waves<RowChanges, RowVersion, DirectoryContext>;
-  /** Echoes, by wave, that wait until their origin is a member here: only then does its row count. */
-  private readonly delayed = new LazyMap<number, DelayedEcho>();
+  private readonly multicasts: AckedMulticasts<RowChanges, RowVersion, DirectoryContext>;
+  /** Acknowledgements, by multicast, that wait until their origin is a member here: only then does its row count. */
+  private readonly delayed = new LazyMap<number, DelayedAck>();
   private readonly delayedUntil = new Deadlines<number>();
   /** `NEVER` while the directory sleeps. */
   private roundAt: Instant = NEVER;
-  private waveAt: Instant = NEVER;
-  /** The wave of this node has come back, and waits for the rows that it has named. */
-  private hasEcho = false;
-  /** The members that the latest wave with the whole row has passed over. */
+  private multicastAt: Instant = NEVER;
+  /** The multicast of this node has come back, and waits for the rows that it has named. */
+  private hasAck = false;
+  /** The members that the latest multicast with the whole row has passed over. */
   private passedOver: readonly string[] = [];
   private checkAt: Instant = NEVER;
   private neighbours: readonly PeerId[] = [];
@@ -133,10 +133,10 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.own = own;
     this.missing = missing;
     this.newcomers = new Newcomers(ring);
-    this.waves = new Waves(peers, {
+    this.multicasts = new AckedMulticasts(peers, {
       treeOf: () => ring.tree,
       send: (peer, id, reach, changes, context) => {
-        // A row counts only if its origin is a member, and this wave is faster than gossip.
+        // A row counts only if its origin is a member, and this multicast is faster than gossip.
         if (isWholeRow(changes)) {
           context.effects.signal({ type: "introduce", peer, name: changes.member });
         }
@@ -144,8 +144,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
           posts.add(peer, { type: "changes", id, reach, changes }, context);
         }
       },
-      echo: (peer, id, versions, context) => {
-        if (peer === NO_PEER) this.#onOwnEcho(versions, context);
+      ack: (peer, id, versions, context) => {
+        if (peer === NO_PEER) this.#onOwnAck(versions, context);
         else posts.add(peer, { type: "echo", id, versions }, context);
       },
       passedOver: (peer, { base }) => {
@@ -155,9 +155,15 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   get deadline(): Instant {
-    const waves = earlier(earlier(this.waveAt, this.waves.deadline), this.delayedUntil.next);
+    const multicasts = earlier(
+      earlier(this.multicastAt, this.multicasts.deadline),
+      this.delayedUntil.next,
+    );
     const repair = earlier(earlier(this.roundAt, this.checkAt), this.missing.deadline);
-    return earlier(earlier(waves, repair), earlier(this.posts.deadline, this.newcomers.deadline));
+    return earlier(
+      earlier(multicasts, repair),
+      earlier(this.posts.deadline, this.newcomers.deadline),
+    );
   }
 
   get zone(): string {
@@ -232,7 +238,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.posts.forget(peer);
       this.missing.onAnswered(peer, input.reason !== "replaced", now);
     }
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
     this.#advance(context);
   }
 
@@ -263,29 +269,29 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   }
 
   /**
-   * Ends this node's wave if it is complete. The next one begins at a timeout, so that names which
+   * Ends this node's multicast if it is complete. The next one begins at a timeout, so that names which
    * are declared together share it.
    */
   #advance({ now, effects }: DirectoryContext): void {
-    if (this.hasEcho && !this.missing.areAwaited && !this.newcomers.areAwaited) {
+    if (this.hasAck && !this.missing.areAwaited && !this.newcomers.areAwaited) {
       const wasComplete = this.isComplete;
-      this.hasEcho = false;
-      this.own.endWave();
-      if (this.newcomers.endWave()) this.own.restartSurvey();
+      this.hasAck = false;
+      this.own.endMulticast();
+      if (this.newcomers.endMulticast()) this.own.restartSurvey();
       effects.signalDirectory({ type: "settled", isFirst: this.isComplete && !wasComplete });
     }
-    if (this.own.isDue) this.waveAt = earlier(this.waveAt, now);
+    if (this.own.isDue) this.multicastAt = earlier(this.multicastAt, now);
   }
 
   #onTimeout(context: DirectoryContext): void {
     const { now } = context;
-    if (now >= this.waveAt) {
-      this.waveAt = NEVER;
+    if (now >= this.multicastAt) {
+      this.multicastAt = NEVER;
       const source = { peer: NO_PEER, id: 0, reach: EVERY_ZONE };
-      // Before a repeat, the keys are declared already, so a wave without them would protect nothing.
-      const changes = this.own.beginWave(this.ring.hasRelays && !this.newcomers.isRepeating);
-      this.newcomers.beginWave(changes);
-      this.waves.finish(this.waves.begin(source, changes, context), [], context);
+      // Before a repeat, the keys are declared already, so a multicast without them would protect nothing.
+      const changes = this.own.beginMulticast(this.ring.hasRelays && !this.newcomers.isRepeating);
+      this.newcomers.beginMulticast(changes);
+      this.multicasts.finish(this.multicasts.begin(source, changes, context), [], context);
     }
     if (now >= this.roundAt) {
       this.roundAt = later(now, ROUND_MS);
@@ -293,9 +299,9 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
       this.table.sweep(now);
       this.#checkNext(context);
     }
-    for (let wave; (wave = this.delayedUntil.takeDue(now)) !== undefined;)
-      this.#release(wave, context);
-    this.waves.timeout(context);
+    for (let multicast; (multicast = this.delayedUntil.takeDue(now)) !== undefined;)
+      this.#release(multicast, context);
+    this.multicasts.timeout(context);
     this.missing.timeout(context);
     this.newcomers.timeout(now);
     this.#checkNewNeighbours(context);
@@ -308,12 +314,12 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
 
   #onMessage(message: DirectoryMessage, peer: PeerId, context: DirectoryContext): void {
     this.#wake(context);
-    if (message.type === "echo") this.waves.onEcho(peer, message.id, message.versions, context);
+    if (message.type === "echo") this.multicasts.onAck(peer, message.id, message.versions, context);
     else if (message.type !== "changes") this.#onRepair(message, peer, context);
     else {
       const { id, reach, changes } = message;
       this.#onChanges(
-        this.waves.begin({ peer, id, reach }, changes, context),
+        this.multicasts.begin({ peer, id, reach }, changes, context),
         changes,
         peer,
         context,
@@ -321,36 +327,41 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     }
   }
 
-  #onChanges(wave: number, changes: RowChanges, from: PeerId, context: DirectoryContext): void {
+  #onChanges(
+    multicast: number,
+    changes: RowChanges,
+    from: PeerId,
+    context: DirectoryContext,
+  ): void {
     const { member: origin, run, version, keys } = changes;
     const own = this.own;
     const table = this.table;
-    if (origin === own.member) return this.waves.finish(wave, [], context);
+    if (origin === own.member) return this.multicasts.finish(multicast, [], context);
     if (table.apply(changes, context)) this.missing.review(origin);
     else this.missing.note(changes, from, context.now);
     const needed = own.versionFor(changes, this.ring.hasRelays);
     const isDirect = this.#peers.nameOf(from) === origin;
-    const versions = this.newcomers.onWave(changes, isDirect, context.now);
+    const versions = this.newcomers.onMulticast(changes, isDirect, context.now);
     if (needed !== 0) versions.push({ member: own.member, version: needed });
     // The origin has restarted within a second, or its clock was set back.
     if (table.runOf(origin) !== run && table.versionOf(origin) >= version) {
       versions.push({ member: origin, version: table.versionOf(origin) + 1 });
     }
     if (keys.length === 0 || this.ring.named(origin) !== undefined) {
-      return this.waves.finish(wave, versions, context);
+      return this.multicasts.finish(multicast, versions, context);
     }
-    this.delayed.set(wave, { origin, versions });
-    this.delayedUntil.set(wave, later(context.now, JOIN_NEWS_MS));
+    this.delayed.set(multicast, { origin, versions });
+    this.delayedUntil.set(multicast, later(context.now, JOIN_GOSSIP_MS));
   }
 
-  #release(wave: number, context: DirectoryContext): void {
-    const { versions } = this.delayed.get(wave) as DelayedEcho;
-    this.delayed.delete(wave);
-    this.delayedUntil.delete(wave);
-    this.waves.finish(wave, versions, context);
+  #release(multicast: number, context: DirectoryContext): void {
+    const { versions } = this.delayed.get(multicast) as DelayedAck;
+    this.delayed.delete(multicast);
+    this.delayedUntil.delete(multicast);
+    this.multicasts.finish(multicast, versions, context);
   }
 
-  #onOwnEcho(all: readonly RowVersion[], { now, rng }: DirectoryContext): void {
+  #onOwnAck(all: readonly RowVersion[], { now, rng }: DirectoryContext): void {
     const versions = all.filter(({ version }) => version > NEWCOMER_VERSION);
     for (const { member, version } of all) {
       if (version === NEWCOMER_VERSION) this.newcomers.onIntroduced(member, now);
@@ -358,12 +369,12 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (!this.own.isComplete) {
       this.passedOver = all.filter(({ version }) => version === 0).map(({ member }) => member);
     }
-    // Prefers a neighbour that is named in the echo: it is alive, and has most rows.
+    // Prefers a neighbour that is named in the acknowledgement: it is alive, and has most rows.
     const source = this.ring.tree.branches(EVERY_ZONE).find(({ peer }) => {
       const name = this.#peers.nameOf(peer);
       return versions.some(({ member }) => member === name);
     });
-    this.hasEcho = true;
+    this.hasAck = true;
     for (const one of versions) {
       if (one.member === this.own.member) this.own.raiseAbove(one.version, rng);
       else this.missing.note(one, source?.peer ?? NO_PEER, now, true);
@@ -387,8 +398,8 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     if (this.ring.size === 1) this.own.restartSurvey();
     this.table.attach(name, peer, context);
     this.newcomers.onUp(name);
-    for (const [wave, { origin }] of this.delayed)
-      if (origin === name) this.#release(wave, context);
+    for (const [multicast, { origin }] of this.delayed)
+      if (origin === name) this.#release(multicast, context);
     if (this.roundAt !== NEVER) this.#checkSoon(context.now);
   }
 
@@ -403,17 +414,17 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     this.missing.onAnswered(peer, true, context.now);
     // A neighbour that returns counts as new.
     this.neighbours = this.neighbours.filter((other) => other !== peer);
-    this.waves.onGone(peer, context);
+    this.multicasts.onGone(peer, context);
     if (this.roundAt !== NEVER) this.#checkSoon(context.now);
   }
 
-  // Repair finds and fetches what waves have missed, as after a partition (van Renesse et al. 2008).
+  // Repair finds and fetches what multicasts have missed, as after a partition (van Renesse et al. 2008).
   // Every few seconds, and with each new neighbour in the multicast tree, it compares the sum over
   // all rows. The version of a fetched row goes to all neighbours, which request it if they lack it.
 
   /** Schedules a check: the neighbours may have changed, or rows have come by repair. */
   #checkSoon(now: Instant): void {
-    this.checkAt = earlier(this.checkAt, later(now, WAVE_GRACE_MS));
+    this.checkAt = earlier(this.checkAt, later(now, MULTICAST_GRACE_MS));
   }
 
   /** Checks with the next neighbour in turn. */
@@ -483,7 +494,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
     const { own, missing, posts } = this;
     for (const one of theirs) {
       if (one.member === own.member) own.raiseAbove(one.version, context.rng);
-      else missing.note(one, peer, later(context.now, WAVE_GRACE_MS));
+      else missing.note(one, peer, later(context.now, MULTICAST_GRACE_MS));
     }
     if (!isAll) return;
     const known = new Map(theirs.map(({ member, version }) => [member, version]));
@@ -510,7 +521,7 @@ export class Directory implements Tenant<DirectoryMessage>, DirectoryView {
   #onRow(row: DirectoryRow, context: DirectoryContext): void {
     const { own, table, missing } = this;
     if (row.member === own.member || !table.replace(row, context)) return;
-    // What a newcomer fetches is no news to its neighbours.
+    // What a newcomer fetches is not new to its neighbours.
     if (!missing.isAwaited(row.member)) {
       this.fetched.add(row.member);
       this.#checkSoon(context.now);

@@ -1,5 +1,5 @@
 /**
- * The living members that have a directory, each with its place and zone.
+ * The live members that have a directory, each with its place and zone.
  * @module
  */
 import { HAS_DIRECTORY, LazyMap, PeerSet } from "../../core/kernel/index.ts";
@@ -78,7 +78,7 @@ export class MemberRing implements MemberPlaces {
     return this.has(peer) && names.has(this.#peers.nameOf(peer));
   }
 
-  /** Adds a living member, if it has a directory. Returns whether it has one. */
+  /** Adds a live member, if it has a directory. Returns whether it has one. */
   add(peer: PeerId): boolean {
     if (this.#peers.understands(peer, HAS_DIRECTORY)) {
       this.members.add(peer);

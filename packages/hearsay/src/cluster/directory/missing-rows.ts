@@ -1,7 +1,7 @@
 /**
  * Rows of which another node has a newer version, and the requests for them.
  *
- * The node that has named the version is asked, twice if need be. If a wave of this node waits for
+ * The node that has named the version is asked, twice if need be. If a multicast of this node waits for
  * the rows, their owners are asked next: one at a time, each for all remaining rows. So a newcomer
  * gets the whole table on few connections, even if many join at once.
  * @module
@@ -21,9 +21,9 @@ import type { DirectoryTable } from "./table.ts";
 import type { DirectoryContext, RowVersion } from "./wire.ts";
 
 /**
- * Time for a wave that is under way to arrive by itself. As long as a wave waits before it probes.
+ * Time for a multicast that is under way to arrive by itself. As long as a multicast waits before it probes.
  */
-export const WAVE_GRACE_MS: number = ROUND_TRIP_MS;
+export const MULTICAST_GRACE_MS: number = ROUND_TRIP_MS;
 /**
  * A node that has not answered by then is not waited for, unless the row is its own. A dial between
  * continents fits.
@@ -38,7 +38,7 @@ interface MissingRow {
   attempts: number;
   /** The node whose answer is open, or `NO_PEER`. */
   asked: PeerId;
-  /** Whether a wave of this node waits for it. */
+  /** Whether a multicast of this node waits for it. */
   isAwaited: boolean;
 }
 
@@ -60,7 +60,7 @@ export class MissingRows {
     return this.timers.next;
   }
 
-  /** Whether a wave of this node waits for any row. */
+  /** Whether a multicast of this node waits for any row. */
   get areAwaited(): boolean {
     return this.awaited > 0;
   }
@@ -101,7 +101,7 @@ export class MissingRows {
       if (row.asked !== peer) continue;
       row.asked = NO_PEER;
       if (isFinal && this.#ring.named(member) === peer) this.#delete(member, row);
-      else this.timers.set(member, later(now, WAVE_GRACE_MS));
+      else this.timers.set(member, later(now, MULTICAST_GRACE_MS));
     }
   }
 

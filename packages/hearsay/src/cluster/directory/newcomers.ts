@@ -1,8 +1,8 @@
 /**
  * Introduces members that join at the same time through different members.
  *
- * Neither knows the other yet, so their waves miss each other. But both waves reach a third member,
- * whose echo to the later newcomer names the earlier one. The later newcomer waits until it has
+ * Neither knows the other yet, so their multicasts miss each other. But both multicasts reach a third member,
+ * whose acknowledgement to the later newcomer names the earlier one. The later newcomer waits until it has
  * heard of that join, and repeats its survey. Once is enough: whoever comes later still is told of
  * this node in turn.
  * @module
@@ -12,9 +12,9 @@ import type { Instant } from "../../core/kernel/index.ts";
 import type { MemberRing } from "./member-ring.ts";
 import type { RowChanges, RowVersion } from "./wire.ts";
 
-/** How long the news of a join may take: gossip takes about a second among 500 members. */
-export const JOIN_NEWS_MS = 2000;
-/** Marks a newcomer in an echo. Every row is at least this new, so a 0.3 node at most fetches a row that it lacks. */
+/** How long a join may take to become known: gossip takes about a second among 500 members. */
+export const JOIN_GOSSIP_MS = 2000;
+/** Marks a newcomer in an acknowledgement. Every row is at least this new, so a 0.3 node at most fetches a row that it lacks. */
 export const NEWCOMER_VERSION = 1;
 
 export class Newcomers {
@@ -23,50 +23,50 @@ export class Newcomers {
   readonly #ring: MemberRing;
   /** The origins of recent surveys, and until when each counts as new, the soonest first. */
   private readonly recent = new LazyMap<string, Instant>();
-  /** Members that have joined since the wave of this node began; `undefined` unless that wave gets introductions. */
+  /** Members that have joined since the multicast of this node began; `undefined` unless that multicast gets introductions. */
   private joined: Set<string> | undefined;
-  /** Newcomers that the echo has named, and that are not members here yet. */
+  /** Newcomers that the acknowledgement has named, and that are not members here yet. */
   private readonly unknown = new LazySet<string>();
   private hasMissed = false;
-  /** Whether the current or next wave of this node repeats one that has missed a newcomer. */
+  /** Whether the current or next multicast of this node repeats one that has missed a newcomer. */
   isRepeating = false;
 
   constructor(ring: MemberRing) {
     this.#ring = ring;
   }
 
-  /** Whether the wave of this node waits for the news of a join. */
+  /** Whether the multicast of this node waits for the gossip about a join. */
   get areAwaited(): boolean {
     return this.unknown.size > 0;
   }
 
   /**
-   * Takes note of another member's wave, and returns the newcomers to name in the echo. Only direct
-   * receivers name them, which keeps the echoes of a large cluster small.
+   * Takes note of another member's multicast, and returns the newcomers to name in the acknowledgement. Only direct
+   * receivers name them, which keeps the acknowledgements of a large cluster small.
    */
-  onWave(changes: RowChanges, isDirect: boolean, now: Instant): RowVersion[] {
+  onMulticast(changes: RowChanges, isDirect: boolean, now: Instant): RowVersion[] {
     const origin = changes.member;
     this.#sweep(now);
     if (changes.base === 0 || isFirstWithKeys(changes)) {
       this.recent.delete(origin);
-      this.recent.set(origin, later(now, JOIN_NEWS_MS));
+      this.recent.set(origin, later(now, JOIN_GOSSIP_MS));
     }
     if (!isDirect || !isFirstWithKeys(changes)) return [];
     const others = [...this.recent.keys()].filter((member) => member !== origin);
     return others.map((member) => ({ member, version: NEWCOMER_VERSION }));
   }
 
-  beginWave(changes: RowChanges): void {
+  beginMulticast(changes: RowChanges): void {
     this.joined = isFirstWithKeys(changes) ? new Set() : undefined;
   }
 
-  /** The echo of this node's wave has named a newcomer. */
+  /** The acknowledgement of this node's multicast has named a newcomer. */
   onIntroduced(member: string, now: Instant): void {
     if (this.isRepeating || this.joined === undefined) return;
     if (this.#ring.named(member) !== undefined) this.hasMissed ||= this.joined.has(member);
     else {
       this.unknown.add(member);
-      this.deadline = later(now, JOIN_NEWS_MS);
+      this.deadline = later(now, JOIN_GOSSIP_MS);
     }
   }
 
@@ -85,8 +85,8 @@ export class Newcomers {
     this.deadline = NEVER;
   }
 
-  /** Returns whether the wave has missed a newcomer, so that the survey must be repeated. */
-  endWave(): boolean {
+  /** Returns whether the multicast has missed a newcomer, so that the survey must be repeated. */
+  endMulticast(): boolean {
     const { hasMissed } = this;
     this.isRepeating = hasMissed;
     this.hasMissed = false;
@@ -103,7 +103,7 @@ export class Newcomers {
   }
 }
 
-/** Whether a wave declares the whole row of its origin. */
+/** Whether a multicast declares the whole row of its origin. */
 export function isWholeRow({ base, run }: RowChanges): boolean {
   return base === 0 || base === run;
 }

@@ -1,9 +1,9 @@
 /**
  * The keys of this node, and how far they have spread.
  *
- *     declared ──▶ waits for a wave ──▶ in the wave ──▶ settled
+ *     declared ──▶ waits for a multicast ──▶ in the multicast ──▶ settled
  *
- * One wave is under way at a time, so changes that come fast travel together. The first is a
+ * One multicast is under way at a time, so changes that come fast travel together. The first is a
  * survey, which asks for all rows. If the tree has relays, it has no keys: a member must know the
  * others with a key before they use it as a relay.
  * @module
@@ -29,7 +29,7 @@ export class OwnRow {
   private waiting: Set<string> = new LazySet();
   private underWay: ReadonlySet<string> | undefined;
   private run = 0;
-  /** The version of the latest wave; 0 if the next one is a survey. */
+  /** The version of the latest multicast; 0 if the next one is a survey. */
   private base = 0;
 
   constructor(member: string, epoch: number) {
@@ -37,7 +37,7 @@ export class OwnRow {
     this.#epoch = epoch;
   }
 
-  /** Whether a wave can begin, and has something to say. */
+  /** Whether a multicast can begin, and has something to say. */
   get isDue(): boolean {
     return this.underWay === undefined && this.version > this.base;
   }
@@ -55,7 +55,7 @@ export class OwnRow {
     if (keys.some((key) => this.keys.has(key))) return this.version;
     if (base !== 0 || this.keys.size === 0) return 0;
     if (!hasRelays) return this.version;
-    // Keys that were in no wave yet will reach the origin in their own. Otherwise nodes that start
+    // Keys that were in no multicast yet will reach the origin in their own. Otherwise nodes that start
     // together would all ask each other.
     return this.base > this.run ? this.base : 0;
   }
@@ -68,7 +68,7 @@ export class OwnRow {
     this.restartSurvey();
   }
 
-  /** The next wave is a survey, and the whole row is declared again. */
+  /** The next multicast is a survey, and the whole row is declared again. */
   restartSurvey(): void {
     this.base = 0;
     this.isComplete = false;
@@ -83,8 +83,8 @@ export class OwnRow {
     this.version++;
   }
 
-  /** With `hidesKeys`, a survey has no keys, and the whole row follows in a second wave. */
-  beginWave(hidesKeys: boolean): RowChanges {
+  /** With `hidesKeys`, a survey has no keys, and the whole row follows in a second multicast. */
+  beginMulticast(hidesKeys: boolean): RowChanges {
     const { member, version } = this;
     const [base, run] = [this.base, this.run];
     if (base === 0 && hidesKeys) {
@@ -102,7 +102,7 @@ export class OwnRow {
     return { member, version, run, keys, base, closed };
   }
 
-  endWave(): void {
+  endMulticast(): void {
     this.underWay = undefined;
     this.isComplete = this.base !== 0;
   }

@@ -1,8 +1,8 @@
 /**
- * The keys of the other members, and for each key the living members that have it.
+ * The keys of the other members, and for each key the live members that have it.
  *
  * The row of a member that is not known to live is kept for a while, outside the index: it may have
- * arrived before the news of the join, or its member may return.
+ * arrived before the gossip about the join, or its member may return.
  * @module
  */
 import { later, LazyMap, NO_PEER, OUTAGE_MS } from "../../core/kernel/index.ts";
@@ -67,7 +67,7 @@ export class DirectoryTable {
     return row && { member, version: row.version, run: row.run, keys: [...row.keys] };
   }
 
-  /** Of the living members. */
+  /** Of the live members. */
   versions(): RowVersion[] {
     const versions: RowVersion[] = [];
     for (const [member, { version, peer }] of this.rows) {
@@ -89,7 +89,7 @@ export class DirectoryTable {
     return true;
   }
 
-  /** Returns whether the row is news. */
+  /** Returns whether the row is new. */
   replace({ member, run, version, keys }: DirectoryRow, context: DirectoryContext): boolean {
     if (version <= this.versionOf(member)) return false;
     const row = this.rows.get(member) ?? this.#add(member, context.now);

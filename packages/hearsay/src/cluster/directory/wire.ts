@@ -66,7 +66,7 @@ interface Changes {
   readonly changes: RowChanges;
 }
 
-interface Echo {
+interface Ack {
   readonly type: "echo";
   readonly id: number;
   readonly versions: readonly RowVersion[];
@@ -99,7 +99,7 @@ interface Rows {
   readonly isLast: boolean;
 }
 
-export type DirectoryMessage = Changes | Echo | Check | Versions | Want | Rows;
+export type DirectoryMessage = Changes | Ack | Check | Versions | Want | Rows;
 
 const CHANNEL = registeredChannel("messaging");
 const member = text(MAX_NAME_BYTES);
@@ -116,7 +116,7 @@ export const DIRECTORY_MESSAGES: readonly MessageType<DirectoryMessage>[] = [
     reach: int(0, EVERY_ZONE - 1),
     changes: record<RowChanges>({ ...ROW, base: version, closed: keys }),
   }),
-  channelMessage<Echo>(CHANNEL, 49, "echo", { id: count, versions }),
+  channelMessage<Ack>(CHANNEL, 49, "echo", { id: count, versions }),
   channelMessage<Check>(CHANNEL, 50, "check", { sum: uint32() }),
   channelMessage<Versions>(CHANNEL, 51, "versions", { versions, isAll: bool() }),
   channelMessage<Want>(CHANNEL, 52, "want", { members: list(member, MAX_LISTED_MEMBERS) }),

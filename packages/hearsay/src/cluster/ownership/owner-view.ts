@@ -33,7 +33,7 @@ export type NoOwnerReason =
   | SideRefusal
   /** It has not joined yet, and others may own the keys. */
   | "notReady"
-  /** No living member has the tags of the ring. */
+  /** No live member has the tags of the ring. */
   | "noMembers"
   /**
    * It was paused for so long that others may own its keys, and has not read yet what has happened.
@@ -103,7 +103,7 @@ export function makeView(
   draining: ReadonlySet<string>,
   degraded: ReadonlySet<string>,
 ): OwnerView {
-  const able = members.filter((member) => isLivingMember(member) && hasTags(member, rules));
+  const able = members.filter((member) => isLiveMember(member) && hasTags(member, rules));
   return ownersAmong(
     able.map((member) => {
       const { name } = member;
@@ -154,7 +154,7 @@ export function sameView(a: OwnerView, b: OwnerView): boolean {
   });
 }
 
-export function isLivingMember({ state }: OwningMember): boolean {
+export function isLiveMember({ state }: OwningMember): boolean {
   return state === "alive" || state === "suspect";
 }
 

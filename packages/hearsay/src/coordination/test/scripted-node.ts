@@ -35,7 +35,7 @@ export function agreed(members: Fields[], grants: Fields = {}): Fields {
   return {
     isCommitted: true,
     committed: members,
-    ledger: { members, grants: new Map(Object.entries(grants)) },
+    replicated: { members, grants: new Map(Object.entries(grants)) },
   };
 }
 

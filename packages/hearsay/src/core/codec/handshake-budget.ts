@@ -1,5 +1,5 @@
 /**
- * Limits the key exchanges that strangers can cause. Only a member can make an offer, but anyone who
+ * Limits the key exchanges that unknown peers can cause. Only a member can make an offer, but anyone who
  * has recorded one can repeat it. Each answer is a debt until the dialer completes the handshake.
  * @module
  */

@@ -98,9 +98,9 @@ describe("a network without the key", () => {
     const b = node();
     const { dialer, acceptor, offer } = connect(node(), b);
     acceptor.open(dialer.seal(HELLO)!);
-    const stranger = (i: number) => accept(b, `10.1.${i >> 8}.${i & 255}:1`);
-    for (let i = 0; i < 16 + MAX_UNFINISHED_HANDSHAKES; i++) stranger(i).open(offer);
-    expect(refusal(() => stranger(2000).open(offer))).toBe("tooManyHandshakes");
+    const unknownPeer = (i: number) => accept(b, `10.1.${i >> 8}.${i & 255}:1`);
+    for (let i = 0; i < 16 + MAX_UNFINISHED_HANDSHAKES; i++) unknownPeer(i).open(offer);
+    expect(refusal(() => unknownPeer(2000).open(offer))).toBe("tooManyHandshakes");
     connect(node(), b);
   });
 });

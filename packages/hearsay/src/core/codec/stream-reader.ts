@@ -84,7 +84,7 @@ export class StreamReader {
     try {
       item = read(reader);
     } catch (error) {
-      // Without `wantedEnd` something inside a whole item was cut short, which waiting does not cure.
+      // Without `wantedEnd` something inside a whole item was cut short, which waiting does not remedy.
       const early =
         error instanceof DecodeError && error.reason === "truncated" && reader.wantedEnd > 0;
       if (!early) throw error;

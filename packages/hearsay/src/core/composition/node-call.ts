@@ -24,9 +24,9 @@ const MAX_PENDING_INPUTS = 1 << 22;
 type Input =
   | TenantInput
   | { readonly type: "event"; readonly event: NodeEvent }
-  | { readonly type: "session"; readonly news: SessionInput }
+  | { readonly type: "session"; readonly update: SessionInput }
   | { readonly type: "release"; readonly peer: PeerId }
-  | { readonly type: "directory"; readonly news: DirectoryInput };
+  | { readonly type: "directory"; readonly update: DirectoryInput };
 
 interface Pending {
   readonly tenant: number;
@@ -109,8 +109,8 @@ export class NodeCall {
   }
 
   /** The same for an event of a session. */
-  deliverSession(tenant: number, news: SessionInput): void {
-    this.deliver(tenant, { type: "session", news });
+  deliverSession(tenant: number, update: SessionInput): void {
+    this.deliver(tenant, { type: "session", update });
   }
 
   /** A tenant has posted a message, which must not overtake the messages that another tenant delays. */
@@ -121,9 +121,9 @@ export class NodeCall {
   }
 
   /** Delivers an input to `handleDirectory` of all tenants except the sender. */
-  deliverDirectory(sender: number, news: DirectoryInput): void {
+  deliverDirectory(sender: number, update: DirectoryInput): void {
     for (const [i, tenant] of this.#tenants.entries()) {
-      if (i !== sender && tenant.handleDirectory) this.deliver(i, { type: "directory", news });
+      if (i !== sender && tenant.handleDirectory) this.deliver(i, { type: "directory", update });
     }
   }
 
@@ -176,8 +176,9 @@ export class NodeCall {
     const machine = this.#tenants[tenant] as Tenant;
     const { now, rng } = this;
     try {
-      if (input.type === "session") machine.handleSession?.(input.news, now, rng, effects);
-      else if (input.type === "directory") machine.handleDirectory?.(input.news, now, rng, effects);
+      if (input.type === "session") machine.handleSession?.(input.update, now, rng, effects);
+      else if (input.type === "directory")
+        machine.handleDirectory?.(input.update, now, rng, effects);
       else if (input.type === "event") this.#upper?.handleEvent(input.event, now, effects);
       else if (input.type === "release") machine.releaseMessages?.(input.peer, now, effects);
       else machine.handle(input, now, rng, effects);

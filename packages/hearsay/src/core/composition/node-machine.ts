@@ -208,7 +208,7 @@ export class NodeMachine {
     return this.links.backlogBytes;
   }
 
-  /** Living members that sessions reach only through a relay. @internal */
+  /** Live members that sessions reach only through a relay. @internal */
   brokenLinks(): BrokenLink[] {
     return this.sessions.routes.brokenLinks();
   }
@@ -267,7 +267,7 @@ export class NodeMachine {
         assertNever(input);
     }
     this.sessions.settle(input.type === "command" && input.isOneOfMany === true);
-    this.#announceNews();
+    this.#announceUpdates();
     this.#peers.sweep();
   }
 
@@ -299,10 +299,10 @@ export class NodeMachine {
   }
 
   /** Loops, because a tenant that gets `news` may offer gossip, or send the last of it. */
-  #announceNews(): void {
+  #announceUpdates(): void {
     for (
       let announced = this.announcedNews;
-      announced !== this.outbox.hasNews;
+      announced !== this.outbox.hasUpdates;
       announced = this.announcedNews
     ) {
       this.announcedNews = !announced;

@@ -39,7 +39,7 @@ export class Outbox {
   readonly #audience: Audience | undefined;
   /** Index of the tenant that has `audience`. */
   readonly #audienceTenant: number;
-  /** Tenants whose news is only for present members. */
+  /** Tenants whose updates are only for present members. */
   readonly #forPresent: readonly number[];
   /** Keys of messages that the last packet sent for the last time. */
   readonly #spent: (string[] | undefined)[] = [];
@@ -47,7 +47,7 @@ export class Outbox {
   packetsSent = 0;
   bytesSent = 0;
   /** Whether any queue has gossip. Cached, because every packet checks it. */
-  hasNews = false;
+  hasUpdates = false;
 
   constructor(
     config: OutboxConfig,
@@ -77,7 +77,7 @@ export class Outbox {
   }
 
   /**
-   * Puts news into the queue of `tenant`, unless it is only for present members and there are none.
+   * Puts an update into the queue of `tenant`, unless it is only for present members and there are none.
    */
   offer(tenant: number, message: Message, transmits: number, key: string): void {
     if (this.#forPresent.includes(tenant) && !this.#hasReaders(tenant)) {
@@ -86,14 +86,14 @@ export class Outbox {
     }
     const type = this.#registry.typeOf(tenant, message);
     (this.queues[tenant] ?? this.#addQueue(tenant)).offer(type, message, transmits, key);
-    this.#updateHasNews();
+    this.#refreshHasUpdates();
   }
 
   /** A peer has joined or gone: drops the gossip that no peer can read. */
   handleSignal(signal: NodeSignal): void {
     const { type, peer } = signal;
     if (type !== "peerUp" && type !== "peerDown" && type !== "channelsLearnt") return;
-    if (!this.hasNews) return;
+    if (!this.hasUpdates) return;
     for (const tenant of this.#forPresent) {
       const queue = this.queues[tenant];
       if (queue === undefined) continue;
@@ -102,11 +102,11 @@ export class Outbox {
       if (queue.length === 0 || this.#hasReaders(tenant)) continue;
       for (const key of queue.clear()) this.#call.deliver(tenant, { type: "spent", key });
     }
-    this.#updateHasNews();
+    this.#refreshHasUpdates();
   }
 
   /**
-   * A datagram with this message, a second one behind it if given, and as much news as fits. `peer` may be
+   * A datagram with this message, a second one behind it if given, and as many updates as fit. `peer` may be
    * `NO_PEER`.
    */
   send(tenant: number, to: Address, peer: PeerId, message: Message, second?: Message): void {
@@ -129,7 +129,7 @@ export class Outbox {
     this.#fallback.send(to, NO_PEER, packet, false);
   }
 
-  /** A datagram of news alone, if there is any for this peer. */
+  /** A datagram of updates alone, if there are any for this peer. */
   gossip(peer: PeerId): void {
     this.#transmit(undefined, this.#peers.addressOf(peer), peer);
   }
@@ -169,8 +169,8 @@ export class Outbox {
   }
 
   #transmit(first: Outgoing | undefined, to: Address, peer: PeerId, second?: Outgoing): void {
-    // Most packets of most nodes are a probe or its answer, without news.
-    const isLone = second === undefined && !this.hasNews;
+    // Most packets of most nodes are a probe or its answer, without updates.
+    const isLone = second === undefined && !this.hasUpdates;
     const packet = isLone ? lonePacket(first) : this.#fill(first, peer, second);
     if (packet === undefined) return;
     this.packetsSent++;
@@ -198,8 +198,8 @@ export class Outbox {
       (tenant) => (this.#spent[tenant] ??= []),
       first === undefined ? undefined : (second ?? addressee),
     );
-    this.#updateHasNews();
-    // There was no news for this peer.
+    this.#refreshHasUpdates();
+    // There were no updates for this peer.
     if (addressee !== undefined && packet?.parts.at(-1) === addressee) return lonePacket(first);
     return packet;
   }
@@ -209,8 +209,8 @@ export class Outbox {
     return message && new Outgoing(this.#registry.typeOf(this.#audienceTenant, message), message);
   }
 
-  #updateHasNews(): void {
-    this.hasNews = this.queues.some((queue) => queue !== undefined && queue.length > 0);
+  #refreshHasUpdates(): void {
+    this.hasUpdates = this.queues.some((queue) => queue !== undefined && queue.length > 0);
   }
 
   #reportSpent(): void {

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { NO_PEER } from "../kernel/index.ts";
 import { Packer } from "./packer.ts";
 import { Outgoing } from "./packet.ts";
-import { CODECS, news, NEWS } from "./test/news.ts";
-import type { News } from "./test/news.ts";
+import { CODECS, update, UPDATE } from "./test/updates.ts";
+import type { Update } from "./test/updates.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 
 const LIMITS = { maxMessages: 10_000, maxBytes: 1 << 24 };
@@ -24,13 +24,13 @@ function packerOf(shares: ("guaranteed" | "shared")[], packetBytes: number) {
   };
   const offer = (tenant: number, count: number, size: number, transmits = 1) => {
     for (let i = 0; i < count; i++)
-      queues[tenant]?.offer(NEWS, news(`${tenant}`, size), transmits, "");
+      queues[tenant]?.offer(UPDATE, update(`${tenant}`, size), transmits, "");
   };
   return { fill, offer, queues };
 }
 
 const labels = (packet: ReturnType<ReturnType<typeof packerOf>["fill"]>) => {
-  return packet?.parts.map((part) => (part.message as News).label).join("");
+  return packet?.parts.map((part) => (part.message as Update).label).join("");
 };
 
 describe("a packet", () => {
@@ -40,21 +40,21 @@ describe("a packet", () => {
 
   test("of one message is that message, bare", () => {
     const { fill } = packerOf(["guaranteed"], 1400);
-    expect(fill(new Outgoing(NEWS, news("ping", 30)))?.size).toBe(30);
+    expect(fill(new Outgoing(UPDATE, update("ping", 30)))?.size).toBe(30);
   });
 
-  test("begins with two that belong together, and news goes behind them", () => {
+  test("begins with two that belong together, and updates go behind them", () => {
     const { fill, offer } = packerOf(["guaranteed"], 1400);
     offer(0, 1, 100);
-    const [ping, suspicion] = [news("ping ", 30), news("suspect ", 40)];
-    const packet = fill(new Outgoing(NEWS, ping), [], new Outgoing(NEWS, suspicion));
+    const [ping, suspicion] = [update("ping ", 30), update("suspect ", 40)];
+    const packet = fill(new Outgoing(UPDATE, ping), [], new Outgoing(UPDATE, suspicion));
     expect(labels(packet)).toBe("ping suspect 0");
   });
 
   test("too small for both is the first alone", () => {
     const { fill } = packerOf(["guaranteed"], 300);
-    const [ping, suspicion] = [news("ping", 200), news("suspect", 95)];
-    const packet = fill(new Outgoing(NEWS, ping), [], new Outgoing(NEWS, suspicion));
+    const [ping, suspicion] = [update("ping", 200), update("suspect", 95)];
+    const packet = fill(new Outgoing(UPDATE, ping), [], new Outgoing(UPDATE, suspicion));
     expect(labels(packet)).toBe("ping");
     expect(packet?.size).toBe(200);
   });
@@ -73,7 +73,7 @@ describe("a packet", () => {
   test("larger than the budget goes out alone", () => {
     const { fill, offer } = packerOf(["guaranteed"], 300);
     offer(0, 5, 10);
-    const packet = fill(new Outgoing(NEWS, news("huge", 900)));
+    const packet = fill(new Outgoing(UPDATE, update("huge", 900)));
     expect(packet?.parts).toHaveLength(1);
   });
 
@@ -98,7 +98,7 @@ describe("sharing", () => {
     offer(1, 1000, 100);
     offer(0, 1000, 40);
     const packet = fill();
-    const membership = packet?.parts.filter((part) => (part.message as News).label === "0") ?? [];
+    const membership = packet?.parts.filter((part) => (part.message as Update).label === "0") ?? [];
     const bytes = membership.reduce((sum, part) => sum + part.size + 2, 0);
     expect(bytes).toBeGreaterThan(1400 / 2 - 50);
     expect(packet?.size).toBeGreaterThan(1400 - 42);
@@ -133,7 +133,7 @@ describe("sharing", () => {
       offer(1, 4, 300);
       offer(2, 40, 25);
       for (const part of fill()?.parts ?? [])
-        sent[Number((part.message as News).label)]! += part.size + 2;
+        sent[Number((part.message as Update).label)]! += part.size + 2;
     }
     const total = sent.reduce((sum, bytes) => sum + bytes, 0);
     expect((sent[0] as number) / total).toBeGreaterThan(0.48);

@@ -1,5 +1,5 @@
 /**
- * Fills packets: the packer adds news of all tenants to every datagram that is sent.
+ * Fills packets: the packer adds updates of all tenants to every datagram that is sent.
  *
  *     ├─ the message sent ─┤├─ half for the guaranteed ─┤├─ a share each for the others ─┤
  *

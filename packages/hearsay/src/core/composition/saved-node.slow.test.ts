@@ -8,7 +8,7 @@ import { NodeMachine } from "./node-machine.ts";
 import { FrameReader, frame } from "./frames.ts";
 import { PeerTable } from "./peer-table.ts";
 import { Hand } from "./test/hand.ts";
-import { CODECS, NEWS, news } from "./test/news.ts";
+import { CODECS, UPDATE, update } from "./test/updates.ts";
 import { chance, Phoenix } from "./test/phoenix.ts";
 import { Toy } from "./test/toy.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
@@ -16,7 +16,7 @@ import { TransmitQueue } from "./transmit-queue.ts";
 const PERIOD_MS = 100;
 
 /** Two toys that use every verb, one after the other or at the same time, and all that they tell. */
-function story(
+function transcript(
   periods: { a: number; b: number },
   dies: () => boolean,
   hold = 0,
@@ -54,8 +54,8 @@ describe("a node that is saved and restored", () => {
       [{ a: PERIOD_MS, b: PERIOD_MS }, 1],
       [{ a: PERIOD_MS, b: 70 }, 3],
     ] as const) {
-      const expected = story(periods, () => false, hold);
-      const { trace, stats, rebirths } = story(periods, chance(7, odds), hold);
+      const expected = transcript(periods, () => false, hold);
+      const { trace, stats, rebirths } = transcript(periods, chance(7, odds), hold);
       expect(trace).toEqual(expected.trace);
       expect(stats).toEqual(expected.stats);
       expect(rebirths).toBeGreaterThan(odds === 20 ? 3 : 50);
@@ -69,8 +69,8 @@ describe("a node that is saved and restored", () => {
       }
     }
     const periods = { a: PERIOD_MS, b: 1_000_000 };
-    const expected = story(periods, () => false);
-    const forgetful = story(periods, chance(7, 5), 0, Forgetful);
+    const expected = transcript(periods, () => false);
+    const forgetful = transcript(periods, chance(7, 5), 0, Forgetful);
     expect(forgetful.trace).not.toEqual(expected.trace);
   });
 
@@ -98,7 +98,8 @@ test("a queue keeps its order, its counts and the packet that it last filled", (
   const limits = { maxMessages: 20, maxBytes: 4000 };
   const draft = (number: number) => ({ number, to: NO_PEER, parts: [], maxParts: 3, perPart: 2 });
   const [one, other] = [new TransmitQueue(limits, CODECS), new TransmitQueue(limits, CODECS)];
-  for (let i = 0; i < 30; i++) one.offer(NEWS, news(`n${i}`, 10 + (i % 7)), 4, i % 5 ? "" : "k");
+  for (let i = 0; i < 30; i++)
+    one.offer(UPDATE, update(`n${i}`, 10 + (i % 7)), 4, i % 5 ? "" : "k");
   one.take(draft(1), 100, []);
   const saved = structuredClone(saveState(one));
   restoreState(other, saved);
@@ -108,7 +109,7 @@ test("a queue keeps its order, its counts and the packet that it last filled", (
       const parts: { message: Message }[] = [];
       queue.take({ ...draft(number), parts: parts as never }, 60, []);
       taken.push(parts.map(({ message }) => (message as { label?: string }).label));
-      if (number === 5) queue.offer(NEWS, news("late", 12), 2, "k");
+      if (number === 5) queue.offer(UPDATE, update("late", 12), 2, "k");
     }
     return [...taken, queue.dropped];
   };

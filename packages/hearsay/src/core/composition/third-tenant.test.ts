@@ -1,5 +1,5 @@
 /**
- * The proof of the shape: a third tenant with a timer, a datagram, an exchange, a link and news of its own,
+ * The proof of the shape: a third tenant with a timer, a datagram, an exchange, a link and updates of its own,
  * added by one line of registration. Here it runs by hand; `packages/simulator/src/world/third-tenant.test.ts` has it in virtual
  * time beside membership, `node/platform/third-tenant.test.ts` on real sockets.
  */

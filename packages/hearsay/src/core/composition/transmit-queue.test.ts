@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { NO_PEER } from "../kernel/index.ts";
 import type { PeerId } from "../kernel/index.ts";
 import type { Outgoing } from "./packet.ts";
-import { CODECS, news, NEWS } from "./test/news.ts";
-import type { News } from "./test/news.ts";
+import { CODECS, update, UPDATE } from "./test/updates.ts";
+import type { Update } from "./test/updates.ts";
 import { TransmitQueue } from "./transmit-queue.ts";
 
 const ROOMY = { maxMessages: 1000, maxBytes: 1 << 20 };
@@ -17,10 +17,10 @@ function queueOf(limits = ROOMY) {
     const spent: string[] = [];
     const draft = { number: packets++, to, parts, maxParts: 100, perPart: 2 };
     const used = queue.take(draft, budget, spent);
-    return { labels: parts.map((part) => (part.message as News).label), spent, used };
+    return { labels: parts.map((part) => (part.message as Update).label), spent, used };
   };
   const offer = (label: string, size: number, transmits = 3, key = "") => {
-    queue.offer(NEWS, news(label, size), transmits, key);
+    queue.offer(UPDATE, update(label, size), transmits, key);
   };
   return { queue, take, offer };
 }

@@ -7,7 +7,7 @@
  *     sent 2 times   …
  *
  * A packet takes the least-sent first; within a count the largest that still fits; among equals the
- * newest. A later message with the same key replaces an earlier one: the older news is wrong by now.
+ * newest. A later message with the same key replaces an earlier one: the older update is wrong by now.
  * @see SWIM §4.1; docs/protocols/swim.md, gossip
  * @module
  */

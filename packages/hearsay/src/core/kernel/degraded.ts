@@ -5,7 +5,7 @@
  */
 
 /**
- * The living members that count as degraded, which may include this node. Nodes with the same
+ * The live members that count as degraded, which may include this node. Nodes with the same
  * member list have the same set. The signal `degradedChanged` follows each change. The set is a
  * hint for placing work, and safety must not depend on it.
  */

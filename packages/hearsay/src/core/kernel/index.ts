@@ -23,7 +23,7 @@ export { IdTable } from "./id-table.ts";
 export * from "./ids.ts";
 export { LazyMap, LazySet } from "./lazy-collections.ts";
 export { TransientMap } from "./transient-map.ts";
-export * from "./living-members.ts";
+export * from "./live-members.ts";
 export * from "./message.ts";
 export * from "./options.ts";
 export { PeerSet } from "./peer-set.ts";

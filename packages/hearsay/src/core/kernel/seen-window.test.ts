@@ -46,7 +46,7 @@ describe("the window of one origin", () => {
 describe("origins", () => {
   const at = (ms: number): Instant => ms as Instant;
 
-  test("that restart count from one again; late words of the run before are new, of others not", () => {
+  test("that restart count from one again; late messages of the run before are new, of others not", () => {
     const seen = new SeenOrigins(10);
     const see = (epoch: number, number: number): string => {
       const has = seen.has("a", epoch, number);

@@ -4,4 +4,4 @@
  */
 export * from "./multicast-tree.ts";
 export * from "./ring-place.ts";
-export * from "./waves.ts";
+export * from "./acked-multicasts.ts";

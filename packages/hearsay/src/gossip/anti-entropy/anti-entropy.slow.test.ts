@@ -112,7 +112,7 @@ function answer(world: World, id: number): AntiEntropyEvent | undefined {
   return events.find((event) => "id" in event && event.id === id);
 }
 
-describe("news and rounds", () => {
+describe("updates and rounds", () => {
   test("a change is everywhere at once, as long as nothing is lost", () => {
     const world = formed({ intervalMs: 60_000 });
     open(world, "log");
@@ -124,7 +124,7 @@ describe("news and rounds", () => {
   });
 
   test.each(["push", "pull", "pushPull"] as const)(
-    "without news, rounds alone bring it everywhere: %s",
+    "without pushed updates, rounds alone bring a change everywhere: %s",
     (direction) => {
       const world = formed({ newsFanout: 0, intervalMs: 100 });
       open(world, "log", direction);
@@ -300,14 +300,14 @@ describe("hostile peers", () => {
     expect(new Set(counted)).toEqual(new Set(["overBudget"]));
   });
 
-  test("cannot talk for ever, and strangers not at all", () => {
+  test("cannot talk for ever, and unknown peers not at all", () => {
     const { hear, drops } = alone({ maxSteps: 10 });
     hear(9);
     hear(0, NO_PEER);
     expect(drops()).toEqual(["talkTooLong", "stranger"]);
   });
 
-  test("cannot do more with words that are none than have them counted", () => {
+  test("cannot do more with malformed payloads than have them counted", () => {
     const { give, drops } = alone();
     const rng = new Sfc32(5);
     for (let i = 0; i < 2000; i++) {

@@ -16,7 +16,12 @@
  */
 import { earlier, later, LazyMap, NO_PEER } from "../../core/kernel/index.ts";
 import type { Instant, PeerId, SessionInput } from "../../core/kernel/index.ts";
-import { EACH_MEMBER, EVERY_ZONE, SILENT_WITHIN_MS, Waves } from "../../core/multicast/index.ts";
+import {
+  EACH_MEMBER,
+  EVERY_ZONE,
+  SILENT_WITHIN_MS,
+  AckedMulticasts,
+} from "../../core/multicast/index.ts";
 import type { ChangeSender } from "./change-sender.ts";
 import type { InputContext } from "./input-context.ts";
 import type { ChangeEcho, ChangeWave } from "./messages.ts";
@@ -56,7 +61,7 @@ export class ChangeMulticasts {
   readonly #parts: AntiEntropyParts;
   readonly #sender: ChangeSender;
   readonly #searches: Searches;
-  private readonly multicasts: Waves<Payload, Reached, InputContext>;
+  private readonly multicasts: AckedMulticasts<Payload, Reached, InputContext>;
   /** By store: the tickets of changes whose multicast has not begun. */
   private readonly queues = new LazyMap<string, Set<number>>();
   private readonly own = new LazyMap<number, OwnMulticast>();
@@ -72,13 +77,13 @@ export class ChangeMulticasts {
     this.#parts = parts;
     this.#sender = sender;
     this.#searches = searches;
-    this.multicasts = new Waves(peers, {
+    this.multicasts = new AckedMulticasts(peers, {
       treeOf: ({ store }) => replicas.treeOf(store),
       send: (peer, id, reach, { store, delta }, { effects }) => {
         if (id === 0 && sender.isFull(peer)) return effects.drop("peerFull");
         effects.post(peer, { type: "changeWave", store, delta, reach, id });
       },
-      echo: (peer, id, findings, context) => {
+      ack: (peer, id, findings, context) => {
         const reached = sumOf(findings);
         if (peer === NO_PEER) this.#onOwnAck(id, reached, context);
         else {
@@ -161,7 +166,7 @@ export class ChangeMulticasts {
     context: InputContext,
   ): void {
     // The acknowledgement of a node of 0.3 proves only that this node has answered.
-    this.multicasts.onEcho(
+    this.multicasts.onAck(
       peer,
       id,
       [{ holders, refusals, answers: Math.max(1, answers), silent }],

@@ -43,7 +43,7 @@ import {
   MulticastTree,
   PROBE_TICKET,
   SILENT_WITHIN_MS,
-  Waves,
+  AckedMulticasts,
 } from "../../core/multicast/index.ts";
 import { isPeerGone } from "./change-sender.ts";
 import { notifyApplication } from "./input-context.ts";
@@ -115,7 +115,7 @@ export class HandOvers {
   readonly #parts: AntiEntropyParts;
   readonly #searches: Searches;
   private readonly states = new LazyMap<string, HandOverState>();
-  private readonly multicasts: Waves<Question, never, InputContext>;
+  private readonly multicasts: AckedMulticasts<Question, never, InputContext>;
   private readonly due = new Deadlines<string>();
   /** The latest members, which may be too new to be listed; the earliest first. */
   private joined: readonly (readonly [peer: PeerId, at: Instant])[] = [];
@@ -126,12 +126,12 @@ export class HandOvers {
   constructor(parts: AntiEntropyParts, searches: Searches) {
     this.#parts = parts;
     this.#searches = searches;
-    this.multicasts = new Waves(
+    this.multicasts = new AckedMulticasts(
       parts.peers,
       {
         treeOf: ({ replicas }) => new MulticastTree(replicas),
         send: (peer, id, _reach, question, context) => this.#send(question, peer, id, context),
-        echo: (_origin, ticket, _findings, { now }) => this.#onMulticastEnded(ticket, now),
+        ack: (_origin, ticket, _findings, { now }) => this.#onMulticastEnded(ticket, now),
       },
       { probeAfterMs: MULTICAST_MS, probeMs: 0 },
     );
@@ -181,7 +181,7 @@ export class HandOvers {
   onAnswer({ store, ticket, state }: HandOverAnswer, peer: PeerId, context: InputContext): void {
     const handOver = this.states.get(store);
     if (handOver?.ticket !== ticket) return;
-    this.multicasts.onEcho(peer, handOver.ackIds.get(peer) ?? 0, [], context);
+    this.multicasts.onAck(peer, handOver.ackIds.get(peer) ?? 0, [], context);
     this.#answered(store, peer, state, context);
   }
 

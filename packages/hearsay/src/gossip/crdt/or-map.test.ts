@@ -128,7 +128,7 @@ test("has at last every value that nobody had seen who wrote later, and no other
   );
 });
 
-test("forgets nothing that matters, if it forgets what all have seen while the story goes on", () => {
+test("forgets nothing that matters, if it forgets what all have seen while operations continue", () => {
   fc.assert(
     fc.property(steps, steps, (transcript, sequel) => {
       const played = new Story();

@@ -25,7 +25,7 @@ test("a report of what we lack waits until we have it; meanwhile the one before 
   expect(stability.stable(newer)).toEqual(newer);
 });
 
-test("who is new must tell first; who has left is not waited for, and strangers do not count", () => {
+test("who is new must tell first; who has left is not waited for, and unknown peers do not count", () => {
   const stability = new CausalStability();
   const own = [["ann", [1, 4]]] as const;
   stability.setReplicas(["bob"]);

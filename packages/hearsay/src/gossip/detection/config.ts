@@ -79,7 +79,7 @@ const GEMS_FAIL_MS = 10_000;
 
 /** @throws HearsayError `ERR_OPTION` */
 export function resolveDetectionConfig(options: DetectionOptions = {}): DetectionConfig {
-  // News of a member comes about once a round.
+  // An update about a member comes about once a round.
   const phi = { initialIntervalMs: options.intervalMs, ...options.phi };
   return DETECTION_OPTIONS.resolve({
     ...options,

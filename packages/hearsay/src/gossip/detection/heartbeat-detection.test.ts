@@ -145,7 +145,7 @@ test("a silent member has failed after T_fail, is told of no more, and is restor
   expect(bench.machine.judgement("a", bench.now)).toMatchObject({ state: "alive", silentMs: 0 });
 });
 
-test("heartbeats of strangers, of nobody's and far ahead of all are counted and change nothing", () => {
+test("heartbeats of unknown peers, of nobody's and far ahead of all are counted and change nothing", () => {
   const bench = new Bench(["a"]);
   bench.beats(["a", EPOCH]);
   const before = bench.machine.save();

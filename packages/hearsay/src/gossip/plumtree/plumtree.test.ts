@@ -90,7 +90,7 @@ class Bench {
       case "sendLinked":
         return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
       case "notify":
-        return [deliveredWords(effect.event)];
+        return [deliveredPayloads(effect.event)];
       case "drop":
         return [`drop ${effect.reason}`];
       default:
@@ -120,7 +120,7 @@ function of(tree: string): string {
   return tree === "" ? "" : ` of ${tree}`;
 }
 
-function deliveredWords(event: NodeEvent): string {
+function deliveredPayloads(event: NodeEvent): string {
   const { topic, origin, number, hops } = event as Delivered;
   return `delivered ${topic} ${origin}${number} at ${hops}`;
 }

@@ -71,7 +71,7 @@ test("it is bounded by bytes and by origins, too", () => {
   expect(log.size).toBe(3);
 });
 
-test("a later run of an origin is compared, and the one before kept for who asks for its last words", () => {
+test("a later run of an origin is compared, and the one before kept for who asks for its last messages", () => {
   const log = logOf(upTo(3));
   log.add(publication(1, "o", 2), 1, START);
   log.add(publication(9, "o", 1), 1, START);

@@ -82,7 +82,7 @@ class Bench {
         return [`${this.peers.nameOf(effect.peer)}: ${summary(effect.message)}`];
       case "notify":
         return [
-          effect.event.type === "delivered" ? deliveredWords(effect.event) : effect.event.type,
+          effect.event.type === "delivered" ? deliveredPayloads(effect.event) : effect.event.type,
         ];
       case "drop":
         return [`drop ${effect.reason}`];
@@ -107,7 +107,7 @@ function summary(message: RumorMessage): string {
   }
 }
 
-function deliveredWords(event: NodeEvent): string {
+function deliveredPayloads(event: NodeEvent): string {
   const { topic, origin, number, hops } = event as Delivered;
   return `delivered ${topic} ${origin}${number} at ${hops}`;
 }

@@ -148,7 +148,7 @@ describe("the last call", () => {
   };
   const call = "suspect b@100 by a + ping b to peer b";
 
-  test("is answered even by who has taken the accusation back: that news was lost", () => {
+  test("is answered even by who has taken the accusation back: that update was lost", () => {
     const hands = known("ab");
     hands.gossip("a", "b");
     hands.tell("a", "b", suspect("a", "b"));
@@ -257,12 +257,12 @@ describe("plain SWIM, taken apart", () => {
     ).toEqual([]);
   });
 
-  test("without piggyback news goes to every member from who has made it, and is not passed on", () => {
+  test("without piggyback an update goes to every member from who has made it, and is not passed on", () => {
     const hands = known("abcd", { piggyback: false });
     hands.tell("a", "b", aliveOf(hands, "c"));
     hands.tell("a", "b", aliveOf(hands, "d"));
     hands.tell("a", "b", aliveOf(hands, "b"));
-    expect(hands.node("a").news.size).toBe(0);
+    expect(hands.node("a").updates.size).toBe(0);
     const tags = new Map([["k", "v"]]);
     expect(hands.command("a", { type: "setTags", id: 1, tags })).toEqual([
       "alive a@101 to peer c",

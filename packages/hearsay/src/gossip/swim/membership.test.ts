@@ -68,7 +68,7 @@ function meetOf(names: string, config = {}): Hands {
   for (const from of names) {
     for (const to of names) if (from !== to) hands.gossip(from, to);
   }
-  for (const { news } of hands.nodes.values()) news.clear();
+  for (const { updates } of hands.nodes.values()) updates.clear();
   return hands;
 }
 
@@ -367,7 +367,7 @@ describe("forcing somebody out", () => {
       "event leave b",
       '{"type":"forcedOut","id":7}',
     ]);
-    hands.node("c").news.clear();
+    hands.node("c").updates.clear();
     expect(hands.gossip("a", "c")).toContain("event leave b");
     expect(hands.view("c")).toContain("b left@100");
     expect(hands.node("a").membership.explain("b", hands.now)?.lost).toBeUndefined();

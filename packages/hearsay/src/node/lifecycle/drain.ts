@@ -10,7 +10,7 @@
  * @module
  */
 import { later, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
-import { isLivingMember } from "../../cluster/ownership/index.ts";
+import { isLiveMember } from "../../cluster/ownership/index.ts";
 import type { Clock } from "../../runtime/host/clock.ts";
 import { noop } from "../../runtime/noop.ts";
 import type { Subsystems } from "../subsystems/subsystems.ts";
@@ -113,7 +113,7 @@ export class Drain {
     const { running, subsystems } = this.#node;
     const { draining } = subsystems.need("groups");
     const members = subsystems.readiness.by === undefined ? [] : running?.membership.members();
-    return members?.some((one) => isLivingMember(one) && !draining.has(one.name)) === true;
+    return members?.some((one) => isLiveMember(one) && !draining.has(one.name)) === true;
   }
 
   #hasGivenUpKeys(): boolean {

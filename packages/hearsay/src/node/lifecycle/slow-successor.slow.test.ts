@@ -39,9 +39,9 @@ class Scene {
   }
 }
 
-function play(story: (scene: Scene, cluster: VirtualCluster) => Promise<void>): Promise<void> {
+function play(transcript: (scene: Scene, cluster: VirtualCluster) => Promise<void>): Promise<void> {
   const scene = new Scene();
-  return scene.cluster.run(() => story(scene, scene.cluster));
+  return scene.cluster.run(() => transcript(scene, scene.cluster));
 }
 
 const MAPS = {

@@ -37,7 +37,7 @@ async function cluster(count: number): Promise<HearsayNode[]> {
 }
 
 describe("an aggregate", () => {
-  test("tells every node the same, follows values, and an epoch after a kill counts the living", async () => {
+  test("tells every node the same, follows values, and an epoch after a kill counts the live members", async () => {
     const made = await cluster(6);
     let extra = 0;
     const loads = made.map((node, i) => node.aggregate("load", () => 10 * i + extra));

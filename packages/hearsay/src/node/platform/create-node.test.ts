@@ -93,7 +93,7 @@ describe("a cluster of two", () => {
     );
   });
 
-  test("bounds the queues of news and of broadcasts, and the events that wait for a slow reader", async () => {
+  test("bounds the queues of updates and of broadcasts, and the events that wait for a slow reader", async () => {
     const a = await start("a", {
       composition: { queue: { maxMessages: 8, maxBytes: 4096 } },
       messaging: { broadcastQueue: { maxMessages: 3, maxBytes: 2000 } },

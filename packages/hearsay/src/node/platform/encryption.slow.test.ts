@@ -116,7 +116,7 @@ test("a state that is written row by row goes out as one frame", async () => {
   expect(names(c)).toEqual(["a", "b", "c"]);
 });
 
-test("a stranger's bytes are answered with a sealed error or nothing, and the node goes on", async () => {
+test("an unknown peer's bytes are answered with a sealed error or nothing, and the node goes on", async () => {
   const a = await start("a", { encryption: { keys: [key(1)] } });
   const ask = (hex: string): Promise<number> => {
     return new Promise((resolve) => {
@@ -145,7 +145,7 @@ test("a stranger's bytes are answered with a sealed error or nothing, and the no
 });
 
 describe("an allow-list", () => {
-  test("keeps strangers out, by where they come from", async () => {
+  test("keeps unknown peers out, by where they come from", async () => {
     const cluster = new VirtualCluster();
     await cluster.run(async () => {
       const a = await cluster.launch({

@@ -1,4 +1,4 @@
-/** A stranger repeats a recorded offer on real sockets, from another loopback address than the members. */
+/** An unknown peer repeats a recorded offer on real sockets, from another loopback address than the members. */
 import { connect } from "node:net";
 import type { Socket } from "node:net";
 import { expect, onTestFinished, test } from "vitest";

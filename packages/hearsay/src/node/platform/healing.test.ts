@@ -33,7 +33,7 @@ async function start(name: string, options: Partial<NodeOptions> = {}): Promise<
 const states = (node: HearsayNode) => node.members().map(({ name, state }) => `${name} ${state}`);
 
 // In virtual time: a node that is late waits longer for answers, and then tells other times.
-test("a node that died, was forgotten and comes back knowing nobody is fetched, and the story is told", async () => {
+test("a node that died, was forgotten and comes back knowing nobody is fetched, and its history is reported", async () => {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.1, 1] } });
   const soon = (look: () => void) => holds(cluster, look, 5000);
   await cluster.run(async () => {

@@ -25,7 +25,7 @@ async function pair(
     nodes.push(node);
     await node.start();
     node.on("trouble", ({ error }) => {
-      // Garbage can look like words with a label or a key.
+      // Garbage can look like a message with a label or a key.
       if (!(error instanceof HearsayError && error.code === "ERR_STRANGER")) troubles.push(error);
     });
   }

@@ -14,7 +14,7 @@ afterEach(async () => {
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
 });
 
-test("a tenant given to createNode waves, asks, links and spreads news on real sockets", async () => {
+test("a tenant given to createNode waves, asks, links and spreads updates on real sockets", async () => {
   const heard = new Map<string, Set<string>>();
   for (const name of ["a", "b"]) {
     const node = createNode({

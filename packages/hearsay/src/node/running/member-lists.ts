@@ -1,7 +1,7 @@
 /**
  * Reads the member list of another member, and changes neither side.
  *
- *     this node ── a state with one row: the other member, at incarnation 0 ──▶ too old to be news
+ *     this node ── a state with one row: the other member, at incarnation 0 ──▶ too old to be an update
  *               ◀─ its whole state ──                                           never reaches the machine
  *
  * A real exchange would merge both lists, and each side would refute what the other has about it.

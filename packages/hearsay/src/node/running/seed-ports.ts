@@ -12,7 +12,7 @@ import type { CheckedNodeOptions } from "../options/resolve-options.ts";
 import { isLoopbackAddress } from "../../runtime/discovery/address-guard.ts";
 import type { JoinResult } from "../../gossip/bootstrap/api/seeds.ts";
 
-type HostPorts = Pick<Ports, "resolver" | "ownHosts">;
+type HostDependencies = Pick<Ports, "resolver" | "ownHosts">;
 type Join = (addresses: readonly Address[]) => Promise<JoinResult>;
 
 export class SeedPorts implements Resolver {
@@ -26,7 +26,7 @@ export class SeedPorts implements Resolver {
   /** `undefined` if the node has only one port to try. */
   static of(
     { bind, serf }: Pick<CheckedNodeOptions, "bind" | "serf">,
-    ports: HostPorts,
+    ports: HostDependencies,
     self: Address,
   ): SeedPorts | undefined {
     const hasTwo = serf.ownPortFirst === true && bind.port !== 0 && bind.port !== DEFAULT_PORT;
@@ -35,7 +35,7 @@ export class SeedPorts implements Resolver {
 
   private constructor(
     bind: CheckedNodeOptions["bind"],
-    { resolver, ownHosts }: HostPorts,
+    { resolver, ownHosts }: HostDependencies,
     self: Address,
   ) {
     this.#resolver = resolver;

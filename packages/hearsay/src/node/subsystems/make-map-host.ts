@@ -47,7 +47,7 @@ export function makeMapHost(
   const trouble = (error: Error): void => host.trouble(error);
   const voteFiles = {
     isKept: (map: string): boolean =>
-      host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsLedger === true,
+      host.running?.agreement.ring(MAP_RING_PREFIX + map)?.disk.keepsState === true,
     discard: (map: string): void => {
       const { driver, agreement } = host.running ?? {};
       const command = { type: "discard", ring: MAP_RING_PREFIX + map };

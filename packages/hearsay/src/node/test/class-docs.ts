@@ -94,7 +94,7 @@ function nameOf(parameter: string): string {
 }
 
 /** The members of a union of texts, such as codes of errors, with their comments. */
-export function wordsOf(path: string, name: string): DocumentedType[] {
+export function unionMembersOf(path: string, name: string): DocumentedType[] {
   const [, body = ""] =
     new RegExp(`^export type ${name} =\\n([^]*?);\\n`, "m").exec(readSource(path)) ?? [];
   const words = body.matchAll(

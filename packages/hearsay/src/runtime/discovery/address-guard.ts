@@ -12,7 +12,7 @@ import { DEAF_LISTENER, INERT_STREAM } from "../host/transport.ts";
 import type { Transport } from "../host/transport.ts";
 import { noop } from "../noop.ts";
 
-type GuardPorts = Pick<Ports, "clock" | "ownHosts">;
+type GuardDependencies = Pick<Ports, "clock" | "ownHosts">;
 export type AddressTroubles = Pick<Troubles, "reportThrottled" | "warnIfUnheard">;
 
 const CHECK_MS = 5 * SECOND_MS;
@@ -24,7 +24,7 @@ export function isLoopbackAddress(address: Address): boolean {
 export class AddressGuard {
   /** Set while the node needs a restart to become reachable. */
   error: HearsayError | undefined;
-  readonly #ports: GuardPorts;
+  readonly #ports: GuardDependencies;
   readonly #troubles: AddressTroubles;
   #isActive = false;
   /** Set if the node advertises loopback without the option `advertise`. */
@@ -33,7 +33,7 @@ export class AddressGuard {
   #hostsReadAt = -Infinity;
   #cancel: () => void = noop;
 
-  constructor(ports: GuardPorts, troubles: AddressTroubles) {
+  constructor(ports: GuardDependencies, troubles: AddressTroubles) {
     this.#ports = ports;
     this.#troubles = troubles;
   }

@@ -130,7 +130,7 @@ export function pacingOf([opener, channel]: Uint8Array): Pacing {
   return isComparison ? "chunks" : "none";
 }
 
-/** In a compound, the first message follows the count and the lengths. The others are news that fill the packet. */
+/** In a compound, the first message follows the count and the lengths. The others are updates that fill the packet. */
 export function mayWait(packet: Uint8Array): boolean {
   const at = packet[0] === TYPE_BYTE.compound ? 2 + 2 * (packet[1] ?? 0) : 0;
   const isOfChannel = packet[at + 1] === COMPARISON_CHANNEL && packet[at] === TYPE_BYTE.user;

@@ -10,14 +10,14 @@ export interface RefusalDescription {
   readonly cure: string;
 }
 
-const LABEL_CURE =
+const LABEL_REMEDY =
   "If the two nodes belong to one cluster, give them the same label (`--label`). Otherwise, nothing is wrong.";
 
-const KEY_CURE =
+const KEY_REMEDY =
   'Compare `hearsay keys list` on both. With a secret, give both the same `HEARSAY_SECRET` ("new,old" while it changes) and restart. ' +
   "With keys instead, install the missing key on every node (`hearsay keys install`); or turn encryption on where it is off.";
 
-const HANDSHAKE_CURE =
+const HANDSHAKE_REMEDY =
   "Upgrade that node to hearsay 0.4. While Serf, memberlist or hearsay 0.3 is a member, remove `requireHandshake` (`--require-handshake`).";
 
 const DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -35,6 +35,10 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 export function describeRefusal(reason: string): RefusalDescription | undefined {
   const why = Object.hasOwn(DESCRIPTIONS, reason) ? DESCRIPTIONS[reason] : undefined;
   if (why === undefined) return undefined;
-  if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_CURE };
-  return { code: "key-differs", why, cure: reason === "noHandshake" ? HANDSHAKE_CURE : KEY_CURE };
+  if (reason.endsWith("Label")) return { code: "label-differs", why, cure: LABEL_REMEDY };
+  return {
+    code: "key-differs",
+    why,
+    cure: reason === "noHandshake" ? HANDSHAKE_REMEDY : KEY_REMEDY,
+  };
 }

@@ -1,5 +1,5 @@
 /**
- * What a running node reports about its address and about strangers.
+ * What a running node reports about its address and about unknown peers.
  * @module
  */
 import { describeRefusal } from "./refusal-reasons.ts";

@@ -87,7 +87,7 @@ describe("without a logger and a listener", () => {
   });
 });
 
-test("seeds that do not answer and strangers are told, with the cure, once a minute", async () => {
+test("seeds that do not answer and unknown peers are told, with the remedy, once a minute", async () => {
   const cluster = new VirtualCluster({ seed: 4 });
   const keys = (letter: string) => ({ encryption: { keys: [btoa(letter.repeat(16))] } });
   const a = cluster.createNode({ ...local, ...keys("k"), name: "a", seeds: ["10.9.9.9:7946"] });

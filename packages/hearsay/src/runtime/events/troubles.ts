@@ -26,17 +26,22 @@ interface TroubleEmitter {
   hears(type: "trouble"): boolean;
 }
 
-type TroublePorts = Pick<Ports, "clock" | "unheard" | "warn">;
+type TroubleDependencies = Pick<Ports, "clock" | "unheard" | "warn">;
 
 export class Troubles {
   readonly #emitter: TroubleEmitter;
   readonly #logger: Logger;
-  readonly #ports: TroublePorts;
+  readonly #ports: TroubleDependencies;
   readonly #warnsOfAll: boolean;
   readonly #throttle = new Throttle(REPORT_INTERVAL_MS, MAX_KINDS);
 
   /** `warnsOfAll`: the host gets every trouble that has no listener and no logger. */
-  constructor(emitter: TroubleEmitter, logger: Logger, ports: TroublePorts, warnsOfAll = false) {
+  constructor(
+    emitter: TroubleEmitter,
+    logger: Logger,
+    ports: TroubleDependencies,
+    warnsOfAll = false,
+  ) {
     this.#warnsOfAll = warnsOfAll;
     this.#emitter = emitter;
     this.#logger = logger;

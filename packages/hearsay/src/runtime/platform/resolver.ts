@@ -69,18 +69,18 @@ export class DnsResolver implements Resolver {
 
 function resolveError(seed: string, name: string, cause: unknown): HearsayError {
   const code = cause === undefined ? "no address" : systemCode(cause);
-  const [why, cure] = EXPLANATIONS[code] ?? [
+  const [why, remedy] = EXPLANATIONS[code] ?? [
     cause instanceof Error ? cause.message : "it has no usable address",
     "check the name, or give an IP address",
   ];
   return new HearsayError(
     "ERR_RESOLVE",
-    `seed ${JSON.stringify(seed)}: the name ${JSON.stringify(name)} did not resolve: ${why} (${code}); ${cure}`,
+    `seed ${JSON.stringify(seed)}: the name ${JSON.stringify(name)} did not resolve: ${why} (${code}); ${remedy}`,
     { option: "seeds", received: seed, cause },
   );
 }
 
-const EXPLANATIONS: Readonly<Record<string, readonly [why: string, cure: string]>> = {
+const EXPLANATIONS: Readonly<Record<string, readonly [why: string, remedy: string]>> = {
   ENOTFOUND: ["there is no such name", "check the spelling, or give an IP address"],
   EAI_AGAIN: [
     "no name server answered",

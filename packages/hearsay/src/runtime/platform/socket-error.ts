@@ -17,8 +17,8 @@ export function systemCode(error: unknown): string {
 
 /** Why `bind` rejects. */
 export function bindError(error: unknown, protocol: SocketProtocol, at: Address): HearsayError {
-  const [code, rule, cure] = explainBind(error, protocol, at);
-  return new HearsayError(code, `cannot bind ${protocol} ${at}: ${rule}; ${cure}`, {
+  const [code, rule, remedy] = explainBind(error, protocol, at);
+  return new HearsayError(code, `cannot bind ${protocol} ${at}: ${rule}; ${remedy}`, {
     expected: rule,
     received: at,
     cause: error,
@@ -29,7 +29,7 @@ function explainBind(
   error: unknown,
   protocol: SocketProtocol,
   at: Address,
-): [code: ErrorCode, rule: string, cure: string] {
+): [code: ErrorCode, rule: string, remedy: string] {
   const port = addressPort(at);
   const any = familyOf(at) === 4 ? "0.0.0.0" : "[::]";
   switch (systemCode(error)) {

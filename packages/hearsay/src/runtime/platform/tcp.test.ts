@@ -69,7 +69,7 @@ async function closed(transport: TcpStreams): Promise<void> {
 }
 
 /** A peer that is not a hearsay node: it accepts, and then does what the test says. */
-async function stranger(onSocket: (socket: Socket) => void): Promise<Address> {
+async function unknownPeer(onSocket: (socket: Socket) => void): Promise<Address> {
   const server = createServer({ allowHalfOpen: true, pauseOnConnect: true }, onSocket);
   onTestFinished(() => void server.close());
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -102,7 +102,7 @@ test("small writes of a turn go together, but after a lone write the first goes 
 
 test("small writes are not reported as writable until a slow peer has read them", async () => {
   const sockets: Socket[] = [];
-  const address = await stranger((socket) => sockets.push(socket));
+  const address = await unknownPeer((socket) => sockets.push(socket));
   const near = dial((await bound()).transport, address);
   await vi.waitFor(() => expect([...near.events, sockets.length]).toEqual(["opened", 1]));
   const piece = new Uint8Array(4096);
@@ -152,7 +152,7 @@ describe("limits", () => {
   });
 
   test("a peer that ends and never reads does not hold our bytes beyond lingerMs", async () => {
-    const at = await stranger((socket) => {
+    const at = await unknownPeer((socket) => {
       socket.on("error", () => {});
       socket.end();
     });
@@ -193,7 +193,7 @@ describe("what the network does is heard, never thrown", () => {
   );
 
   test("a peer that goes away while we write fails the stream once", async () => {
-    const at = await stranger((socket) => {
+    const at = await unknownPeer((socket) => {
       socket.on("error", () => {});
       socket.once("data", () => socket.destroy());
       socket.resume();

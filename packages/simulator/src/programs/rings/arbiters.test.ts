@@ -11,7 +11,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 const tokenOf = ({ token }: SingleRun): number => token;
 
 test.each([false, true])(
-  "a grant in an outdated ledger is not used after a takeover (its answer is lost: %s)",
+  "a grant in an outdated state is not used after a takeover (its answer is lost: %s)",
   async (losesAnswer) => {
     const cluster = new VirtualCluster({ network: { latencyMs: 20 } });
     const store = new VirtualArbiter(cluster);

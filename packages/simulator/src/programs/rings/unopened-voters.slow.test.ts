@@ -59,7 +59,7 @@ test.for(["a", "new"])(
 );
 
 test.for([
-  { opener: "b", why: "its ledger is current, but the others may return as a quorum" },
+  { opener: "b", why: "its state is current, but the others may return as a quorum" },
   { opener: "new", why: "the others have votes, but no snapshot yet" },
 ])("$opener waits: $why", ({ opener }) => {
   const cluster = new VirtualCluster({ seed: 1 });

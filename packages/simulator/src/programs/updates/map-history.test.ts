@@ -146,7 +146,7 @@ test("tokens stay valid if the last replica opens the map again while its ring e
     expect(await all.map("a").take("number")).toBe(1);
   }));
 
-test("a ring that yields to a rival after a crash keeps the updates that only its ledger has", () =>
+test("a ring that yields to a rival after a crash keeps the updates that only its replicated state has", () =>
   run(async (all) => {
     await all.start("a");
     await all.add("a");

@@ -11,7 +11,7 @@ import type { CommonOptions, Program } from "../virtual-cluster.ts";
 
 const NAMES = ["a", "b", "c"] as const;
 const ON_DISK = { maps: { snapshots: "data" } };
-/** More than a ledger keeps. */
+/** More than a replicated state keeps. */
 const MANY_KEYS = Array.from({ length: 600 }, (_, i) => `key-${i}`);
 
 const ids = (node: HearsayNode) => node.map<number>("ids");
@@ -106,7 +106,7 @@ describe.each(["all", "majority"] as const)("with the policy %s", (policy) => {
     });
   });
 
-  test("new owners have the keys that have left the ledger", async () => {
+  test("new owners have the keys that have left the replicated state", async () => {
     const cluster = new VirtualCluster({ seed: 2 });
     await cluster.run(async () => {
       await cluster.form(NAMES, {}, holding(policy));

@@ -103,7 +103,7 @@ test("an only voter that reaches no seed does not act, because its seeds may run
     await expect(add(node)).rejects.toMatchObject({ mayHaveRun: false });
   }));
 
-test("a recovered ledger does not replace the ring that has continued from its snapshot", () => {
+test("a recovered state does not replace the ring that has continued from its snapshot", () => {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
     await startAll(cluster, "a");
@@ -148,7 +148,7 @@ function bothReturn(
   });
 }
 
-test("a removed voter that is a quorum of its old view does not replace the recovered ledger", () =>
+test("a removed voter that is a quorum of its old view does not replace the recovered state", () =>
   bothReturn(async (cluster, a, b) => {
     // "b" has read its votes, but its first attempt is slower than that of "a".
     cluster.disk("b").delayMs = 150;
@@ -157,7 +157,7 @@ test("a removed voter that is a quorum of its old view does not replace the reco
     expect(await add(a)).toBe(3);
   }));
 
-test("a removed voter waits while the disk with the recovered ledger is full", () =>
+test("a removed voter waits while the disk with the recovered state is full", () =>
   bothReturn(async (cluster, a, b) => {
     cluster.disk("b").isFull = true;
     open(b);
@@ -189,7 +189,7 @@ test("the last replica waits for those that have continued from its snapshot, or
   });
 });
 
-/** All three leave in one step, so their ledgers have no members. Then `names` return, and the first opens the map. */
+/** All three leave in one step, so their replicated states have no members. Then `names` return, and the first opens the map. */
 function leftTogether(
   names: string[],
   program: (opener: HearsayNode, troubles: string[]) => Promise<void>,

@@ -27,7 +27,7 @@ export interface ChannelListener<T = unknown> {
   readonly down?: (member: string, lost: number) => void;
 }
 
-export interface ListenerPorts {
+export interface ListenerDependencies {
   /** @internal */
   readonly calls: Calls;
   /** Does nothing while the node does not run. */
@@ -39,16 +39,16 @@ type Call = ChannelValueEvent | ChannelDownEvent | Extract<ChannelsEvent, { type
 
 export class ListenerCalls<T> {
   readonly #listener: ChannelListener<T>;
-  readonly #ports: ListenerPorts;
+  readonly #dependencies: ListenerDependencies;
   /** By member, while a promise is open: the calls that wait for it. */
   readonly #waiting = new Map<string, Call[]>();
   /** Handled values that are not reported to the machine yet, by conversation. */
   readonly #taken = new Map<number, { direction: number; count: number; bytes: number }>();
   #isClosed = false;
 
-  constructor(listener: ChannelListener<T>, ports: ListenerPorts) {
+  constructor(listener: ChannelListener<T>, dependencies: ListenerDependencies) {
     this.#listener = listener;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
   }
 
   add(call: Call): void {
@@ -63,7 +63,7 @@ export class ListenerCalls<T> {
     const taken = [...this.#taken];
     this.#taken.clear();
     for (const [conversation, counts] of taken) {
-      this.#ports.command({ type: "take", conversation, ...counts });
+      this.#dependencies.command({ type: "take", conversation, ...counts });
     }
   };
 
@@ -88,10 +88,10 @@ export class ListenerCalls<T> {
   #invoke(call: Call): Promise<void> | undefined {
     if (this.#isClosed) return undefined;
     const threw = (error: unknown): void => {
-      this.#ports.threw(`the listener of channel ${call.name}`, error);
+      this.#dependencies.threw(`the listener of channel ${call.name}`, error);
     };
     try {
-      const result = this.#ports.calls.detached(() => this.#call(call));
+      const result = this.#dependencies.calls.detached(() => this.#call(call));
       if (typeof (result as PromiseLike<unknown> | undefined)?.then === "function") {
         return Promise.resolve(result)
           .catch(threw)

@@ -31,7 +31,7 @@ type ChannelsHost = SubsystemHost<
   RunningMachine & { readonly channels: Channels; readonly membership: Membership }
 >;
 
-export interface NodeChannelsPorts {
+export interface NodeChannelsDependencies {
   readonly host: ChannelsHost;
   readonly clock: Pick<Clock, "now" | "wake">;
   readonly readiness: Readiness;
@@ -66,7 +66,7 @@ export interface ChannelStats {
 }
 
 export class NodeChannels implements Subsystem {
-  readonly #ports: NodeChannelsPorts;
+  readonly #dependencies: NodeChannelsDependencies;
   readonly #open = new LazyMap<string, ReliableChannel<never>>();
   readonly #flushes = new LazyMap<number, Waiter<void>>();
   readonly #reported = new Throttle(REPORT_MS, REPORTED_LINKS);
@@ -74,8 +74,8 @@ export class NodeChannels implements Subsystem {
   #count = 0;
   #error: Error | undefined;
 
-  constructor(ports: NodeChannelsPorts) {
-    this.#ports = ports;
+  constructor(dependencies: NodeChannelsDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** @internal */
@@ -90,7 +90,7 @@ export class NodeChannels implements Subsystem {
 
   /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL`, `ERR_STATE` */
   open<T>(name: string, listener: ChannelListener<T>): ReliableChannel<T> {
-    const { host, clock, readiness } = this.#ports;
+    const { host, clock, readiness } = this.#dependencies;
     checkShortText("name", name, MAX_CHANNEL_NAME_BYTES);
     checkListener(listener);
     if (this.#error !== undefined) throw this.#error;
@@ -133,7 +133,7 @@ export class NodeChannels implements Subsystem {
 
   /** Resolves when a member has read all that was sent to it, is gone, or has no sessions. */
   async flush(member: string): Promise<void> {
-    if (this.#ports.host.running === undefined) return;
+    if (this.#dependencies.host.running === undefined) return;
     const id = ++this.#count;
     await waitFor<void>((waiter) => {
       this.#flushes.set(id, waiter);
@@ -144,7 +144,7 @@ export class NodeChannels implements Subsystem {
 
   /** Members that have not acknowledged all that was sent in their sessions. */
   unflushed(): string[] {
-    return this.#ports.host.running?.machine.unflushed() ?? [];
+    return this.#dependencies.host.running?.machine.unflushed() ?? [];
   }
 
   start(): void {
@@ -152,7 +152,7 @@ export class NodeChannels implements Subsystem {
     const wake = (): void => {
       for (const channel of this.#open.values()) channel.wake();
     };
-    this.#ports.readiness.ready({}).then(wake, noop);
+    this.#dependencies.readiness.ready({}).then(wake, noop);
   }
 
   deliver(event: NodeEvent): boolean {
@@ -184,17 +184,17 @@ export class NodeChannels implements Subsystem {
   }
 
   #command(command: ChannelsCommand): void {
-    const { running } = this.#ports.host;
+    const { running } = this.#dependencies.host;
     running?.driver.post(running.channels.name, command);
   }
 
   #onBroken({ member, relay }: LinkBrokenEvent): void {
-    const { host, clock } = this.#ports;
+    const { host, clock } = this.#dependencies;
     if (!this.#reported.passes(member, clock.now())) return;
     const address = host.running?.membership.member(member)?.address ?? "its address";
     const what = `the link to ${member} is broken: the member is alive, but TCP to ${address} does not work`;
-    const cure = "Check the firewall and the routes between the two machines";
-    const message = `${what}. Requests, channels and writes are relayed through ${relay} meanwhile. ${cure}`;
+    const remedy = "Check the firewall and the routes between the two machines";
+    const message = `${what}. Requests, channels and writes are relayed through ${relay} meanwhile. ${remedy}`;
     host.trouble(new HearsayError("ERR_LINK_BROKEN", message, { received: member }));
   }
 }

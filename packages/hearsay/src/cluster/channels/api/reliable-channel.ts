@@ -15,10 +15,10 @@ import type { Clock } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { encodeArgument } from "../../requests/api/request-value.ts";
 import { ListenerCalls } from "./listener-calls.ts";
-import type { ChannelListener, ListenerPorts } from "./listener-calls.ts";
+import type { ChannelListener, ListenerDependencies } from "./listener-calls.ts";
 
 /** What a channel needs of its node. @internal */
-export interface ChannelPorts extends ListenerPorts {
+export interface ChannelPorts extends ListenerDependencies {
   /** This and `machine` return `undefined` unless the node runs. */
   self(): string | undefined;
   machine(): Channels | undefined;

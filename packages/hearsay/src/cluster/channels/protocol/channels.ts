@@ -64,7 +64,7 @@ const MAX_CHANNEL_BACKLOG_BYTES: number = 64 << 20;
 /** What a value counts beside its bytes: the same as in a session. */
 const VALUE_BYTES = 128;
 /**
- * A living member whose conversation has ended is asked again after this time. No busy loop with a
+ * A live member whose conversation has ended is asked again after this time. No busy loop with a
  * member that stays behind.
  */
 const REOPEN_MS = RESPONSE_MS;

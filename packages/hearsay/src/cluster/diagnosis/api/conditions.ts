@@ -26,7 +26,7 @@ const REPLICAS = new Map<string | undefined, readonly [state: string, cure: stri
   ],
 ]);
 
-export const SNAPSHOTS_CURE =
+export const SNAPSHOTS_REMEDY =
   "Free some disk space, let the process read and write the `--snapshots` directory, and give each process its own directory. The node retries automatically. Until then, these maps are lost if all nodes exit.";
 
 /** One finding for each cause, however many members report it. */
@@ -69,7 +69,7 @@ function describe(
       return {
         code: "snapshots-fail",
         sentence: `The snapshots of ${maps} fail on ${members}: ${detail}.`,
-        cure: SNAPSHOTS_CURE,
+        cure: SNAPSHOTS_REMEDY,
       };
     case "dropped":
       return {

@@ -5,12 +5,12 @@
  *     alive to other agents ───────▶ cluster-split, or unreachable while none is dead
  *     the rest, by time and port ──▶ unreachable if their paths were tried, else member-dead
  *
- * A death does not show its cause. So a cure names the causes that the member's port leaves possible, and prefers none.
+ * A death does not show its cause. So a remedy names the causes that the member's port leaves possible, and prefers none.
  * @module
  */
 import { MINUTE_MS } from "../../../core/kernel/index.ts";
 import type { Finding } from "./finding.ts";
-import { groupBy, isLiving, traitOf } from "./groups.ts";
+import { groupBy, isLive, traitOf } from "./groups.ts";
 import { isUnanswered } from "./paths.ts";
 import type { NodeReport, ReportedMember } from "./report.ts";
 import type { TriedPort } from "../../../runtime/driver/driver.ts";
@@ -58,7 +58,7 @@ export function deaths(
   running: ReadonlySet<string>,
   noteAfterMs: number,
 ): Finding[] {
-  const living = new Set(reports.flatMap(({ members }) => names(members.filter(isLiving))));
+  const live = new Set(reports.flatMap(({ members }) => names(members.filter(isLive))));
   const reported = new Set(explained);
   const found: Finding[] = [];
   const splits: { far: Set<string>; near: Set<string> }[] = [];
@@ -70,7 +70,7 @@ export function deaths(
     const lost = all.filter(({ name }) => !reported.has(name));
     if (lost.length === 0) continue;
     const silent = new Set(names(all));
-    const rest = report.members.filter((one) => isLiving(one) && !silent.has(one.name));
+    const rest = report.members.filter((one) => isLive(one) && !silent.has(one.name));
     if (alone) {
       found.push(nodeAlone(report.name, lost));
       reported.add(report.name);
@@ -78,7 +78,7 @@ export function deaths(
       continue;
     }
     const isAlive = ({ name, port }: Lost): boolean => {
-      return running.has(name) || (port === undefined && living.has(name));
+      return running.has(name) || (port === undefined && live.has(name));
     };
     // Nodes learn of a member's return within seconds, at the latest by a state exchange.
     const apart = lost.filter((one) => {
@@ -130,7 +130,7 @@ function lostTo({ members, paths }: NodeReport): Lost[] {
 
 function isAlone({ name, members }: NodeReport): boolean {
   const others = members.filter((member) => member.name !== name && member.state !== "left");
-  return others.length > 1 && !others.some(isLiving);
+  return others.length > 1 && !others.some(isLive);
 }
 
 /** Splits by time, unless all have one trait; then by what their ports do. Old deaths are one group. */
@@ -140,13 +140,13 @@ function together(
   noteAfter: number,
 ): Lost[][] {
   const isOne = traitOf(lost, rest)?.count === lost.length;
-  let [wave, lastMs] = [0, 0];
-  const waves = groupBy(lost, ({ agoMs }) => {
-    if (!isOne && agoMs - lastMs > SETTLED_MS) wave++;
+  let [burst, lastMs] = [0, 0];
+  const bursts = groupBy(lost, ({ agoMs }) => {
+    if (!isOne && agoMs - lastMs > SETTLED_MS) burst++;
     lastMs = agoMs;
-    return agoMs > noteAfter ? -1 : wave;
+    return agoMs > noteAfter ? -1 : burst;
   });
-  return waves.flatMap((group) => {
+  return bursts.flatMap((group) => {
     const usual = group.find(({ port }) => port)?.port;
     return groupBy(group, ({ port = usual }) => port);
   });
@@ -161,7 +161,7 @@ function membersLost(
   const about = names(group).toSorted();
   const [first] = group as [Lost];
   const { name, address, agoMs } = first;
-  const isDead = !group.some(isLiving);
+  const isDead = !group.some(isLive);
   const isTried = group.some((one) => one.isTried);
   const [seen, causes] = evidenceOf(group);
   const since = agoMs > 0 ? ` for ${time(agoMs)}` : "";
@@ -191,7 +191,7 @@ function clusterSplit(
   const trait = traitOf(lost, rest);
   const common = trait?.count === lost.length ? ` They all have ${trait.label}.` : "";
   return {
-    code: lost.every(isLiving) ? "unreachable" : "cluster-split",
+    code: lost.every(isLive) ? "unreachable" : "cluster-split",
     about: [observer, ...about],
     sentence: `${observer} has lost ${namesOf(about)}, which other nodes see as alive.${common}${sideOf(observer, lost, rest)}`,
     cure: `The network is partitioned between ${observer} and these members, or was for a long time: check routes and firewalls. If the partition has healed, run \`hearsay join\` with the address of one of them.`,

@@ -175,10 +175,10 @@ describe("the dead", () => {
   const member = (name: string, state: "alive" | "dead" | "left", agoMs = HOUR / 2) => {
     return { name, address: addressOf(name), state, agoMs };
   };
-  const living = [member("a", "alive"), member("c", "alive")];
+  const live = [member("a", "alive"), member("c", "alive")];
 
   test("are named with the time, unless a path explains it", () => {
-    const a = report("a", { members: [...living, member("b", "dead")] });
+    const a = report("a", { members: [...live, member("b", "dead")] });
     const [finding] = diagnose({ reports: [a], silent: [] });
     expect(finding?.sentence).toBe(
       "b at 10.0.0.2:7946 has been dead for 30 minutes, as a sees it.",
@@ -196,7 +196,7 @@ describe("the dead", () => {
     const name = "it's; reboot";
     const bad = { ...member("b", "dead"), name };
     const [finding] = diagnose({
-      reports: [report("a", { members: [...living, bad] })],
+      reports: [report("a", { members: [...live, bad] })],
       silent: [],
     });
     expect(finding?.cure).toContain(String.raw`hearsay force-leave 'it'\''s; reboot'`);
@@ -206,8 +206,8 @@ describe("the dead", () => {
     expect(closed?.cure).toContain(String.raw`hearsay force-leave 'it'\''s; reboot'`);
   });
 
-  test("are a note after an hour, so that the next death is news", () => {
-    const members = [...living, member("b", "dead", HOUR + 1), member("d", "dead", 1)];
+  test("are a note after an hour, so that the next death is new", () => {
+    const members = [...live, member("b", "dead", HOUR + 1), member("d", "dead", 1)];
     const [d, b, ...more] = diagnose({
       reports: [report("a", { members: [...members, member("e", "alive")] })],
       silent: [],
@@ -216,7 +216,7 @@ describe("the dead", () => {
     expect([d?.about, d?.isNote, b?.about, b?.isNote]).toEqual([["d"], undefined, ["b"], true]);
     // An agent that started after the death has learned of it only now.
     const reports = [1, HOUR + 1].map((agoMs, i) => {
-      return report(["a", "c"][i]!, { members: [...living, member("b", "dead", agoMs)] });
+      return report(["a", "c"][i]!, { members: [...live, member("b", "dead", agoMs)] });
     });
     expect(diagnose({ reports, silent: [] })).toMatchObject([{ about: ["b"], isNote: true }]);
     const [soon] = diagnose({ reports, silent: [] }, { noteAfterMs: 2 * HOUR });
@@ -226,17 +226,17 @@ describe("the dead", () => {
   test("are no note while half of the cluster is dead", () => {
     const lost = [member("b", "dead", 72 * HOUR), member("d", "dead", 72 * HOUR)];
     const [finding] = diagnose({
-      reports: [report("a", { members: [...living, ...lost] })],
+      reports: [report("a", { members: [...live, ...lost] })],
       silent: [],
     });
     expect(finding).toMatchObject({ code: "member-dead" });
     expect(finding?.isNote).toBeUndefined();
   });
 
-  test("who are alive to others show a split, once news had time to spread", () => {
+  test("who are alive to others show a split, once gossip has had time to spread", () => {
     const split = (agoMs: number): string[] => {
-      const a = report("a", { members: [...living, member("b", "dead", agoMs)] });
-      return found(a, report("c", { members: [...living, member("b", "alive")] }));
+      const a = report("a", { members: [...live, member("b", "dead", agoMs)] });
+      return found(a, report("c", { members: [...live, member("b", "alive")] }));
     };
     expect(split(60_000)).toEqual([]);
     expect(split(HOUR)).toEqual(["cluster-split a b"]);
@@ -288,7 +288,7 @@ describe("halts", () => {
     ]);
   });
 
-  test("are not cured by removing a member that an agent sees alive", () => {
+  test("are not remedied by removing a member that an agent sees alive", () => {
     const reports = [report("a", { halts: [halt("a", { missing: ["c", "x"] })] })];
     const [only] = diagnose({ reports, silent: [] });
     expect(only?.cure).toMatch(/^A node still sees c as alive/u);

@@ -13,10 +13,10 @@
 import { HOUR_MS, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionTable } from "../../../core/kernel/index.ts";
 import { capacityFindings } from "./capacities.ts";
-import { conditionFindings, SNAPSHOTS_CURE } from "./conditions.ts";
+import { conditionFindings, SNAPSHOTS_REMEDY } from "./conditions.ts";
 import { deaths } from "./deaths.ts";
 import type { Finding, FindingCode } from "./finding.ts";
-import { groupBy, hostOf, isLiving } from "./groups.ts";
+import { groupBy, hostOf, isLive } from "./groups.ts";
 import { haltFindings } from "./halts.ts";
 import { brokenLinks, pathFindings, REJECTIONS } from "./paths.ts";
 import { MAX_PAUSES, RECENT_MS } from "../../../runtime/driver/recent-troubles.ts";
@@ -126,7 +126,7 @@ function unexplainedConditions(
 
 /** Nodes without seeds, or whose discovery lists nobody, have no failed join to report. */
 function unjoined(reports: readonly NodeReport[], found: readonly Finding[]): Finding[] {
-  const alone = reports.filter(({ members }) => members.filter(isLiving).length === 1);
+  const alone = reports.filter(({ members }) => members.filter(isLive).length === 1);
   const about = alone.map(({ name }) => name).toSorted();
   const isExplained = found.some((one) => {
     return (
@@ -214,8 +214,8 @@ function otherCluster(members: readonly ReportedMember[]): Finding[] {
 }
 
 function sharedAddresses(reports: readonly NodeReport[]): Finding[] {
-  const living = reports.flatMap(({ members }) => members.filter(isLiving));
-  return groupBy(living, ({ address }) => address).flatMap((there) => {
+  const live = reports.flatMap(({ members }) => members.filter(isLive));
+  return groupBy(live, ({ address }) => address).flatMap((there) => {
     const about = [...new Set(there.map(({ name }) => name))].toSorted();
     if (about.length < 2) return [];
     const [{ address }] = there;
@@ -243,7 +243,7 @@ function failedJoins(
     return !isMember && !(isRefused && REJECTIONS.test(seed.reason));
   });
   if (failed.length === 0) return [];
-  const isNote = members.some((member) => member.name !== name && isLiving(member));
+  const isNote = members.some((member) => member.name !== name && isLive(member));
   const reasons = failed.map(({ address, reason, detail }) => `${address} (${detail ?? reason})`);
   return [
     {
@@ -317,7 +317,7 @@ function failingSnapshots({ name, snapshots = [] }: NodeReport): Finding[] {
       code: "snapshots-fail",
       about: [name],
       sentence: `${name} cannot ${first.act} the snapshots of ${maps}: ${first.reason}.`,
-      cure: SNAPSHOTS_CURE,
+      cure: SNAPSHOTS_REMEDY,
     },
   ];
 }

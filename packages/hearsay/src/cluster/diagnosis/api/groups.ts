@@ -5,7 +5,7 @@
 import { parseIp, splitHostPort } from "../../../core/kernel/index.ts";
 import type { ReportedMember } from "./report.ts";
 
-/** Cache of the traits of each member, since all groups are compared with the same living members. */
+/** Cache of the traits of each member, since all groups are compared with the same live members. */
 const known = /* @__PURE__ */ new WeakMap<ReportedMember, string[]>();
 
 /** In the order in which the keys first appear. */
@@ -18,7 +18,7 @@ export function groupBy<T>(all: readonly T[], keyOf: (one: T) => unknown): [T, .
   return [...groups.values()];
 }
 
-export function isLiving({ state }: ReportedMember): boolean {
+export function isLive({ state }: ReportedMember): boolean {
   return state === "alive" || state === "suspect";
 }
 

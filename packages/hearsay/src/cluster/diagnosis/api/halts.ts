@@ -5,7 +5,7 @@
  * @module
  */
 import type { Finding } from "./finding.ts";
-import { groupBy, isLiving } from "./groups.ts";
+import { groupBy, isLive } from "./groups.ts";
 import type { NodeReport, ReportedHalt } from "./report.ts";
 import { namesOf, shellWord, time } from "./format.ts";
 
@@ -18,9 +18,9 @@ export function haltFindings(reports: readonly NodeReport[]): Finding[] {
   const byCause = groupBy(byName, ([{ kind, why, missing, words }]) => {
     return JSON.stringify(missing.length > 0 ? [kind, ...missing.toSorted()] : [kind, why, words]);
   });
-  const seen = reports.flatMap(({ members }) => members).filter(isLiving);
-  const living = new Set(seen.map(({ name }) => name));
-  return byCause.map((halts) => findingOf(halts.flat() as Alike, living));
+  const seen = reports.flatMap(({ members }) => members).filter(isLive);
+  const live = new Set(seen.map(({ name }) => name));
+  return byCause.map((halts) => findingOf(halts.flat() as Alike, live));
 }
 
 /** A member that names the missing ones knows more than one that only waits for it. */
@@ -28,7 +28,7 @@ function byKnowledge(a: ReportedHalt, b: ReportedHalt): number {
   return Math.sign(b.missing.length) - Math.sign(a.missing.length) || b.forMs - a.forMs;
 }
 
-function findingOf(halts: Alike, living: ReadonlySet<string>): Finding {
+function findingOf(halts: Alike, live: ReadonlySet<string>): Finding {
   const [first] = halts;
   const { kind, member, words, forMs } = first;
   const about = [...new Set(halts.map((halt) => halt.member))].toSorted();
@@ -40,13 +40,13 @@ function findingOf(halts: Alike, living: ReadonlySet<string>): Finding {
     code: kind === "ring" ? "ring-halted" : "job-halted",
     about,
     sentence: `${subject} ${state} ${namesOf(about)}, for ${time(forMs)}: ${reason}.`,
-    cure: cureOf(first, living),
+    cure: remedyOf(first, live),
   };
 }
 
-function cureOf({ member, missing, cure }: ReportedHalt, living: ReadonlySet<string>): string {
+function remedyOf({ member, missing, cure }: ReportedHalt, live: ReadonlySet<string>): string {
   if (missing.length === 0) return `${cure}.`;
-  const alive = missing.filter((name) => living.has(name));
+  const alive = missing.filter((name) => live.has(name));
   if (alive.length > 0) {
     return `A node still sees ${namesOf(alive)} as alive. Check the network between ${member} and these members, and whether their processes hang. Do not remove a running member, because two sides could then act.`;
   }

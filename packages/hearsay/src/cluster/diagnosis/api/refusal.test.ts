@@ -48,10 +48,10 @@ function sentences(
     .toSorted();
 }
 
-test("a stopped member is not blamed for the wrong key of a stranger on its host", () => {
-  const stranger = ["undecryptable", 40_000] as const;
-  expect(sentences(["taken"], stranger)).toEqual(["10.0.0.2", "process-stuck m1"]);
-  expect(sentences(["open", "answered"], stranger)).toEqual(["10.0.0.2", "member-dead m1"]);
+test("a stopped member is not blamed for the wrong key of an unknown peer on its host", () => {
+  const unknownPeer = ["undecryptable", 40_000] as const;
+  expect(sentences(["taken"], unknownPeer)).toEqual(["10.0.0.2", "process-stuck m1"]);
+  expect(sentences(["open", "answered"], unknownPeer)).toEqual(["10.0.0.2", "member-dead m1"]);
 });
 
 test("the port, or a rejected trial, shows which members of a host have the wrong key", () => {

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Finding } from "./finding.ts";
-import { groupBy, hostOf, isLiving } from "./groups.ts";
+import { groupBy, hostOf, isLive } from "./groups.ts";
 import { REJECTIONS } from "./paths.ts";
 import type { NodeReport } from "./report.ts";
 import type { ReportedRefusal } from "../../../runtime/driver/recent-troubles.ts";
@@ -83,7 +83,7 @@ function sendersOf(
   const candidates = there.flatMap(({ name, address, port, state }) => {
     const { stream = port ?? "", packets } = paths.find((path) => path.name === name) ?? {};
     const hasSuccessor =
-      state === "dead" && there.some((one) => one.address === address && isLiving(one));
+      state === "dead" && there.some((one) => one.address === address && isLive(one));
     const isExcluded = /answered|refused|silent|taken/u.test(stream) || packets?.answered;
     return name === own || hasSuccessor || isExcluded ? [] : { name, address, stream };
   });

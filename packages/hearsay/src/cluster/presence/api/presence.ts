@@ -1,7 +1,7 @@
 /**
  * Who is in one room, on all instances. Made by `node.presence`.
  *
- * A key, such as a user, is present while at least one living member tracks it.
+ * A key, such as a user, is present while at least one live member tracks it.
  * @see docs/guides/members.md#presence
  * @module
  */

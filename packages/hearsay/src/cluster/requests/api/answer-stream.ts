@@ -10,7 +10,7 @@
 import type { EncodedValue } from "../protocol/index.ts";
 import { decodeValue } from "./request-value.ts";
 
-export interface AnswerStreamPorts {
+export interface AnswerStreamDependencies {
   /** The program has taken a part of so many bytes. */
   take(bytes: number): void;
   /** The program wants no more. */
@@ -28,7 +28,7 @@ interface Reader<T> {
 const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 
 export class AnswerStream<T> implements AsyncIterableIterator<T> {
-  readonly #ports: AnswerStreamPorts;
+  readonly #dependencies: AnswerStreamDependencies;
   #parts: Part[] = [];
   /** Those that wait for a part. */
   readonly #readers: Reader<T>[] = [];
@@ -36,8 +36,8 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
   /** Thrown once, after the parts that came before it. */
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(ports: AnswerStreamPorts) {
-    this.#ports = ports;
+  constructor(dependencies: AnswerStreamDependencies) {
+    this.#dependencies = dependencies;
   }
 
   [Symbol.asyncIterator](): this {
@@ -88,13 +88,13 @@ export class AnswerStream<T> implements AsyncIterableIterator<T> {
     this.#failure = undefined;
     if (!this.#isOver) {
       this.end();
-      this.#ports.cancel();
+      this.#dependencies.cancel();
     }
     return Promise.resolve(DONE);
   }
 
   #give(part: Part, { resolve, reject }: Reader<T>): void {
-    if (!this.#isOver && part.bytes > 0) this.#ports.take(part.bytes);
+    if (!this.#isOver && part.bytes > 0) this.#dependencies.take(part.bytes);
     try {
       resolve({ done: false, value: decodeValue(part) as T });
     } catch (error) {

@@ -29,7 +29,7 @@ import { withinTrace } from "../../../runtime/options/tracing.ts";
 import type { Tracing } from "../../../runtime/options/tracing.ts";
 import type { Calls } from "../../../runtime/calls/calls.ts";
 
-export interface HandlerPorts {
+export interface HandlerDependencies {
   /** @internal */
   readonly calls: Calls;
   readonly tracing?: Tracing | undefined;
@@ -76,7 +76,7 @@ export class HandlerRefusal extends Error {
 export class Handlers {
   /** Whether a request has come to this node as the owner of a key in a ring. */
   hasServedKeys = false;
-  readonly #ports: HandlerPorts;
+  readonly #dependencies: HandlerDependencies;
   readonly #byName = new Map<string, RequestHandler>();
   readonly #builtIn = new LazyMap<string, RequestHandler>();
   readonly #running = new IdTable<RunningRequest>();
@@ -84,8 +84,8 @@ export class Handlers {
   readonly #awaited = new LazyMap<number, { readonly work: Work; readonly end: () => void }>();
   readonly #withoutKeys = new LazySet<string>();
 
-  constructor(ports: HandlerPorts) {
-    this.#ports = ports;
+  constructor(dependencies: HandlerDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** @throws HearsayError `ERR_OPTION` */
@@ -97,11 +97,11 @@ export class Handlers {
       throw optionError("name", `at most ${MAX_HANDLERS} handlers`, name);
     }
     this.#byName.set(name, handler);
-    this.#ports.changed(name, true);
+    this.#dependencies.changed(name, true);
     return () => {
       if (this.#byName.get(name) !== handler) return;
       this.#byName.delete(name);
-      this.#ports.changed(name, false);
+      this.#dependencies.changed(name, false);
     };
   }
 
@@ -118,7 +118,9 @@ export class Handlers {
     const running = new RunningRequest(event);
     this.#running.set(event.handling, running);
     // What was cancelled while this process was paused is followed by its cancellation, and must not begin.
-    this.#ports.whenRead(() => void this.#ports.calls.detached(() => this.#run(event, running)));
+    this.#dependencies.whenRead(
+      () => void this.#dependencies.calls.detached(() => this.#run(event, running)),
+    );
   }
 
   cancel(handling: number): void {
@@ -185,14 +187,14 @@ export class Handlers {
     if (key !== undefined && this.#withoutKeys.has(name)) {
       return this.#refuse(handling, "ERR_NO_OWNER", "its owner is closing", false);
     }
-    if (key !== undefined && !this.#ports.isMine(name, key)) {
-      const before = event.isPassedOn ? this.#ports.before(name, key) : undefined;
+    if (key !== undefined && !this.#dependencies.isMine(name, key)) {
+      const before = event.isPassedOn ? this.#dependencies.before(name, key) : undefined;
       if (before === undefined) {
         const message = `${JSON.stringify(key)} belongs to another member: do all nodes open the ring with the same options?`;
         return this.#refuse(handling, "ERR_NO_OWNER", message, false);
       }
       const verdict = running.suspend();
-      this.#ports.command({ type: "claim", handling, before });
+      this.#dependencies.command({ type: "claim", handling, before });
       await verdict;
       if (running.isCancelled) return;
     }
@@ -213,7 +215,7 @@ export class Handlers {
   }
 
   #traced<T>({ trace }: RequestReceived, fn: () => T): T {
-    const { tracing } = this.#ports;
+    const { tracing } = this.#dependencies;
     return tracing === undefined ? fn() : withinTrace(tracing, trace, fn);
   }
 
@@ -222,7 +224,8 @@ export class Handlers {
     const refusal = this.#tooLarge(payload);
     if (refusal !== undefined)
       return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
-    if (this.#end(handling)) this.#ports.command({ type: "answer", handling, payload, isJson });
+    if (this.#end(handling))
+      this.#dependencies.command({ type: "answer", handling, payload, isJson });
   }
 
   async #sendParts(
@@ -242,15 +245,15 @@ export class Handlers {
         return this.#refuse(handling, "ERR_MESSAGE_TOO_LARGE", refusal, true);
       }
       const room = running.suspend();
-      this.#ports.command({ type: "part", handling, ...value });
+      this.#dependencies.command({ type: "part", handling, ...value });
       await room;
       if (running.isCancelled) return;
     }
-    if (this.#end(handling)) this.#ports.command({ type: "end", handling });
+    if (this.#end(handling)) this.#dependencies.command({ type: "end", handling });
   }
 
   #tooLarge(payload: Uint8Array | undefined): string | undefined {
-    const limit = this.#ports.maxValueBytes();
+    const limit = this.#dependencies.maxValueBytes();
     if (payload === undefined || payload.length <= limit) return undefined;
     const what = `an answer of ${payload.length} bytes does not fit into ${limit}`;
     return `${what}: stream the response with an async generator`;
@@ -264,7 +267,7 @@ export class Handlers {
     thrown?: Pick<Thrown, "name" | "code">,
   ): void {
     if (!this.#end(handling)) return;
-    this.#ports.command({
+    this.#dependencies.command({
       type: "refuse",
       handling,
       code,

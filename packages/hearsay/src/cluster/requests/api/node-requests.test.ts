@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import type { RequestsCommand } from "../protocol/index.ts";
 import { NodeRequests } from "./node-requests.ts";
-import type { NodeRequestsPorts } from "./node-requests.ts";
+import type { NodeRequestsDependencies } from "./node-requests.ts";
 
 /** Makes a request whose owner always takes 10 ms to find. */
 function slowRequest(isLarge: boolean) {
   const commands: RequestsCommand[] = [];
   let now = 0;
-  const ports: Partial<NodeRequestsPorts> = {
+  const ports: Partial<NodeRequestsDependencies> = {
     now: () => now,
     isLargeCluster: () => isLarge,
     maxValueBytes: () => 100,
     command: (command) => void commands.push(command),
   };
-  const requests = new NodeRequests(ports as NodeRequestsPorts);
+  const requests = new NodeRequests(ports as NodeRequestsDependencies);
   const ownerOf = (): string => {
     now += 10;
     return "ann";

@@ -18,7 +18,7 @@ import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { Subsystem } from "../../../runtime/subsystem/subsystem.ts";
 import { AnswerStream } from "./answer-stream.ts";
 import { Handlers } from "./handlers.ts";
-import type { HandlerPorts } from "./handlers.ts";
+import type { HandlerDependencies } from "./handlers.ts";
 import { RequestError } from "./request-error.ts";
 import { checkShortText, REQUEST_OPTIONS } from "../../../runtime/options/request-options.ts";
 import type { RequestHandler, RequestOptions } from "../../../runtime/options/request-options.ts";
@@ -47,7 +47,10 @@ export interface RequestStats {
 
 type Attempts = Pick<RequestFailed, "member" | "mayHaveRun">;
 
-export interface NodeRequestsPorts extends Omit<HandlerPorts, "isMine" | "before" | "changed"> {
+export interface NodeRequestsDependencies extends Omit<
+  HandlerDependencies,
+  "isMine" | "before" | "changed"
+> {
   /** The name of this node. */
   readonly self: string;
   now(): number;
@@ -105,20 +108,20 @@ const MAX_COUNT = 65_536;
 
 export class NodeRequests implements Subsystem {
   readonly handlers: Handlers;
-  readonly #ports: NodeRequestsPorts;
+  readonly #dependencies: NodeRequestsDependencies;
   readonly #open = new IdTable<OpenRequest>();
   readonly #drained = new Waiters();
   readonly #stats = { made: 0, failed: 0, open: 0, received: 0 };
   #count = 0;
 
-  constructor(ports: NodeRequestsPorts) {
-    this.#ports = ports;
+  constructor(dependencies: NodeRequestsDependencies) {
+    this.#dependencies = dependencies;
     this.handlers = new Handlers({
-      isMine: (name, key) => ports.checksOwner(name) || ports.ring(name).isMine(key),
-      ...ports,
+      isMine: (name, key) => dependencies.checksOwner(name) || dependencies.ring(name).isMine(key),
+      ...dependencies,
       before: (name, key) => this.#before(name, key),
       changed: (handler, isPresent) => {
-        if (ports.isRunning()) ports.command({ type: "handler", handler, isPresent });
+        if (dependencies.isRunning()) dependencies.command({ type: "handler", handler, isPresent });
       },
     });
   }
@@ -184,13 +187,13 @@ export class NodeRequests implements Subsystem {
   /** Asks the other members to send no further requests. Resolves when they have all their answers, or this node has stopped. */
   drain(): Promise<void> {
     const drained = this.#drained.wait();
-    this.#ports.command({ type: "drain" });
+    this.#dependencies.command({ type: "drain" });
     return drained;
   }
 
   start(): void {
     for (const handler of this.handlers.names) {
-      this.#ports.command({ type: "handler", handler, isPresent: true });
+      this.#dependencies.command({ type: "handler", handler, isPresent: true });
     }
   }
 
@@ -250,7 +253,7 @@ export class NodeRequests implements Subsystem {
   #toMember(to: string, handler: string, value: unknown, options: RequestOptions): PreparedRequest {
     const { timeoutMs, retry, signal } = REQUEST_OPTIONS.resolve(options);
     checkShortText("name", handler, MAX_HANDLER_BYTES);
-    const { payload, isJson } = encodeArgument(value, this.#ports.maxValueBytes());
+    const { payload, isJson } = encodeArgument(value, this.#dependencies.maxValueBytes());
     const command = {
       type: "request" as const,
       id: ++this.#count,
@@ -267,7 +270,7 @@ export class NodeRequests implements Subsystem {
       noOwner: undefined,
       passesOn: false,
       line: undefined,
-      trace: this.#ports.tracing && activeTrace(this.#ports.tracing),
+      trace: this.#dependencies.tracing && activeTrace(this.#dependencies.tracing),
     };
     return { command, signal };
   }
@@ -275,7 +278,7 @@ export class NodeRequests implements Subsystem {
   #stream(prepared: PreparedRequest): AnswerStream<unknown> {
     const { id } = prepared.command;
     const stream = new AnswerStream<unknown>({
-      take: (bytes) => this.#ports.command({ type: "take", id, bytes }),
+      take: (bytes) => this.#dependencies.command({ type: "take", id, bytes }),
       cancel: () => this.#cancel(id),
     });
     prepared.command.isStream = true;
@@ -301,7 +304,7 @@ export class NodeRequests implements Subsystem {
     });
     try {
       if (command.isOwned === true) Object.assign(command, this.#firstRoute(command, ownerOf));
-      this.#ports.command(command);
+      this.#dependencies.command(command);
     } catch (error) {
       this.#end(id)?.fail(withAttempts(error, { member: undefined, mayHaveRun: false }));
     }
@@ -309,7 +312,7 @@ export class NodeRequests implements Subsystem {
 
   /** Only the first attempt is put off, so a slow machine cannot starve a request. */
   #firstRoute(command: RequestCommand, ownerOf: PreparedRequest["ownerOf"]): RequestRoute {
-    const { now, isLargeCluster } = this.#ports;
+    const { now, isLargeCluster } = this.#dependencies;
     if (ownerOf === undefined || !isLargeCluster()) return this.#ownerOf(command, ownerOf);
     const beganAt = now();
     const route = this.#ownerOf(command, ownerOf);
@@ -320,9 +323,13 @@ export class NodeRequests implements Subsystem {
     const open = this.#open.get(id);
     if (open === undefined) return;
     try {
-      this.#ports.command({ type: "route", id, ...this.#ownerOf(open.command, open.ownerOf) });
+      this.#dependencies.command({
+        type: "route",
+        id,
+        ...this.#ownerOf(open.command, open.ownerOf),
+      });
     } catch (error) {
-      const failure = withAttempts(error, this.#ports.attemptsOf(id));
+      const failure = withAttempts(error, this.#dependencies.attemptsOf(id));
       this.#cancel(id)?.fail(failure);
     }
   }
@@ -332,10 +339,10 @@ export class NodeRequests implements Subsystem {
     { handler, key = "" }: RequestCommand,
     ownerOf: PreparedRequest["ownerOf"],
   ): RequestRoute {
-    const { endsLine } = this.#ports;
+    const { endsLine } = this.#dependencies;
     try {
       if (ownerOf !== undefined) return { to: ownerOf(), passesOn: false };
-      const ring = this.#ports.ring(handler);
+      const ring = this.#dependencies.ring(handler);
       const to = ring.owner(key);
       const passesOn = passesKeysOn(ring);
       if (!passesOn || endsLine(handler, to, 0)) return { to, passesOn };
@@ -348,8 +355,8 @@ export class NodeRequests implements Subsystem {
   }
 
   #before(name: string, key: string): readonly string[] | undefined {
-    const { self } = this.#ports;
-    const ring = this.#ports.ring(name);
+    const { self } = this.#dependencies;
+    const ring = this.#dependencies.ring(name);
     if (!passesKeysOn(ring)) return undefined;
     try {
       const { members } = preferenceListOf(ring, key, (member) => member === self);
@@ -380,7 +387,7 @@ export class NodeRequests implements Subsystem {
 
   #cancel(id: number): OpenRequest | undefined {
     const open = this.#end(id);
-    if (open !== undefined) this.#ports.command({ type: "cancel", id });
+    if (open !== undefined) this.#dependencies.command({ type: "cancel", id });
     return open;
   }
 

@@ -4,7 +4,7 @@
  *     leaving node   leaving ──────────▶   each partner sends no further request,
  *                            ◀── released  and confirms when it has all its answers
  *
- * The news of the leave is not enough: it travels by gossip, and requests can still be on their way.
+ * Gossip about the leave is not enough, because requests can still be on their way.
  * @module
  */
 import { NO_PEER } from "../../../core/kernel/index.ts";

@@ -71,7 +71,7 @@ export interface RequestsOptions {
   readonly maxFrameBytes?: number;
   /** Options that differ from the defaults. */
   readonly config?: Partial<RequestsConfig>;
-  /** The living members, if several tenants of a node share them. @internal */
+  /** The live members, if several tenants of a node share them. @internal */
   readonly members?: LivingMembers;
 }
 
@@ -287,7 +287,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     const choice = this.servers.choose(handler, route.line, beganAt, now, effects);
     if (choice.type === "member") {
       if (choice.name !== route.to) call.line = route.line;
-      // A long backoff during a search does not mean that the receiver has missed news.
+      // A long backoff during a search does not mean that the receiver has missed an update.
       if (call.isSearching) call.backoffMs = 0;
       call.isSearching = false;
       return this.#attempt(call, choice.name, now, effects);
@@ -329,7 +329,7 @@ export class Requests implements Tenant<RequestsMessage, RequestsCommand> {
     if (message.type === "part") return this.#onPart(call, message, effects);
     if (message.type === "refusal") {
       const { code, words, hasRun } = message;
-      // Gossip has had time, and the two still see different members: one of them has missed news.
+      // Gossip has had time, and the two still see different members: one of them has missed an update.
       const isStale = code === "ERR_NO_OWNER" && call.backoffMs === LONGEST_BACKOFF_MS;
       if (isStale && peer !== SELF) effects.signal({ type: "backlog", peer, isStale });
       const failure = { code: code as ErrorCode, message: words, mayHaveRun: hasRun };

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { VirtualCluster } from "../../../../../simulator/src/index.ts";
 
-test("the view of HyParView lists its spare members apart from its neighbours", async () => {
+test("the view of HyParView lists its passive peers apart from its neighbours", async () => {
   const cluster = new VirtualCluster();
   const nodes = await cluster.form(
     [..."abcdefgh"],

@@ -109,7 +109,7 @@ export class BroadcastTenants {
     return this.overlay.hasStarted && this.#neighbours.length > 0;
   }
 
-  /** Whether any other living member runs the overlay. */
+  /** Whether any other live member runs the overlay. */
   hasOverlayMember(rng: Rng): boolean {
     return this.#overlayMembers.sample(1, NO_PEER, rng).length > 0;
   }
@@ -127,8 +127,8 @@ export class BroadcastTenants {
       const { name, address } = entryOf(peer, this.#peers);
       return { name, address, push: "eager", backlogBytes: backlogOf(peer) };
     });
-    const spares = links instanceof HyParView ? links.passive.members : [];
-    const passive = spares.map((peer) => entryOf(peer, this.#peers));
+    const passivePeers = links instanceof HyParView ? links.passive.members : [];
+    const passive = passivePeers.map((peer) => entryOf(peer, this.#peers));
     return { overlay: links.name, neighbours, passive };
   }
 

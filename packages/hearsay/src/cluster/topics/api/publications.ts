@@ -390,7 +390,7 @@ export class Publications {
     if (!node.directory.isComplete) await this.#until(() => node.directory.isComplete);
     if (this.#host.running === undefined) return;
     this.command({ type: "drain", topic });
-    // A wave skips a paused member, so the direct receivers are awaited first.
+    // A multicast skips a paused member, so the direct receivers are awaited first.
     const receivers = node.pubSub.receivers(topic);
     const unflushed = receivers.size === 0 ? [] : node.machine.unflushed();
     await this.#flush(unflushed.filter((name) => receivers.has(name)));

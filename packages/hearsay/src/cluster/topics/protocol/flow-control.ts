@@ -5,8 +5,8 @@
  *     log ── evicted, but a subscriber may lack the run ──▶ held ── sent, or confirmed ──▶ dropped
  *
  * A direct receiver lacks what it was not sent yet. Behind a relay the publisher cannot see that,
- * so it asks with a wave, which bypasses paused members. A stream that takes longer than a repair
- * to pass through the log needs no wave.
+ * so it asks with a multicast, which bypasses paused members. A stream that takes longer than a repair
+ * to pass through the log needs no multicast.
  * @module
  */
 import { CONVERGENCE_MS } from "../../../core/kernel/index.ts";

@@ -239,11 +239,11 @@ export class Grafts {
 
   /** Forgets the source that is least ahead. One that lacks the start of the gap stays, or it would be asked again. */
   #dropSpare(gap: Gap, newest: PeerId): void {
-    const spares = gap.sources.filter(({ peer, floor }) => {
+    const redundant = gap.sources.filter(({ peer, floor }) => {
       return peer !== newest && peer !== gap.asked && floor === 0;
     });
-    const [spare] = spares.toSorted((a, b) => a.head - b.head);
-    if (spare !== undefined) dropSource(gap, spare.peer);
+    const [dropped] = redundant.toSorted((a, b) => a.head - b.head);
+    if (dropped !== undefined) dropSource(gap, dropped.peer);
   }
 
   /** Only of a member does this node learn when it ends. */

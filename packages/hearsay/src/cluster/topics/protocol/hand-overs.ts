@@ -2,15 +2,15 @@
  * The hand-over of a publisher's streams, before it closes a topic or ends.
  *
  * A session's acknowledgement does not show that a subscriber has taken a run. It may have dropped
- * it behind a gap, or have closed the topic before it passed the run on. So a wave goes down the
- * tree of each stream for which that is possible. A subscriber echoes when it has the whole stream,
- * and fetches what it lacks while the publisher is still there. Flow control uses the same wave.
+ * it behind a gap, or have closed the topic before it passed the run on. So a multicast goes down the
+ * tree of each stream for which that is possible. A subscriber acknowledges when it has the whole stream,
+ * and fetches what it lacks while the publisher is still there. Flow control uses the same multicast.
  * @module
  */
 import { LazyMap, NO_PEER, OUTAGE_MS } from "../../../core/kernel/index.ts";
 import type { DirectoryView, Peers } from "../../../core/kernel/index.ts";
-import { EVERY_ZONE, MulticastTree, Waves } from "../../../core/multicast/index.ts";
-import type { WaveSource } from "../../../core/multicast/index.ts";
+import { EVERY_ZONE, MulticastTree, AckedMulticasts } from "../../../core/multicast/index.ts";
+import type { MulticastSource } from "../../../core/multicast/index.ts";
 import type { StreamsHandedOver } from "./events.ts";
 import type { Grafts } from "./grafts.ts";
 import { isRelay, streamEndOf } from "./stream.ts";
@@ -19,37 +19,37 @@ import type { TopicStreams } from "./streams.ts";
 import type { PubSubContext, StreamEnd } from "./wire.ts";
 
 /**
- * A stream that has not grown for this time gets no wave. Its gaps have long been filled, and a
+ * A stream that has not grown for this time gets no multicast. Its gaps have long been filled, and a
  * node with many quiet topics ends at once.
  */
 const QUIET_STREAM_MS = OUTAGE_MS;
 
-/** The waves that wait until this node has a stream up to a position. */
-type AwaitedHeads = readonly (readonly [wave: number, head: number])[];
+/** The multicasts that wait until this node has a stream up to a position. */
+type AwaitedHeads = readonly (readonly [multicast: number, head: number])[];
 
 export class StreamHandOvers {
-  readonly waves: Waves<StreamEnd, never, PubSubContext>;
+  readonly multicasts: AckedMulticasts<StreamEnd, never, PubSubContext>;
   readonly #streams: TopicStreams;
   readonly #grafts: Grafts;
   /** By the id of the stream. */
   private readonly awaited = new LazyMap<number, AwaitedHeads>();
-  /** How many waves of each command are under way. */
+  /** How many multicasts of each command are under way. */
   private readonly tickets = new LazyMap<number, number>();
-  /** The head that each wave of `confirm` asks about, by the id of its stream. */
+  /** The head that each multicast of `confirm` asks about, by the id of its stream. */
   private readonly confirming = new LazyMap<number, number>();
 
   constructor(streams: TopicStreams, grafts: Grafts, peers: Peers, directory: DirectoryView) {
     this.#grafts = grafts;
     this.#streams = streams;
-    this.waves = new Waves(peers, {
-      // Also a node that has closed the topic passes the wave on.
+    this.multicasts = new AckedMulticasts(peers, {
+      // Also a node that has closed the topic passes the multicast on.
       treeOf: ({ stream }) => {
         return new MulticastTree(directory.membersWith("topic", stream.topic), directory);
       },
       send: (peer, id, reach, { stream, head, number, ageMs }, { effects }) => {
         effects.post(peer, { type: "streamWave", stream, head, number, ageMs, id, reach });
       },
-      echo: (peer, id, _findings, context) => {
+      ack: (peer, id, _findings, context) => {
         if (peer !== NO_PEER) context.effects.post(peer, { type: "streamEcho", id });
         else if (id > 0) this.#countDown(id, context);
         else this.#onConfirmed(Math.abs(id));
@@ -65,7 +65,7 @@ export class StreamHandOvers {
       .filter(({ ageMs }) => ageMs < QUIET_STREAM_MS);
     this.tickets.set(ticket, ends.length + 1);
     const source = { peer: NO_PEER, id: ticket, reach: EVERY_ZONE };
-    for (const end of ends) this.onWave(source, end, context);
+    for (const end of ends) this.onMulticast(source, end, context);
     this.#countDown(ticket, context);
   }
 
@@ -76,13 +76,13 @@ export class StreamHandOvers {
     this.confirming.set(id, stream.head);
     // Negated, to tell it from a ticket.
     const source = { peer: NO_PEER, id: -id, reach: EVERY_ZONE };
-    this.onWave(source, streamEndOf(stream, context.now), context);
+    this.onMulticast(source, streamEndOf(stream, context.now), context);
   }
 
-  onWave(source: WaveSource, end: StreamEnd, context: PubSubContext): void {
+  onMulticast(source: MulticastSource, end: StreamEnd, context: PubSubContext): void {
     const { id } = end.stream;
-    const wave = this.waves.begin(source, end, context);
-    this.awaited.set(id, [...(this.awaited.get(id) ?? []), [wave, end.head]]);
+    const multicast = this.multicasts.begin(source, end, context);
+    this.awaited.set(id, [...(this.awaited.get(id) ?? []), [multicast, end.head]]);
     this.review(id, context);
   }
 
@@ -95,7 +95,8 @@ export class StreamHandOvers {
     const rest = awaited.filter(([, head]) => head > reached);
     if (rest.length > 0) this.awaited.set(id, rest);
     else this.awaited.delete(id);
-    for (const [wave, head] of awaited) if (head <= reached) this.waves.finish(wave, [], context);
+    for (const [multicast, head] of awaited)
+      if (head <= reached) this.multicasts.finish(multicast, [], context);
   }
 
   reviewAll(context: PubSubContext): void {

@@ -143,7 +143,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     const peers = earlier(earlier(this.queues.deadline, this.silent.deadline), this.reshapeAt);
     return earlier(
       earlier(edges, peers),
-      earlier(this.expected.deadline, this.handOvers.waves.deadline),
+      earlier(this.expected.deadline, this.handOvers.multicasts.deadline),
     );
   }
 
@@ -155,8 +155,8 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   /** The members to which this node sends its own messages, of one topic or of all. */
   receivers(topic: string | undefined): Set<string> {
     const feeds = this.#ownStreams(topic).flatMap((stream) => stream.feeds);
-    const living = feeds.filter(({ peer }) => this.#peers.has(peer));
-    return new Set(living.map(({ peer }) => this.#peers.nameOf(peer)));
+    const live = feeds.filter(({ peer }) => this.#peers.has(peer));
+    return new Set(live.map(({ peer }) => this.#peers.nameOf(peer)));
   }
 
   handle(
@@ -188,7 +188,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
   handleSession(input: SessionInput, now: Instant, _rng: Rng, effects: Effects): void {
     const context = this.#begin(now, effects);
     const { peer } = input;
-    this.handOvers.waves.onSession(input, context);
+    this.handOvers.multicasts.onSession(input, context);
     if (input.type === "flushed" && this.silent.has(peer)) {
       this.silent.forget(peer);
       this.#reroute(context);
@@ -301,11 +301,11 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
         return stream === undefined ? undefined : this.eager.onPrune(stream, peer);
       }
       case "streamEcho":
-        return this.handOvers.waves.onEcho(peer, message.id, [], context);
+        return this.handOvers.multicasts.onAck(peer, message.id, [], context);
       case "streamWave": {
         const { type: _, id, reach, ...end } = message;
         this.#receive(message, peer, context);
-        return this.handOvers.onWave({ peer, id, reach }, end, context);
+        return this.handOvers.onMulticast({ peer, id, reach }, end, context);
       }
       default:
         this.#receive(message, peer, context);
@@ -345,7 +345,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
     if (this.#peers.has(signal.peer)) this.publishers.onGone(this.#peers.nameOf(signal.peer));
     if (signal.reason === "left") this.grafts.onEnded(signal.peer, context.now);
     else this.grafts.onSourceLost(signal.peer, context.now);
-    this.handOvers.waves.onGone(signal.peer, context);
+    this.handOvers.multicasts.onGone(signal.peer, context);
     this.#onProcessGone(signal.peer, context);
     context.effects.notify(FREE);
   }
@@ -366,7 +366,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       this.#onSourceless(stream, end, context);
     }
     this.handOvers.reviewAll(context);
-    this.handOvers.waves.timeout(context);
+    this.handOvers.multicasts.timeout(context);
     this.expected.timeout(context);
   }
 
@@ -419,7 +419,7 @@ export class PubSub implements Tenant<PubSubMessage, PubSubCommand> {
       if (message.head >= stream.head) this.#follow(stream, message, peer, false, context);
       grafts.onAnnounced(stream, message, peer, message.waitMs, context.now);
     } else {
-      // The sender of a wave may lack the messages too.
+      // The sender of a multicast may lack the messages too.
       const source = directory.member(name.origin) ?? peer;
       grafts.onAnnounced(stream, message, source, lazy.waitOf(stream), context.now);
     }

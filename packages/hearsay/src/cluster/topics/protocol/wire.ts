@@ -113,21 +113,21 @@ interface PruneMessage {
   readonly id: number;
 }
 
-export interface StreamWaveMessage extends StreamEnd {
+export interface StreamMulticastMessage extends StreamEnd {
   readonly type: "streamWave";
   readonly id: number;
   readonly reach: number;
 }
 
-interface StreamEchoMessage {
+interface StreamAckMessage {
   readonly type: "streamEcho";
   readonly id: number;
 }
 
 /** What tells a subscriber about a stream. */
-export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamWaveMessage;
+export type SubscriberMessage = RunMessage | HaveMessage | GoneMessage | StreamMulticastMessage;
 
-export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamEchoMessage;
+export type PubSubMessage = SubscriberMessage | GraftMessage | PruneMessage | StreamAckMessage;
 
 const CHANNEL = registeredChannel("plumtree");
 /** `MAX_TOPIC_BYTES` of broadcast. */
@@ -180,7 +180,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     ageMs: count,
   }),
   channelMessage<PruneMessage>(CHANNEL, 68, "pruneStream", { id: count }),
-  channelMessage<StreamWaveMessage>(CHANNEL, 69, "streamWave", {
+  channelMessage<StreamMulticastMessage>(CHANNEL, 69, "streamWave", {
     stream,
     head: count,
     number: count,
@@ -188,7 +188,7 @@ export const PUB_SUB_MESSAGES: readonly MessageType<PubSubMessage>[] = [
     id: count,
     reach: count,
   }),
-  channelMessage<StreamEchoMessage>(CHANNEL, 70, "streamEcho", { id: count }),
+  channelMessage<StreamAckMessage>(CHANNEL, 70, "streamEcho", { id: count }),
 ];
 
 /** What the parts of `PubSub` get with each input. */

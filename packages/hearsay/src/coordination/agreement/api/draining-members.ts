@@ -4,7 +4,7 @@
  * @module
  */
 import { LazySet, NO_CHANNELS } from "../../../core/kernel/index.ts";
-import { isLivingMember } from "../../../cluster/ownership/index.ts";
+import { isLiveMember } from "../../../cluster/ownership/index.ts";
 import { drainStateIn } from "../../../gossip/swim/index.ts";
 import type { MemberView } from "../../../gossip/swim/index.ts";
 
@@ -18,7 +18,7 @@ export class DrainingMembers {
   }
 
   update(member: MemberView): void {
-    const isDraining = isLivingMember(member) && drainStateIn(member.meta) === "draining";
+    const isDraining = isLiveMember(member) && drainStateIn(member.meta) === "draining";
     if (isDraining) this.#names.add(member.name);
     else this.#names.delete(member.name);
   }
@@ -29,7 +29,7 @@ export class DrainingMembers {
    */
   withoutKeys(members: readonly MemberView[]): ReadonlySet<string> {
     const isOld = (member: MemberView): boolean =>
-      isLivingMember(member) &&
+      isLiveMember(member) &&
       member.channels !== NO_CHANNELS &&
       drainStateIn(member.meta) === undefined;
     return this.#names.size === 0 || members.some(isOld) ? NONE : this.#names;

@@ -18,7 +18,7 @@ const SCOPES: Scope[] = [
 
 test.for(SCOPES)("all properties hold while a lock passes among $nodes nodes, %#", (scope) => {
   const { violation, reached } = search(scope, machine);
-  expect(violation?.story).toBeUndefined();
+  expect(violation?.transcript).toBeUndefined();
   expect(reached).toContain("grant moves");
 });
 

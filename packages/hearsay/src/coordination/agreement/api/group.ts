@@ -124,7 +124,8 @@ export class Group {
     const wallMs = state.wallOrigin + this.#groups.clock.now();
     let used = 0;
     // An idle ring keeps its expired ticks, but removes them as soon as it needs their room.
-    for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.ledger?.grants.values() ?? []) {
+    for (const { isTaken, grantedAtMs = wallMs, ttlMs } of state.replicated?.grants.values() ??
+      []) {
       if (!isTaken || wallMs < grantedAtMs + TICK_MEMORY_FACTOR * ttlMs) used++;
     }
     return [
@@ -208,18 +209,18 @@ export class Group {
     return this.#groups.host.running?.agreement.cluster.hintOf(this.name)?.leaderName;
   }
 
-  /** Whether its votes and its ledger outlive the process. */
+  /** Whether its votes and its replicated state outlive the process. */
   get hasDisk(): boolean {
     return this.#file !== undefined;
   }
 
   /** The member that has the grant of a key, as far as this node knows. */
   holderOf(key: string): string | undefined {
-    const ledger = this.mayAct ? this.state?.ledger : undefined;
-    const run = ledger?.grants.get(key)?.run;
+    const replicated = this.mayAct ? this.state?.replicated : undefined;
+    const run = replicated?.grants.get(key)?.run;
     return run === undefined
       ? undefined
-      : ledger?.members.find((member) => member.run === run)?.name;
+      : replicated?.members.find((member) => member.run === run)?.name;
   }
 
   /**
@@ -227,8 +228,8 @@ export class Group {
    * first. This spreads jobs and ticks over the healthy members.
    */
   headStartMs(name: string): number {
-    const { ledger, run } = this.state ?? {};
-    const voters = ledger?.members.filter((one) => one.isVoter && !isPlaceholder(one)) ?? [];
+    const { replicated, run } = this.state ?? {};
+    const voters = replicated?.members.filter((one) => one.isVoter && !isPlaceholder(one)) ?? [];
     const { degraded } = this.#groups;
     const names = voters.map((voter) => voter.name);
     const first = preferredMember(name, names, (voter) => degraded.has(voter));
@@ -335,10 +336,10 @@ export class Group {
   }
 
   /** Whether enough voters stay for the ring to work without the draining members. Standby voters would leave with the last user. */
-  #hasSuccessors({ ledger, rule }: Readonly<RingState>): boolean {
+  #hasSuccessors({ replicated, rule }: Readonly<RingState>): boolean {
     const { host, draining } = this.#groups;
     const { membership } = host.need();
-    const staying = (ledger?.members ?? []).filter(({ name, isVoter, weight }) => {
+    const staying = (replicated?.members ?? []).filter(({ name, isVoter, weight }) => {
       return (
         isVoter && weight > 0 && !draining.has(name) && membership.member(name)?.state === "alive"
       );
@@ -348,7 +349,7 @@ export class Group {
 
   /**
    * A node that reaches no seed may be partitioned, and acting alone would cause a split brain. An
-   * arbiter prevents that, and so do a list of all instances and a ledger that needs other voters.
+   * arbiter prevents that, and so do a list of all instances and a replicated state that needs other voters.
    */
   #openIfSafe(saved: Uint8Array | undefined): void {
     const { host, readiness } = this.#groups;

@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from "vitest";
 import type { Arbiter } from "../../../core/kernel/index.ts";
-import { emptyLedger } from "../protocol/ledger.ts";
+import { emptyReplicatedState } from "../protocol/replicated-state.ts";
 import { agreed, MAJORITY, ScriptedRingNode, voter } from "../../test/scripted-node.ts";
 import { votesIn, VoteStore } from "../../test/vote-store.ts";
 
@@ -160,10 +160,10 @@ describe("votes on disk", () => {
 
   test("the file of a ring that is not open records who continues the ring", async () => {
     const { store, node, groups } = withDisk();
-    const [ledger, successors] = [emptyLedger(), { term: 2, names: ["b"] }];
-    await store.seed("r", votesIn("r", { ledger }));
+    const [replicated, successors] = [emptyReplicatedState(), { term: 2, names: ["b"] }];
+    await store.seed("r", votesIn("r", { replicated }));
     await node.emit("ringContinued", { successors });
-    expect(await groups.storedVotes("r")?.read()).toEqual(votesIn("r", { ledger, successors }));
+    expect(await groups.storedVotes("r")?.read()).toEqual(votesIn("r", { replicated, successors }));
   });
 });
 

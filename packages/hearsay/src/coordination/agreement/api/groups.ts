@@ -98,7 +98,7 @@ export class Groups implements Subsystem {
     return [...this.#entries.values()].flatMap(({ group }) => group.capacities());
   }
 
-  /** The living members that run hearsay 0.1 or 0.2. */
+  /** The live members that run hearsay 0.1 or 0.2. */
   get oldMembers(): readonly string[] {
     return this.host.running?.agreement.cluster.oldMembers ?? [];
   }
@@ -208,16 +208,16 @@ export class Groups implements Subsystem {
   isNeeded(isAlone: boolean): boolean {
     return this.#inView.some(({ name }) => {
       const {
-        ledger,
+        replicated,
         committed = [],
         run,
         role,
         rule,
       } = this.host.need().agreement.ring(name) as RingState;
-      if (isAlone && rule !== "arbiter" && !ledger?.grants.size) return false;
+      if (isAlone && rule !== "arbiter" && !replicated?.grants.size) return false;
       return (
         role.type === "leader" ||
-        [...committed, ...(ledger?.members ?? [])].some((member) => member.run === run)
+        [...committed, ...(replicated?.members ?? [])].some((member) => member.run === run)
       );
     });
   }
@@ -233,7 +233,9 @@ export class Groups implements Subsystem {
       return options.rule !== "arbiter" && state?.kind === "program";
     });
     return inMemory
-      .filter(({ state }) => [...(state?.ledger?.grants.values() ?? [])].some((one) => one.isTaken))
+      .filter(({ state }) =>
+        [...(state?.replicated?.grants.values() ?? [])].some((one) => one.isTaken),
+      )
       .map(({ name }) => name);
   }
 

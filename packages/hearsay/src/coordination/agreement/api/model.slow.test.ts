@@ -11,7 +11,7 @@ test.for(scopes.map((scope) => [scope.name, scope] as const))(
   async ([, scope], { annotate }) => {
     const { violation, reached, steps, states, paths, voidPaths } = search(scope, machine);
     await annotate(`${steps} steps, ${states} states, ${paths} paths, ${voidPaths} of them void`);
-    expect(violation?.story).toBeUndefined();
+    expect(violation?.transcript).toBeUndefined();
     expect(scope.reaches.filter((milestone) => !reached.has(milestone))).toEqual([]);
     expect(voidPaths).toBeLessThan(paths / 4);
   },

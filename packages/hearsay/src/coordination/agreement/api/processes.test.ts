@@ -10,7 +10,8 @@ const [A, B, C, D] = [0, 1, 2, 3] as const;
 
 test("a process that is named after it has joined a ring tells the leader at once", () => {
   const model = settledState({ rule: "majority", nodes: 3 }, machine);
-  const processes = () => model.nodes[A]!.ring!.ledger!.members.flatMap((one) => one.process ?? []);
+  const processes = () =>
+    model.nodes[A]!.ring!.replicated!.members.flatMap((one) => one.process ?? []);
   expect(processes()).toEqual([]);
   const signal = { type: "processNamed", peer: B as PeerId, process: "late" } as const;
   model.handle(B, { type: "signal", signal });
@@ -42,7 +43,11 @@ test("a process with another policy keeps the ticks of its predecessor, but not 
   const before = settledState({ rule: "majority", nodes: 3, hasDisks: true }, machine);
   before.command(A, before.claim(A, "tick:t"));
   before.runUntil(() => false, 500);
-  expect([...before.nodes[A]!.ring!.ledger!.grants.keys()]).toEqual(["lock:x", "lock:y", "tick:t"]);
+  expect([...before.nodes[A]!.ring!.replicated!.grants.keys()]).toEqual([
+    "lock:x",
+    "lock:y",
+    "tick:t",
+  ]);
 
   const after = new ModelState({ rule: 2, nodes: 3, hasDisks: true }, machine);
   after.updateHost(A, { file: before.around.hosts[A]!.file });

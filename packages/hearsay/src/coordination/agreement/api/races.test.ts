@@ -52,7 +52,7 @@ describe("with quorums", () => {
     until(model, () => isSettled(model));
   });
 
-  test("a follower that has missed its eviction gets no lease for its old ledger", () => {
+  test("a follower that has missed its eviction gets no lease for its old replicated state", () => {
     const model = begin({ rule: "majority", nodes: 3 });
     model.network.block(C, A);
     run(model, 3500);
@@ -114,7 +114,7 @@ describe("with quorums", () => {
     const model = begin({ rule: "majority", nodes: 5, spares: 1 });
     const keys = (): number => model.properties.keysOf(model.nodes[D]!);
     model.open(E, []);
-    until(model, () => ringOf(model, D).ledger?.members.length === 5);
+    until(model, () => ringOf(model, D).replicated?.members.length === 5);
     const share = keys();
     model.network.block(A, D);
     run(model, 100);
@@ -122,7 +122,7 @@ describe("with quorums", () => {
     for (const other of [B, C]) model.network.block(A, other);
     model.command(E, { type: "close" });
     reset(model, A, D);
-    until(model, () => ringOf(model, D).ledger?.members.length === 4);
+    until(model, () => ringOf(model, D).replicated?.members.length === 4);
     expect(keys()).toBe(share);
   });
 
@@ -147,12 +147,12 @@ describe("without a policy", () => {
     const model = begin({ rule: "all", nodes: 3 });
     split(model, [A]);
     model.command(C, { type: "close" });
-    until(model, () => ringOf(model, C).ledger?.position.term === 2);
+    until(model, () => ringOf(model, C).replicated?.position.term === 2);
     heal(model);
     until(model, () => isSettled(model));
   });
 
-  test("a side gives up its ledger also if that has the same term and a higher version", () => {
+  test("a side gives up its replicated state also if that has the same term and a higher version", () => {
     const model = begin({ rule: "all", nodes: 3 });
     split(model, [B]);
     retag(model, A);
@@ -171,14 +171,17 @@ describe("with an arbiter", () => {
   function survivor(): ModelState {
     const model = begin({ rule: "arbiter", nodes: 2 });
     release(model, A);
-    until(model, () => ringOf(model, B).ledger?.grants.get("lock:x")?.run === ringOf(model, B).run);
+    until(
+      model,
+      () => ringOf(model, B).replicated?.grants.get("lock:x")?.run === ringOf(model, B).run,
+    );
     cut(model, [B]);
     until(model, () => heldBy(model.nodes[A]!).length === 2);
     kill(model, A);
     return model;
   }
 
-  test("a node that goes on from an old ledger uses none of its tokens", () => {
+  test("a node that goes on from an old replicated state uses none of its tokens", () => {
     const model = survivor();
     until(model, () => heldBy(model.nodes[B]!).length === 2);
   });

@@ -56,15 +56,15 @@ interface RingClaimOptions extends AbortOptions {
   readonly granted?: () => void;
 }
 
-/** The key of a tick in the ring's ledger. */
+/** The key of a tick in the ring's replicated state. */
 export function tickKey(name: string): string {
   return `tick:${name}`;
 }
 
 /** Whether the ring lists a tick as taken by another member. */
 export function isTaken(group: Group, { name }: Tick): boolean {
-  const { isCommitted, ledger, run } = group.state ?? {};
-  const grant = ledger?.grants.get(tickKey(name));
+  const { isCommitted, replicated, run } = group.state ?? {};
+  const grant = replicated?.grants.get(tickKey(name));
   return isCommitted === true && grant?.isTaken === true && grant.run !== run;
 }
 

@@ -1,5 +1,5 @@
 /**
- * The file in which a voter keeps its votes and its ledger, beside the snapshots of maps: `state`, then its CRC-32.
+ * The file in which a voter keeps its votes and its replicated state, beside the snapshots of maps: `state`, then its CRC-32.
  *
  * A failed write is retried, and the node does not vote until it succeeds. So the file always has all that the node has promised.
  * A write never replaces a state that this process has not read: it belongs to an earlier process, or to one that shares the store.

@@ -8,7 +8,7 @@ import type {
   SessionInput,
 } from "../../../core/kernel/index.ts";
 import { AgreementProtocol } from "./agreement.ts";
-import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./ledger.ts";
+import { MAP_RING_PREFIX, NO_POSITION, setRecord } from "./replicated-state.ts";
 import { voterFileOf } from "./consensus/vote-file.ts";
 import type { AgreementCommand, AgreementEvent, OpenRingCommand } from "./events.ts";
 import { LedRing, SAMPLE_RECORD } from "./test/led-ring.ts";
@@ -24,7 +24,7 @@ const PEERS = {
   addressOf: String,
   nameOf: (peer: PeerId) => " abc"[peer],
 } as unknown as Peers;
-const POSITION = new LedRing().ledger.position;
+const POSITION = new LedRing().replicated.position;
 
 /** The protocol of node a, with the members b and c. It has started 20 seconds ago. */
 class Harness {
@@ -118,9 +118,9 @@ class Harness {
 
 /** The vote file of a, with one record and these voters. */
 function fileOf(names: string): Uint8Array {
-  const { ring, ledger } = new LedRing("majority", names);
-  for (const { process } of ledger.members) Object.assign(process!, { hasDisk: true });
-  setRecord(ledger, SAMPLE_RECORD);
+  const { ring, replicated } = new LedRing("majority", names);
+  for (const { process } of replicated.members) Object.assign(process!, { hasDisk: true });
+  setRecord(replicated, SAMPLE_RECORD);
   return voterFileOf({ ...ring, name: RING });
 }
 
@@ -179,7 +179,7 @@ test("no map is bootstrapped while the vote files are being read", () => {
   expect(node.ask()).toHaveLength(1);
 });
 
-test("the ledger of a crashed process makes candidates wait, until it is discarded", () => {
+test("the replicated state of a crashed process makes candidates wait, until it is discarded", () => {
   const node = storing("abc");
   expect([node.ask(), node.ask(POSITION)]).toMatchObject([
     [{ attempt: 0, crashed: { name: "a", position: POSITION } }],
@@ -189,7 +189,7 @@ test("the ledger of a crashed process makes candidates wait, until it is discard
   expect(node.ask()).toMatchObject([{ attempt: 1, isStarting: false }]);
 });
 
-test("a node passes on the most advanced crashed ledger, until the ring has a leader", () => {
+test("a node passes on the most advanced crashed state, until the ring has a leader", () => {
   const node = new Harness();
   node.open({ hasDisk: false });
   for (const version of [1, 3, 2])
@@ -234,7 +234,7 @@ test("announced successors are reported for storage, and outlast the opening of 
   expect(node.ask()).toMatchObject([{ copy: { successors } }]);
 });
 
-test("a node with a failing disk does not vote, and lets no candidate pass over its ledger", () => {
+test("a node with a failing disk does not vote, and lets no candidate pass over its replicated state", () => {
   const node = restarted();
   node.command({ type: "saveFailed", ring: RING });
   expect([node.ask(), node.ask({ ...POSITION, term: 0 }), node.ask(POSITION, 2)]).toMatchObject([
@@ -261,12 +261,12 @@ test.for(["saved", "saveFailed"] as const)(
   },
 );
 
-test.for(["nothing", "a ledger", "a leader", "a candidate"])(
+test.for(["nothing", "a state", "a leader", "a candidate"])(
   "a dormant ring wakes only if it is in use: it finds %s",
   (sign) => {
     const node = new Harness();
     if (sign === "a leader") node.announce();
-    node.open({ isDormant: true, saved: sign === "a ledger" ? fileOf("abc") : undefined });
+    node.open({ isDormant: true, saved: sign === "a state" ? fileOf("abc") : undefined });
     if (sign === "a candidate") node.ask();
     expect(node.protocol.ring(RING)?.isDormant).toBe(sign === "nothing");
   },
@@ -323,7 +323,7 @@ test.for([
   },
 );
 
-test("a notice is echoed, invites a standby, and makes an open ring ask the leader", () => {
+test("a notice is acknowledged, invites a standby, and makes an open ring ask the leader", () => {
   const node = new Harness();
   const notice = {
     ...new LedRing().announcement({ ring: RING, wantsVoters: true }),

@@ -40,7 +40,7 @@ import { ClusterState } from "./cluster-state.ts";
 import { setSuccessors } from "./consensus/acceptor.ts";
 import { askAgain, reconsider, retrySoon } from "./group/candidate.ts";
 import { BYSTANDER_DELAY_MS } from "./consensus/early-commit.ts";
-import { isAhead, isOfLaterTerm, viewsOf } from "./ledger.ts";
+import { isAhead, isOfLaterTerm, viewsOf } from "./replicated-state.ts";
 import { Notices } from "./consensus/notices.ts";
 import { isInvited } from "./consensus/standby-voters.ts";
 import { closedStatus, noticeOf } from "./group/status-messages.ts";
@@ -55,13 +55,13 @@ import { awaitMembers } from "./recovery/findings.ts";
 import { awaitsDrop } from "./recovery/discovery-check.ts";
 import {
   announcedSuccessors,
-  keptLedgerOf,
-  storedLedgerOf,
+  keptStateOf,
+  storedSummaryOf,
   storedStatus,
   unreadStatus,
   withRecords,
-} from "./recovery/stored-ledgers.ts";
-import type { StoredLedger } from "./recovery/stored-ledgers.ts";
+} from "./recovery/stored-states.ts";
+import type { StoredStateSummary } from "./recovery/stored-states.ts";
 import {
   advance,
   deadlineOf,
@@ -81,7 +81,7 @@ import { AGREEMENT_MESSAGES } from "./wire.ts";
 import type {
   AgreementMessage,
   Notice,
-  NoticeWave,
+  NoticeMulticast,
   RingAnnouncement,
   RingMessage,
   RingStatus,
@@ -120,8 +120,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   readonly #timing: AgreementTiming;
   private readonly rings = new LazyMap<string, RingState>();
   private readonly deadlines = new Deadlines<string>();
-  /** Ledgers on the disk, of rings that are not open. */
-  private readonly unopened = new LazyMap<string, StoredLedger>();
+  /** Replicated states on the disk, of rings that are not open. */
+  private readonly unopened = new LazyMap<string, StoredStateSummary>();
   /** Whether `unopened` may still lack some of them. */
   private isReadingVotes = false;
   /** For each `forceLeave`, the members that have not answered. */
@@ -182,7 +182,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     return haltOf(ring, this.cluster, this.#self, now);
   }
 
-  /** Whether the disk has the ledger of a crashed process, for a ring that is not open. @internal */
+  /** Whether the disk has the replicated state of a crashed process, for a ring that is not open. @internal */
   hasCrashedLedger(ring: string): boolean {
     return this.unopened.get(ring)?.end === "crashed";
   }
@@ -248,11 +248,11 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
       const isKnown = this.#dismiss(message.name, context);
       return effects.post(peer, { type: "dismissed", id: message.id, isKnown });
     }
-    if (message.type === "noticed") return this.notices.onEcho(peer, message, context);
+    if (message.type === "noticed") return this.notices.onAck(peer, message, context);
     if (message.type === "notice") return this.#onNotice(peer, message, context);
     if (message.type === "announce") this.cluster.onAnnouncement(from, message);
     if (message.type === "status" && message.attempt === 0 && message.crashed !== undefined)
-      return this.cluster.noteCrashedLedger(message.ring, message.crashed);
+      return this.cluster.noteCrashedState(message.ring, message.crashed);
     const ring = this.rings.get(message.ring);
     if (ring?.disk.isFailing === true) return this.#abstain(ring, peer, message, context);
     if (ring !== undefined && !ring.hasLeft)
@@ -286,7 +286,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   ): void {
     const { ring, rule, position, attempt, term } = request;
     const leaving = this.rings.get(ring);
-    const stored = leaving ? keptLedgerOf(leaving) : this.unopened.get(ring);
+    const stored = leaving ? keptStateOf(leaving) : this.unopened.get(ring);
     if (rule !== stored?.rule) {
       const status = this.isReadingVotes ? unreadStatus(request, closed) : closed;
       return status && effects.post(peer, status);
@@ -307,10 +307,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   #abstain(ring: RingState, peer: PeerId, message: RingMessage, { now, effects }: Context): void {
     if (message.type !== "canvass" && message.type !== "beat" && message.type !== "publish") return;
     const isVoteRequest = message.type === "canvass";
-    // Without this node's ledger, the candidate would bootstrap a second ring, or undo a recovery.
-    if (isVoteRequest && ring.ledger !== undefined) {
+    // Without this node's replicated state, the candidate would bootstrap a second ring, or undo a recovery.
+    if (isVoteRequest && ring.replicated !== undefined) {
       const { position } = message;
-      if (position.historyId === 0 || isOfLaterTerm(ring.ledger.position, position)) return;
+      if (position.historyId === 0 || isOfLaterTerm(ring.replicated.position, position)) return;
     }
     const attempt = isVoteRequest ? message.attempt : 0;
     const status = closedStatus(ring.name, attempt, this.cluster, this.#timing, now);
@@ -318,10 +318,10 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     effects.post(peer, { ...status, isStarting: true });
   }
 
-  #onNotice(peer: PeerId, wave: NoticeWave, context: Context): void {
-    const { notice } = wave;
+  #onNotice(peer: PeerId, multicast: NoticeMulticast, context: Context): void {
+    const { notice } = multicast;
     const { ring, rule } = notice;
-    this.notices.passOn(peer, wave, context);
+    this.notices.passOn(peer, multicast, context);
     const isLatest = this.cluster.takeNotice(notice);
     if (isLatest) this.#noteSuccessors(notice, context.effects);
     const state = this.rings.get(ring);
@@ -344,8 +344,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     const known = this.rings.get(command.ring);
     if (command.type === "stored") {
       const isOutdated = known !== undefined || this.unopened.has(command.ring);
-      const ledger = isOutdated ? undefined : storedLedgerOf(command.ring, command.bytes);
-      if (ledger !== undefined) this.unopened.set(command.ring, ledger);
+      const replicated = isOutdated ? undefined : storedSummaryOf(command.ring, command.bytes);
+      if (replicated !== undefined) this.unopened.set(command.ring, replicated);
       return;
     }
     if (command.type === "votesRead") {
@@ -370,9 +370,9 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#step(ring, context, (step) => {
       if (command.saved !== undefined) restoreVoter(step, command.saved);
       // The file may have been read before it named the latest successors.
-      if (stored !== undefined && stored.copy.position.id === ring.ledger?.position.id)
+      if (stored !== undefined && stored.copy.position.id === ring.replicated?.position.id)
         setSuccessors(ring, stored.copy.successors);
-      const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.ledger !== undefined;
+      const isInUse = this.cluster.hintOf(ring.name) !== undefined || ring.replicated !== undefined;
       if (isInUse) onRingCommand(step, { ...command, isDormant: false });
     });
   }
@@ -452,8 +452,8 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
   /** Returns whether a view that this node knows has the name. */
   #dismiss(name: string, context: Context): boolean {
     if (name === this.#self) return false;
-    const isInView = [...this.rings.values()].some(({ ledger, awaited }) => {
-      const members = ledger === undefined ? [] : viewsOf(ledger).flat();
+    const isInView = [...this.rings.values()].some(({ replicated, awaited }) => {
+      const members = replicated === undefined ? [] : viewsOf(replicated).flat();
       return members.some((member) => member.name === name) || awaited?.includes(name) === true;
     });
     this.cluster.dismiss(name, context.now);
@@ -504,7 +504,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     saveVoter(step);
     if (ring.hasLeft && (ring.disk.saved === ring.disk.count || ring.disk.isFailing)) {
       this.rings.delete(ring.name);
-      const kept = keptLedgerOf(ring);
+      const kept = keptStateOf(ring);
       if (kept !== undefined) this.unopened.set(ring.name, kept);
       isReopened = kept !== undefined && !ring.wanted.isClosing;
       if (!isReopened) report({ type: "ringLeft", ring: ring.name, wasAwake: !ring.isDormant });

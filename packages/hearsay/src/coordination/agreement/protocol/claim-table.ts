@@ -1,6 +1,6 @@
 /**
  * The claims of one member. Calls that only wait for a lock are queued by key, so that a change of
- * the ledger need not visit them.
+ * the replicated state need not visit them.
  * @module
  */
 import { stateClass } from "../../../core/kernel/index.ts";

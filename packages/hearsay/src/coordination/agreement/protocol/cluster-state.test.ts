@@ -25,7 +25,7 @@ test("agreement names a member and a sender whose rows are freed, and no other p
   expect(all.map((peer) => state.nameOf(peer))).toEqual(["member", "sender", undefined]);
 });
 
-test("a living member keeps its address, however many members come and go", () => {
+test("a live member keeps its address, however many members come and go", () => {
   const peers = new PeerTable();
   const state = new ClusterState(peers);
   const join = (name: string, port: number) => {

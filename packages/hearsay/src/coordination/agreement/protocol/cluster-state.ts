@@ -23,12 +23,12 @@ import type {
   Peers,
 } from "../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../core/multicast/index.ts";
-import { isAhead } from "./ledger.ts";
-import type { ViewMember } from "./ledger.ts";
+import { isAhead } from "./replicated-state.ts";
+import type { ViewMember } from "./replicated-state.ts";
 import { keepRecent } from "./recent-entries.ts";
 import { InstanceList } from "./instance-list.ts";
 import { AGREEMENT_CHANNEL } from "./wire.ts";
-import type { CrashedLedger, Notice, RingAnnouncement, Witnesses } from "./wire.ts";
+import type { CrashedState, Notice, RingAnnouncement, Witnesses } from "./wire.ts";
 
 /** The last announcement of a ring, which this node need not have open. */
 export interface RingHint extends Witnesses {
@@ -64,12 +64,12 @@ export class ClusterState {
   /** Rings whose map this node has lent to another node since it last had the ring open. */
   readonly lentRings: Set<string> = new LazySet();
   /** For each ring without a leader, the most advanced one that a member has shown. */
-  readonly crashedLedgers: Map<string, CrashedLedger> = new LazyMap();
+  readonly crashedStates: Map<string, CrashedState> = new LazyMap();
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
   readonly #degraded: DegradedMembers | undefined;
   /** All other members that the failure detector counts as alive. */
-  readonly living: Map<string, PeerId> = new Map();
+  readonly live: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
   private readonly senders = new LazyMap<string, PeerId>();
   private readonly departed = new LazyMap<string, Departure>();
@@ -77,7 +77,7 @@ export class ClusterState {
   private readonly dismissedAlive = new LazyMap<string, Instant>();
   private readonly hints = new LazyMap<string, RingHint>();
   private readonly orders = new LazyMap<string, HintOrder>();
-  /** Living members whose address refuses connections. */
+  /** Live members whose address refuses connections. */
   private readonly refusing = new LazySet<string>();
   /** The latest address of each live or departed member. */
   private readonly addresses = new Map<string, Address>();
@@ -100,7 +100,7 @@ export class ClusterState {
 
   /** The live members that take part in agreement. */
   get participants(): string[] {
-    return [...this.living.keys()].filter((name) => this.participates(name));
+    return [...this.live.keys()].filter((name) => this.participates(name));
   }
 
   /** Whether this node has a database, and a live participant has none. */
@@ -113,14 +113,14 @@ export class ClusterState {
   /** Addresses that never answer an election: of dismissed members, and of plain Serf or memberlist. */
   get bystanders(): Address[] {
     const dismissed = [...this.departed.keys()].filter((name) => this.isDismissed(name));
-    const others = [...this.living.keys()].filter((name) => !this.participates(name));
+    const others = [...this.live.keys()].filter((name) => !this.participates(name));
     const taken = new Set(this.participants.map((name) => this.addressOf(name)));
     const addresses = [...dismissed, ...others].flatMap((name) => this.addressOf(name) ?? []);
     return addresses.filter((address) => !taken.has(address));
   }
 
   /** When discovery last dropped an instance that this node has never met. */
-  get strangerDroppedAt(): Instant {
+  get unknownPeerDroppedAt(): Instant {
     return this.instances.lastDroppedAt(new Set(this.addresses.values()));
   }
 
@@ -136,12 +136,12 @@ export class ClusterState {
 
   /** Whether it costs too much to send each member a message. */
   get isLarge(): boolean {
-    return this.living.size > MAX_DIRECT;
+    return this.live.size > MAX_DIRECT;
   }
 
   /** Whether a member is alive, and runs hearsay 0.3 or later. */
   participates(name: string): boolean {
-    const peer = this.living.get(name);
+    const peer = this.live.get(name);
     return peer !== undefined && this.#peers.understands(peer, HAS_DIRECTORY);
   }
 
@@ -151,7 +151,7 @@ export class ClusterState {
   }
 
   peerOf(name: string): PeerId {
-    const peer = this.living.get(name) ?? this.senders.get(name) ?? NO_PEER;
+    const peer = this.live.get(name) ?? this.senders.get(name) ?? NO_PEER;
     return peer !== NO_PEER && this.#peers.has(peer) ? peer : NO_PEER;
   }
 
@@ -182,7 +182,7 @@ export class ClusterState {
 
   /** For a peer whose row is freed already. */
   nameOf(peer: PeerId): string | undefined {
-    return [...this.living, ...this.senders].find(([, one]) => one === peer)?.[0];
+    return [...this.live, ...this.senders].find(([, one]) => one === peer)?.[0];
   }
 
   /**
@@ -233,16 +233,16 @@ export class ClusterState {
     return this.hints.get(ring);
   }
 
-  noteCrashedLedger(ring: string, shown: CrashedLedger): void {
-    const known = this.crashedLedgers.get(ring);
+  noteCrashedState(ring: string, shown: CrashedState): void {
+    const known = this.crashedStates.get(ring);
     if (known?.rule !== shown.rule || !isAhead(known.position, shown.position))
-      keepRecent(this.crashedLedgers, ring, shown);
+      keepRecent(this.crashedStates, ring, shown);
   }
 
   /** A leader's own announcements come in order. */
   onAnnouncement(leaderName: string, announcement: RingAnnouncement): void {
     const { ring, historyId, term, isOver } = announcement;
-    this.crashedLedgers.delete(ring);
+    this.crashedStates.delete(ring);
     if (isOver) this.forgetHint(ring);
     else keepRecent(this.hints, ring, hintOf(leaderName, announcement));
     const order = { historyId, term, leaderName, serial: isOver ? Infinity : 0 };
@@ -255,7 +255,7 @@ export class ClusterState {
     const { ring, historyId, term, leaderName, serial } = notice;
     const order = { historyId, term, leaderName, serial };
     if (this.#isLate(ring, order)) return false;
-    this.crashedLedgers.delete(ring);
+    this.crashedStates.delete(ring);
     keepRecent(this.hints, ring, hintOf(leaderName, notice));
     keepRecent(this.orders, ring, order);
     return true;
@@ -276,23 +276,23 @@ export class ClusterState {
 
   /** Returns whether a member has come or gone. */
   handle(signal: NodeSignal, name: string, now: Instant): boolean {
-    const isOfLiving = this.living.get(name) === signal.peer;
+    const isOfLiveMember = this.live.get(name) === signal.peer;
     if (signal.type === "channelsLearnt") {
-      if (isOfLiving) this.#checkVersion(name);
-      return isOfLiving;
+      if (isOfLiveMember) this.#checkVersion(name);
+      return isOfLiveMember;
     }
     if (signal.type === "peerUp") {
-      this.living.set(name, signal.peer);
+      this.live.set(name, signal.peer);
       this.departed.delete(name);
       this.exitedMembers.delete(name);
       const address = this.#peers.addressOf(signal.peer);
-      keepRecent(this.addresses, name, address, this.living);
+      keepRecent(this.addresses, name, address, this.live);
       this.instances.onJoin(address, now);
       this.grownAt = now;
-    } else if (signal.type === "peerDown" && isOfLiving && signal.reason !== "moved") {
+    } else if (signal.type === "peerDown" && isOfLiveMember && signal.reason !== "moved") {
       const isDismissed = now - (this.dismissedAlive.get(name) ?? -Infinity) < REFUTATION_MS;
       const how = signal.reason === "left" ? "left" : "failed";
-      this.living.delete(name);
+      this.live.delete(name);
       keepRecent(this.departed, name, { how: isDismissed ? "dismissed" : how, at: now });
     } else return false;
     this.dismissedAlive.delete(name);
@@ -303,13 +303,13 @@ export class ClusterState {
 
   /** A message of agreement has come. */
   onMessageFrom(name: string, peer: PeerId): void {
-    if (!this.living.has(name)) keepRecent(this.senders, name, peer);
+    if (!this.live.has(name)) keepRecent(this.senders, name, peer);
     this.refusing.delete(name);
-    if (this.living.has(name)) this.exitedMembers.delete(name);
+    if (this.live.has(name)) this.exitedMembers.delete(name);
   }
 
   refused(name: string): void {
-    if (this.living.has(name)) this.refusing.add(name);
+    if (this.live.has(name)) this.refusing.add(name);
   }
 
   /**
@@ -317,7 +317,7 @@ export class ClusterState {
    * takes effect at its death.
    */
   dismiss(name: string, now: Instant): void {
-    if (this.living.has(name)) keepRecent(this.dismissedAlive, name, now);
+    if (this.live.has(name)) keepRecent(this.dismissedAlive, name, now);
     else keepRecent(this.departed, name, { how: "dismissed", at: now });
   }
 
@@ -326,7 +326,7 @@ export class ClusterState {
    * they were composed without one. Members of plain memberlist and Serf advertise nothing.
    */
   #checkVersion(name: string): void {
-    const peer = this.living.get(name);
+    const peer = this.live.get(name);
     const isHearsay = peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
     const isOld =
       isHearsay && !this.participates(name) && !this.#peers.understands(peer, OMITS_DIRECTORY);

@@ -3,7 +3,7 @@
  * @module
  */
 import type { ArbiterRecord, InstanceListing } from "../../../core/kernel/index.ts";
-import type { Checkpoints, LedgerEpoch, LedgerRecord } from "./ledger.ts";
+import type { Checkpoints, StateEpoch, ReplicatedRecord } from "./replicated-state.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { KeyClaim, RingStatus, RingSuccessors } from "./wire.ts";
 
@@ -74,9 +74,9 @@ export type RingCommand =
       readonly type: "record";
       readonly ring: string;
       readonly id: number;
-      readonly records: readonly LedgerRecord[];
-      /** Replaces the epoch of the ledger in the same commit. */
-      readonly epoch?: LedgerEpoch | undefined;
+      readonly records: readonly ReplicatedRecord[];
+      /** Replaces the epoch of the replicated state in the same commit. */
+      readonly epoch?: StateEpoch | undefined;
     }
   /** The store of the records has all that was committed before this checkpoint; without one, it lacks something. */
   | { readonly type: "keep"; readonly ring: string; readonly checkpoint: string | undefined }
@@ -88,7 +88,7 @@ export type RingCommand =
   | { readonly type: "saveFailed"; readonly ring: string }
   /** In place of the first `saved`: the disk was unreadable when the ring was opened, and has these bytes of an earlier process. */
   | { readonly type: "restore"; readonly ring: string; readonly bytes: Uint8Array }
-  /** The store of the records is being deleted, so the ledger must not outlive the following `close`. */
+  /** The store of the records is being deleted, so the replicated state must not outlive the following `close`. */
   | { readonly type: "discard"; readonly ring: string };
 
 /** An answer to a candidate that waits for the records in this node's vote file. */
@@ -133,11 +133,11 @@ export type ClaimEnd =
   /** Another member has the grant, or shall get it. */
   | "moved";
 
-/** Records that a commit has changed. The event has them, because the ledger may be further when it is read. */
+/** Records that a commit has changed. The event has them, because the replicated state may be further when it is read. */
 export interface CommittedRecords {
-  readonly records: readonly LedgerRecord[];
+  readonly records: readonly ReplicatedRecord[];
   readonly checkpoints: Checkpoints;
-  /** These are all records of the ledger, and this node may have missed others. */
+  /** These are all records of the replicated state, and this node may have missed others. */
   readonly isWhole: boolean;
 }
 
@@ -151,8 +151,8 @@ export type RingEvent =
   /** If not `isCommitted`, the records may still be committed by the next leader. */
   | { readonly type: "recorded"; readonly id: number; readonly isCommitted: boolean }
   | ({ readonly type: "recordsChanged" } & CommittedRecords)
-  /** This node has given up a ledger of a split brain. Its store may not have these records yet. */
-  | { readonly type: "recordsAbandoned"; readonly records: readonly LedgerRecord[] }
+  /** This node has given up a replicated state of a split brain. Its store may not have these records yet. */
+  | { readonly type: "recordsAbandoned"; readonly records: readonly ReplicatedRecord[] }
   /** Other voters continue a ring that this node has left. Its vote file must name them: see `withSuccessors`. */
   | { readonly type: "ringContinued"; readonly successors: RingSuccessors }
   /** The ring continues, but has lost some agreed state. */

@@ -13,12 +13,13 @@
  *     ring-state, leader-state what a node and a leader keep, and which file owns each part
  *     cluster-state            what a node knows of the cluster's members
  *     events, wire             the commands and events, and the messages
- *     ledger, quorums          the replicated state, and the quorum policies
+ *     replicated-state         what the members agree on
+ *     quorums                  the quorum policies
  *
  * @module
  */
 export { AgreementProtocol } from "./agreement.ts";
-export { isLedgerFull } from "./limits.ts";
+export { isStateFull } from "./limits.ts";
 export type {
   AgreementCommand,
   AgreementEvent,
@@ -26,8 +27,8 @@ export type {
   CommittedRecords,
   RingCommand,
 } from "./events.ts";
-export type { Checkpoints, LedgerEpoch, LedgerRecord, ViewMember } from "./ledger.ts";
-export { isPlaceholder, MAP_RING_PREFIX, ringKindOf } from "./ledger.ts";
+export type { Checkpoints, StateEpoch, ReplicatedRecord, ViewMember } from "./replicated-state.ts";
+export { isPlaceholder, MAP_RING_PREFIX, ringKindOf } from "./replicated-state.ts";
 export { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_TICKS } from "./limits.ts";
 export { minMembers } from "./quorums.ts";
 export type { QuorumRule } from "./quorums.ts";

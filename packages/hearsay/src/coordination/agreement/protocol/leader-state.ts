@@ -8,7 +8,7 @@
 import type { Instant, Deadlines } from "../../../core/kernel/index.ts";
 import { ClaimTable } from "./claim-table.ts";
 import type { KeyClaim, MemberSettings, Witnesses } from "./wire.ts";
-import type { Grant, LedgerChange, LedgerEpoch, LedgerRecord } from "./ledger.ts";
+import type { Grant, ReplicatedChange, StateEpoch, ReplicatedRecord } from "./replicated-state.ts";
 
 /** A claim as the leader keeps it. */
 export interface QueuedClaim extends KeyClaim {
@@ -58,7 +58,7 @@ interface TermConstants {
 
 /** When the leader has work to do. Owner: `consensus/leader-schedule.ts`. */
 export interface LeaderSchedule {
-  /** Whether the ledger may need a change. */
+  /** Whether the replicated state may need a change. */
   isDue: boolean;
   /** When the leader next checks its timeouts. */
   reviewAt: Instant;
@@ -69,7 +69,7 @@ export interface CheckpointState {
   readonly checkpoint: {
     series: string;
     number: number;
-    /** Records that leave the ledger when all members have kept the next checkpoint; `undefined` if none is named. */
+    /** Records that leave the replicated state when all members have kept the next checkpoint; `undefined` if none is named. */
     covered: Set<string> | undefined;
     dueAt: Instant;
   };
@@ -100,13 +100,13 @@ export interface GrantIndex {
   readonly openGrants: Set<string>;
 }
 
-/** What the next grants must respect, apart from the ledger. Owner: `grants/next-grants.ts`. */
+/** What the next grants must respect, apart from the replicated state. Owner: `grants/next-grants.ts`. */
 export interface GrantConstraints {
   /** New tokens must exceed this. */
   floor: number;
   /** The last token that a follower has brought from the other side of a split brain. */
   strangersFloor: number;
-  /** Ticks of other ledgers that followers have brought. */
+  /** Ticks of other replicated states that followers have brought. */
   offeredTicks: readonly Grant[];
 }
 
@@ -122,7 +122,7 @@ export interface EvictionHistory {
   readonly evictions: Map<number, { readonly until: Instant; readonly isRepeated: boolean }>;
 }
 
-/** Up to which version the arbiter has the ledger's ticks. Owner: `arbiter/arbitration.ts`. */
+/** Up to which version the arbiter has the replicated state's ticks. Owner: `arbiter/arbitration.ts`. */
 export interface RecordProgress {
   /** The version of the swap in flight. */
   recordingVersion: number;
@@ -141,7 +141,7 @@ export interface ViewProgress {
 /** What the leader has published and committed. Owner: `group/leadership.ts`. */
 export interface PublicationState {
   /** The first change of this term, which followers that register can use in place of a snapshot. */
-  opening: LedgerChange | undefined;
+  opening: ReplicatedChange | undefined;
   /** The latest committed version; 0 before the first of this term. */
   committedVersion: number;
   isPriorCommitSent: boolean;
@@ -173,8 +173,8 @@ export interface LeaderRoster {
 /** A command `record`. */
 export interface QueuedWrite {
   readonly id: number;
-  readonly records: readonly LedgerRecord[];
-  readonly epoch?: LedgerEpoch | undefined;
+  readonly records: readonly ReplicatedRecord[];
+  readonly epoch?: StateEpoch | undefined;
 }
 
 /** Owner: `group/leader.ts`. */

@@ -2,7 +2,7 @@
  * The limits of agreement.
  * @module
  */
-import type { Ledger } from "./ledger.ts";
+import type { ReplicatedState } from "./replicated-state.ts";
 
 /**
  * Bytes of the name of a lock or a tick. Longer ones are refused with `ERR_OPTION`. Each member
@@ -47,11 +47,15 @@ export const MAX_RECORDS = 65_536;
 export const MAX_RECORD_BYTES: number = 16 << 20;
 
 /** Whether writers must wait for the next checkpoint. */
-export function isLedgerFull(ledger: Ledger): boolean {
-  return exceeds(ledger, MAX_RECORDS, MAX_RECORD_BYTES);
+export function isStateFull(replicated: ReplicatedState): boolean {
+  return exceeds(replicated, MAX_RECORDS, MAX_RECORD_BYTES);
 }
 
-/** Whether the ledger has more records, or more bytes in them, than this. */
-export function exceeds({ records, recordBytes }: Ledger, max: number, maxBytes: number): boolean {
+/** Whether the replicated state has more records, or more bytes in them, than this. */
+export function exceeds(
+  { records, recordBytes }: ReplicatedState,
+  max: number,
+  maxBytes: number,
+): boolean {
   return records.size > max || recordBytes > maxBytes;
 }

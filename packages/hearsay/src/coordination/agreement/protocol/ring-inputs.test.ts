@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { NEVER } from "../../../core/kernel/index.ts";
 import { markRecordsReported } from "./consensus/acceptor.ts";
 import { campaign } from "./group/candidate.ts";
-import { setRecord } from "./ledger.ts";
+import { setRecord } from "./replicated-state.ts";
 import { onSaveFailed } from "./group/voter-state.ts";
 import { addClaim, sendSettings } from "./grants/own-claims.ts";
 import {
@@ -34,7 +34,7 @@ test.for([0, 2])("the leader of term 1 ignores an answer of term %i", (term) => 
 });
 
 test("a leader with another policy is reported and not followed, but passes on its tokens", () => {
-  const step = new LedRing().withoutLedger();
+  const step = new LedRing().withoutState();
   onRingMessage(step, "b", step.announcement({ rule: "all" }));
   expect([step.events, step.sent()]).toEqual([
     [{ type: "ringRuleDiffers", member: "b", rule: "all" }],
@@ -60,7 +60,7 @@ test.for(["status", "canvass"] as const)(
 test("a ring that is opened again while it closes stays open, and reports all records", () => {
   const step = new LedRing();
   step.ring.kind = "map";
-  setRecord(step.ledger, SAMPLE_RECORD);
+  setRecord(step.replicated, SAMPLE_RECORD);
   markRecordsReported(step.ring);
   const options = { dropsUnlisted: true, takesStandbys: true, claimsRows: true };
   onRingCommand(step, { type: "close", ring: "r" });
@@ -79,7 +79,7 @@ test("a ring that is opened again while it closes stays open, and reports all re
   expect(step.ring).toMatchObject({
     ...options,
     wanted: { isClosing: false, weight: 2 },
-    disk: { keepsLedger: true },
+    disk: { keepsState: true },
   });
   expect(step.eventsOf("recordsChanged")).toMatchObject([
     { records: [SAMPLE_RECORD], isWhole: true },
@@ -99,7 +99,7 @@ test("closing ends all waiters of a lock, and then waits for the removal from th
 });
 
 test("a closing newcomer that has a leader waits, because it may have been admitted", () => {
-  const step = new LedRing().withoutLedger().following("b");
+  const step = new LedRing().withoutState().following("b");
   onRingCommand(step, { type: "close", ring: "r" });
   advance(step);
   expect(step.ring.hasLeft).toBe(false);

@@ -24,7 +24,7 @@ import {
   queueWrite,
 } from "./group/leader.ts";
 import { winElection } from "./group/leadership.ts";
-import { NO_POSITION } from "./ledger.ts";
+import { NO_POSITION } from "./replicated-state.ts";
 import { isLeased } from "./quorums.ts";
 import {
   becomeLeaderless,
@@ -36,15 +36,15 @@ import {
 import { staggerOf } from "./consensus/election-rank.ts";
 import { announceTo, askStatus, sendStatus } from "./group/status-messages.ts";
 import { watchDegradedLeader } from "./consensus/unresponsive-members.ts";
-import { onSaved, onSaveFailed, restoreLate, setKeepsLedger } from "./group/voter-state.ts";
+import { onSaved, onSaveFailed, restoreLate, setKeepsState } from "./group/voter-state.ts";
 import type { RingCommand } from "./events.ts";
 import { addClaim, releaseClaim, reviewClaims, sendSettings } from "./grants/own-claims.ts";
 import { promiseDeadline, reviewPromise } from "./grants/read-lease.ts";
 import { wantReadLease } from "./grants/leases.ts";
 import { inheritEnded, watchHolder } from "./grants/tick-memory.ts";
-import { isOnlyRestored, keepsLedger } from "./recovery/kept-ledgers.ts";
-import { noteLedgerOf } from "./recovery/later-ledger.ts";
-import { mayKeepLedger } from "./ring-state.ts";
+import { isOnlyRestored, keepsState } from "./recovery/kept-states.ts";
+import { noteStateOf } from "./recovery/later-state.ts";
+import { mayKeepState } from "./ring-state.ts";
 import type { Election, RingSettings, RingState, RingStep } from "./ring-state.ts";
 import type { Notice, RingMessage, MemberSettings } from "./wire.ts";
 import { markDue } from "./consensus/leader-schedule.ts";
@@ -81,9 +81,9 @@ export function onRingCommand(step: RingStep, command: RingCommand): void {
     case "restore":
       return restoreLate(step, command.bytes);
     case "discard":
-      return setKeepsLedger(ring, false);
+      return setKeepsState(ring, false);
     case "open":
-      setKeepsLedger(ring, mayKeepLedger(ring.kind, command.hasDisk));
+      setKeepsState(ring, mayKeepState(ring.kind, command.hasDisk));
       if (!command.isDormant) wakeRing(step, 0);
       settings.dropsUnlisted = command.dropsUnlisted === true;
       settings.takesStandbys = command.takesStandbys === true;
@@ -117,7 +117,7 @@ export function onRingMessage(step: RingStep, from: string, message: RingMessage
   if (!isAlike) step.notify({ type: "ringRuleDiffers", member: from, rule });
   else if (ring.isDormant) wakeRing(step, step.timing.heartbeatMs + staggerOf(step));
   if (message.type === "canvass" || message.type === "status")
-    noteLedgerOf(ring, from, message.position);
+    noteStateOf(ring, from, message.position);
   switch (message.type) {
     case "canvass":
       // A leader that campaigns has resigned.
@@ -168,8 +168,8 @@ export function onMemberLost(step: RingStep, name: string): void {
   const { ring } = step;
   ring.role.election?.pending.delete(name);
   forgetContact(ring, name);
-  noteLedgerOf(ring, name, NO_POSITION);
-  for (const { name: member, process } of ring.ledger?.members ?? [])
+  noteStateOf(ring, name, NO_POSITION);
+  for (const { name: member, process } of ring.replicated?.members ?? [])
     if (member === name && process !== undefined) step.inquire(name, process.id);
   if (ring.role.lead !== undefined) dropFollower(step, ring.role.lead, name);
   else if (ring.role.leader === name) becomeLeaderless(step);
@@ -184,7 +184,7 @@ export function onDegradedChanged(step: RingStep): void {
 /** A process has certainly exited. Membership may not have declared its member dead yet. */
 export function onExit(step: RingStep): void {
   const { ring, cluster } = step;
-  for (const member of ring.ledger?.members ?? []) {
+  for (const member of ring.replicated?.members ?? []) {
     if (!cluster.hasExited(member)) continue;
     const { name, run } = member;
     // Another process may have the same name by now.
@@ -218,8 +218,8 @@ export function advance(step: RingStep): void {
 
 /** Whether a node that closes the ring need not wait for its removal from the view. */
 function hasNoVoteToGiveUp(ring: RingState): boolean {
-  if (ring.ledger === undefined) return ring.role.leader === undefined;
-  return ring.disk.isFailing || (keepsLedger(ring) && isOnlyRestored(ring));
+  if (ring.replicated === undefined) return ring.role.leader === undefined;
+  return ring.disk.isFailing || (keepsState(ring) && isOnlyRestored(ring));
 }
 
 /** Whether this node follows `from` without heartbeats, so that only a message can end its leadership. */
@@ -231,6 +231,6 @@ function want(step: RingStep, wanted: MemberSettings): void {
   const settings: RingSettings = step.ring;
   settings.wanted = wanted;
   reviewClaims(step);
-  if (wanted.isEligible && step.ring.ledger === undefined) reconsider(step);
+  if (wanted.isEligible && step.ring.replicated === undefined) reconsider(step);
   step.notify({ type: "ringChanged" });
 }

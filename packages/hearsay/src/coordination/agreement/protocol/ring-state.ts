@@ -7,8 +7,14 @@
 import { NEVER } from "../../../core/kernel/index.ts";
 import type { Address, Instant, Rng } from "../../../core/kernel/index.ts";
 import type { OpenRingCommand, RingEvent } from "./events.ts";
-import { NO_POSITION, ringKindOf } from "./ledger.ts";
-import type { Grant, Ledger, LedgerPosition, ViewMember, RingKind } from "./ledger.ts";
+import { NO_POSITION, ringKindOf } from "./replicated-state.ts";
+import type {
+  Grant,
+  ReplicatedState,
+  StatePosition,
+  ViewMember,
+  RingKind,
+} from "./replicated-state.ts";
 import type { QuorumRule } from "./quorums.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { ClaimTable } from "./claim-table.ts";
@@ -33,7 +39,7 @@ type RingRole = Readonly<
   | { type: "leaderless"; leader?: never; election?: never; lead?: never }
   | { type: "candidate"; election: Election; leader?: never; lead?: never }
   | { type: "follower"; leader: string; election?: never; lead?: never }
-  // `leader` is this node's name, as soon as the disk has the first ledger of the term.
+  // `leader` is this node's name, as soon as the disk has the first replicated state of the term.
   | { type: "leader"; lead: LeaderState; leader?: string; election?: never }
 >;
 
@@ -45,7 +51,7 @@ export interface RingState
     Readonly<AcceptorState>,
     Readonly<CampaignState>,
     Readonly<RecoveryFindings>,
-    Readonly<LaterLedgerState>,
+    Readonly<LaterStateFields>,
     Readonly<FollowerLeases>,
     Readonly<OwnRequests>,
     Readonly<TokenFloors>,
@@ -98,11 +104,11 @@ export interface AcceptorState {
   mayBeAwaited: boolean;
   /** The node accepts nothing of an earlier term. */
   term: number;
-  ledger: Ledger | undefined;
-  /** Voters that have continued the ring after this ledger, while this node did not have it open. */
+  replicated: ReplicatedState | undefined;
+  /** Voters that have continued the ring after this replicated state, while this node did not have it open. */
   successors: RingSuccessors | undefined;
   isCommitted: boolean;
-  /** The view of the last ledger that is known to be committed. */
+  /** The view of the last replicated state that is known to be committed. */
   committed: readonly ViewMember[] | undefined;
   /** Records that have changed since then; `undefined` if any may have. */
   changedRecords: string[] | undefined;
@@ -129,17 +135,17 @@ export interface CampaignState {
 
 /** Why the ring cannot start or recover yet. Owner: `recovery/findings.ts`. */
 export interface RecoveryFindings {
-  /** Members without which the node may not bootstrap the ring; empty if others have a ledger, but no leader. */
+  /** Members without which the node may not bootstrap the ring; empty if others have a replicated state, but no leader. */
   awaited: readonly string[] | undefined;
   obstacle: ListObstacle | undefined;
-  /** While this node has no ledger: a member that has shown one, and that ledger's history id. */
+  /** While this node has no replicated state: a member that has shown one, and that state's history id. */
   sighted: { readonly name: string; readonly historyId: number } | undefined;
 }
 
-/** Signs of a recovery without this node. Owner: `recovery/later-ledger.ts`. */
-export interface LaterLedgerState {
-  /** A member that has shown a ledger of a later term. See `later-ledger.ts`. */
-  laterLedger: { readonly name: string; readonly position: LedgerPosition } | undefined;
+/** Signs of a recovery without this node. Owner: `recovery/later-state.ts`. */
+export interface LaterStateFields {
+  /** A member that has shown a replicated state of a later term. See `later-state.ts`. */
+  laterState: { readonly name: string; readonly position: StatePosition } | undefined;
   /** When this node last accepted a new record, in ms since 1970; 0 if never. */
   recordedAtMs: number;
 }
@@ -167,15 +173,15 @@ export interface OwnRequests {
 
 /** Lower bounds for fencing tokens. Owner: `grants/token-floor.ts`. */
 export interface TokenFloors {
-  /** New fencing tokens must exceed this: the last one of a ledger that this node has given up. */
+  /** New fencing tokens must exceed this: the last one of a replicated state that this node has given up. */
   floor: number;
-  /** Like `floor`, for a ledger from the other side of a split brain. */
+  /** Like `floor`, for a replicated state from the other side of a split brain. */
   strangersFloor: number;
 }
 
 /** What the node remembers of earlier rings. Owner: `grants/tick-memory.ts`. */
 export interface InheritedTicks {
-  /** Ticks of other ledgers that no committed ledger of this ring is known to have. */
+  /** Ticks of other replicated states that no committed state of this ring is known to have. */
   ticks: readonly Grant[];
   readonly memory: TickMemory;
 }
@@ -201,7 +207,7 @@ export interface TickMemory {
   /** Members that this node has waited for, because they may have had the ring. */
   readonly awaited: Set<string>;
   /** The last ring that has ended. Late messages from its members are no evidence. */
-  ended: Pick<LedgerPosition, "historyId" | "term">;
+  ended: Pick<StatePosition, "historyId" | "term">;
   /** When this node learned of that end. */
   endedAt?: Instant;
   /** For a node that claims rows: when it last saw a ring of this name with another policy, in ms since 1970. */
@@ -212,7 +218,7 @@ export interface OwnClaim extends KeyClaim {
   /** See the command `claim`. */
   readonly lookbackMs: number;
   readonly since: Instant;
-  /** `ending`: it has lost its grant, and its work may still run. A tick is `held` until the ledger says that it is taken. */
+  /** `ending`: it has lost its grant, and its work may still run. A tick is `held` until the replicated state says that it is taken. */
   phase: "waiting" | "held" | "ending";
   token: number;
 }
@@ -289,8 +295,8 @@ interface Disk {
   readonly isUsed: boolean;
   /** Whether the last write has failed. */
   isFailing: boolean;
-  /** Whether the ledger may outlive a graceful leave. See `kept-ledgers.ts`. */
-  keepsLedger: boolean;
+  /** Whether the replicated state may outlive a graceful leave. See `kept-states.ts`. */
+  keepsState: boolean;
   /** Changes so far, those that the disk is asked for, and those that it has. */
   count: number;
   asked: number;
@@ -352,8 +358,8 @@ export function persist({ disk }: RingState): void {
   if (disk.isUsed) disk.count++;
 }
 
-export function ledgerPositionOf({ ledger }: RingState): LedgerPosition {
-  return ledger?.position ?? NO_POSITION;
+export function statePositionOf({ replicated }: RingState): StatePosition {
+  return replicated?.position ?? NO_POSITION;
 }
 
 /** A number of 48 bits, never 0. */
@@ -373,7 +379,7 @@ export function drawTimed({ ring, now, rng }: RingStep): number {
 }
 
 /** Only the rings of maps have data that an outdated node could serve. */
-export function mayKeepLedger(kind: RingKind, hasDisk: boolean): boolean {
+export function mayKeepState(kind: RingKind, hasDisk: boolean): boolean {
   return hasDisk && kind === "map";
 }
 
@@ -400,7 +406,7 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     formerVoterId: 0,
     mayBeAwaited: false,
     term: 0,
-    ledger: undefined,
+    replicated: undefined,
     successors: undefined,
     floor: 0,
     ticks: [],
@@ -438,12 +444,12 @@ export function newRingState(command: OpenRingCommand, now: Instant, rng: Rng): 
     awaited: undefined,
     obstacle: undefined,
     sighted: undefined,
-    laterLedger: undefined,
+    laterState: undefined,
     arbitration: { ...nothingRead, ...unwatched, ...noCall },
     disk: {
       isUsed: command.hasDisk,
       isFailing: false,
-      keepsLedger: mayKeepLedger(kind, command.hasDisk),
+      keepsState: mayKeepState(kind, command.hasDisk),
       count: 0,
       asked: 0,
       saved: 0,

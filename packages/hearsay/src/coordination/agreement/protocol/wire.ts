@@ -19,13 +19,13 @@ import type { Channel, MessageType } from "../../../core/kernel/index.ts";
 import { WHOLE_RING } from "../../../core/multicast/index.ts";
 import type {
   Grant,
-  LedgerChange,
-  LedgerEpoch,
-  LedgerOrigin,
-  LedgerPosition,
-  LedgerRecord,
-} from "./ledger.ts";
-import type { MemberProcess, ViewMember } from "./ledger.ts";
+  ReplicatedChange,
+  StateEpoch,
+  StateOrigin,
+  StatePosition,
+  ReplicatedRecord,
+} from "./replicated-state.ts";
+import type { MemberProcess, ViewMember } from "./replicated-state.ts";
 import { MAX_CLAIM_KEY_BYTES, MAX_CLAIMS, MAX_GRANTS, MAX_GROUP_BYTES } from "./limits.ts";
 
 export const AGREEMENT_CHANNEL: Channel = registeredChannel("messaging");
@@ -81,7 +81,7 @@ interface OfTerm<Type extends string> extends OfRing<Type> {
 export interface VoteRequest extends OfTerm<"canvass"> {
   readonly attempt: number;
   readonly rule: string;
-  readonly position: LedgerPosition;
+  readonly position: StatePosition;
 }
 
 export interface RingStatus extends OfTerm<"status"> {
@@ -90,10 +90,10 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly rule: string;
   /** It has promised this term to the candidate. */
   readonly isVote: boolean;
-  readonly position: LedgerPosition;
-  /** If the ring is not open: 0, or the voter id of a stored ledger that is not ahead of the candidate's. */
+  readonly position: StatePosition;
+  /** If the ring is not open: 0, or the voter id of a stored state that is not ahead of the candidate's. */
   readonly voterId: number;
-  /** The voter id whose ledger it has given up. */
+  /** The voter id whose replicated state it has given up. */
   readonly formerVoterId: number;
   readonly run: number;
   readonly settings: MemberSettings;
@@ -113,17 +113,17 @@ export interface RingStatus extends OfTerm<"status"> {
   readonly floor: number;
   /** See `Witnesses.processes`. Nodes of 0.3 and 0.4 send an empty list. */
   readonly processes: readonly string[];
-  /** Set if the node has left the ring, and has kept its ledger. Version 0.4 ignores it. */
+  /** Set if the node has left the ring, and has kept its replicated state. Version 0.4 ignores it. */
   readonly copy?: StoredCopy | undefined;
-  /** With the attempt 0 and a ring that is not open, this is the sender's own ledger. Version 0.4 ignores it. */
-  readonly crashed?: CrashedLedger | undefined;
+  /** With the attempt 0 and a ring that is not open, this is the sender's own replicated state. Version 0.4 ignores it. */
+  readonly crashed?: CrashedState | undefined;
 }
 
-/** The ledger of a crashed process, on the disk of a member that has not opened the ring again. */
-export interface CrashedLedger {
+/** The replicated state of a crashed process, on the disk of a member that has not opened the ring again. */
+export interface CrashedState {
   readonly name: string;
   readonly rule: string;
-  readonly position: LedgerPosition;
+  readonly position: StatePosition;
 }
 
 /** Voters with disks that have continued a ring without this node, and a term in which they did. */
@@ -134,12 +134,12 @@ export interface RingSuccessors {
 
 /** The place of a replica's stored data in the history of its map. See `current-copy.ts`. */
 export interface StoredCopy {
-  readonly position: LedgerPosition;
-  /** The id of its ledger's epoch. */
+  readonly position: StatePosition;
+  /** The id of its replicated state's epoch. */
   readonly epoch: number | undefined;
   readonly successors: RingSuccessors;
   /** For a candidate that continues this copy. A map closes before its ring, so its snapshot can lack the last records. */
-  readonly records?: readonly LedgerRecord[] | undefined;
+  readonly records?: readonly ReplicatedRecord[] | undefined;
 }
 
 /** What members outside a ring know of its voters. */
@@ -175,7 +175,7 @@ export interface RingRegistration extends OfTerm<"enrol"> {
   readonly voterId: number;
   readonly run: number;
   readonly settings: MemberSettings;
-  /** The id of its ledger. */
+  /** The id of its replicated state. */
   readonly id: number;
   /** See `RingState.floor` and `RingState.strangersFloor`. */
   readonly floor: number;
@@ -205,7 +205,7 @@ export interface RingHeartbeat extends OfTerm<"beat"> {
   readonly round: number;
   /** The receiver's own stamp, from which its lease counts; `undefined` if it gets none. */
   readonly stamp: number | undefined;
-  /** The lease is for this ledger. A follower that has missed it may have been evicted by it. */
+  /** The lease is for this replicated state. A follower that has missed it may have been evicted by it. */
   readonly version: number;
   readonly leaseMs: number;
   readonly graceMs: number;
@@ -222,14 +222,14 @@ export interface Accepted extends OfTerm<"accepted"> {
   readonly readStamp?: number | undefined;
 }
 
-export interface LedgerCommit extends OfTerm<"commit"> {
+export interface StateCommit extends OfTerm<"commit"> {
   readonly version: number;
   /** Only the view before has given its quorum, and the leader cannot wait for the new one. */
   readonly isPriorOnly: boolean;
 }
 
 export interface Publish extends OfTerm<"publish"> {
-  readonly change: LedgerChange;
+  readonly change: ReplicatedChange;
   /** The receiver completes a quorum, and gets no `commit`. See `early-commit.ts`. */
   readonly completesQuorum?: boolean | undefined;
 }
@@ -251,7 +251,7 @@ export type FollowerMessage =
 /** What a leader sends its followers. */
 export type LeaderMessage =
   | Publish
-  | LedgerCommit
+  | StateCommit
   | RingHeartbeat
   | Refusal
   | OfTerm<"takeOver">
@@ -287,21 +287,21 @@ export interface Notice extends Witnesses {
   readonly rule: string;
 }
 
-export interface NoticeWave {
+export interface NoticeMulticast {
   readonly type: "notice";
   readonly id: number;
   readonly reach: number;
   readonly notice: Notice;
 }
 
-export interface NoticeEcho {
+export interface NoticeAck {
   readonly type: "noticed";
   readonly id: number;
   /** Of the ring places of the members that have the notice. */
   readonly sum: number;
 }
 
-export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeWave | NoticeEcho;
+export type AgreementMessage = RingMessage | Dismiss | Dismissed | NoticeMulticast | NoticeAck;
 
 /** What a voter keeps on its disk. */
 export interface VoterState extends OfTerm<"voterState"> {
@@ -309,7 +309,7 @@ export interface VoterState extends OfTerm<"voterState"> {
   readonly voterId: number;
   readonly formerVoterId: number;
   readonly floor: number;
-  readonly ledger: LedgerChange | undefined;
+  readonly replicated: ReplicatedChange | undefined;
   readonly ticks: readonly Grant[];
   /** A leader whose read lease may rest on this voter. */
   readonly promisedTo?: LeaseHolder | undefined;
@@ -369,7 +369,7 @@ const settings = record<MemberSettings>(
   },
   3,
 );
-const position = record<LedgerPosition>({
+const position = record<StatePosition>({
   historyId: count,
   term: count,
   version: count,
@@ -406,13 +406,13 @@ const grant = record<Grant>(
   },
   1,
 );
-const entry = record<LedgerRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
-const epoch = record<LedgerEpoch>(
+const entry = record<ReplicatedRecord>({ key: text(RECORD_BYTES), value: bytes(RECORD_BYTES) });
+const epoch = record<StateEpoch>(
   { id: count, adopts: text(16), checkpoint: optional(text(64)), mergedIn: optional(count) },
   1,
 );
 const successors = record<RingSuccessors>({ term: count, names });
-const change = record<LedgerChange>(
+const change = record<ReplicatedChange>(
   {
     position,
     baseId: count,
@@ -425,7 +425,7 @@ const change = record<LedgerChange>(
     lastToken: count,
     elders: names,
     epoch: optional(epoch),
-    origin: optional(record<LedgerOrigin>({ position, term: count })),
+    origin: optional(record<StateOrigin>({ position, term: count })),
   },
   2,
 );
@@ -473,7 +473,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
         records: optional(list(entry, MAX_RECORDS)),
       }),
     ),
-    crashed: optional(record<CrashedLedger>({ name, rule, position })),
+    crashed: optional(record<CrashedState>({ name, rule, position })),
   }),
   channelMessage<RingAnnouncement>(channel, 34, "announce", {
     ...head,
@@ -507,7 +507,7 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
     change,
     completesQuorum: optional(bool()),
   }),
-  channelMessage<LedgerCommit>(channel, 40, "commit", {
+  channelMessage<StateCommit>(channel, 40, "commit", {
     ...head,
     version: count,
     isPriorOnly: bool(),
@@ -534,8 +534,8 @@ export const AGREEMENT_MESSAGES: readonly MessageType<AgreementMessage>[] = [
   channelMessage<Dismissed>(channel, 46, "dismissed", { id: count, isKnown: bool() }),
   channelMessage<Refusal>(channel, 47, "refusal", { ...head, id: count }),
   // The directory has the kinds 48 to 53.
-  channelMessage<NoticeWave>(channel, 54, "notice", { id: count, reach: place, notice }),
-  channelMessage<NoticeEcho>(channel, 55, "noticed", { id: count, sum: place }),
+  channelMessage<NoticeMulticast>(channel, 54, "notice", { id: count, reach: place, notice }),
+  channelMessage<NoticeAck>(channel, 55, "noticed", { id: count, sum: place }),
 ];
 
 /** Never sent. Its kind is the version of the file's format. */
@@ -549,7 +549,7 @@ export const VOTER_STATE: MessageType<VoterState> = channelMessage<VoterState>(
     voterId: count,
     formerVoterId: count,
     floor: count,
-    ledger: optional(change),
+    replicated: optional(change),
     ticks: list(grant, MAX_GRANTS),
     promisedTo: optional(holder),
     recordedAtMs: count,

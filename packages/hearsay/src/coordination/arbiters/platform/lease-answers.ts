@@ -38,7 +38,7 @@ export function recordOf(answer: ApiAnswer, namespace: string, lease: string): A
   if (!isSuccess || typeof uid !== "string" || typeof resourceVersion !== "string") {
     const detail = cutText(typeof message === "string" ? message : answer.text, 500);
     const received = `status ${answer.status} (${detail})`;
-    throw new ServiceFailure({ expected, received, cure: cureOf(answer, namespace) });
+    throw new ServiceFailure({ expected, received, cure: remedyOf(answer, namespace) });
   }
   if (typeof value !== "string") {
     const received = `one without the annotation ${VALUE_ANNOTATION}`;
@@ -62,7 +62,7 @@ function parse({ text }: ApiAnswer): ApiObject {
   }
 }
 
-function cureOf({ status }: ApiAnswer, namespace: string): string {
+function remedyOf({ status }: ApiAnswer, namespace: string): string {
   switch (status) {
     case 401:
       return "check that the service account exists, and that its token has not expired";

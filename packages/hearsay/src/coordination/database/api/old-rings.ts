@@ -34,7 +34,7 @@ export class OldRings {
     this.#updates = updates;
   }
 
-  /** Resolves with when the map's ring was bootstrapped, if this node has a ledger of it. Waits while the disk is unreadable. */
+  /** Resolves with when the map's ring was bootstrapped, if this node has a replicated state of it. Waits while the disk is unreadable. */
   async find(store: string, given: ResolvedRingOptions | undefined): Promise<number | undefined> {
     const file = this.#node.rings.groups.storedVotes(GROUP_PREFIX + store);
     if (file === undefined) return undefined;
@@ -86,7 +86,7 @@ export class OldRings {
       .finally(() => (ring.isConfirming = false));
   }
 
-  /** Leaves the ring. Its ledger is deleted if the database has its updates. */
+  /** Leaves the ring. Its replicated state is deleted if the database has its updates. */
   end(store: string, isImported: boolean): void {
     const ring = this.#rings.get(store);
     this.#rings.delete(store);

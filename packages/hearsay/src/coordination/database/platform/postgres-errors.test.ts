@@ -22,10 +22,10 @@ test.each([
   ["25P02", "give hearsay a pool"],
   ["42703", "this table has other columns"],
   ["ECONNREFUSED", "check that the database runs"],
-])("the error %s comes with its remedy", async (code, cure) => {
+])("the error %s comes with its remedy", async (code, remedy) => {
   await expect(failing(code).arbiter.read("a")).rejects.toMatchObject({
     code: "ERR_ARBITER",
-    message: expect.stringContaining(`got "refused" (${code}); ${cure}`),
+    message: expect.stringContaining(`got "refused" (${code}); ${remedy}`),
   });
 });
 
@@ -47,8 +47,8 @@ test("a lost connection creates no plain table, which would hide the records", a
 test("a role that may not create the table gets the statements for an administrator", async () => {
   const { arbiter, texts } = failing(NO_TABLE, "42501", "42501", NO_TABLE);
   const error = await arbiter.read("a").catch((cause: unknown) => cause);
-  const cure = `(42501); check the schema, and let an administrator run: ${texts[2]}; ${GRANT}`;
-  expect(error).toMatchObject({ code: "ERR_ARBITER", message: expect.stringContaining(cure) });
+  const remedy = `(42501); check the schema, and let an administrator run: ${texts[2]}; ${GRANT}`;
+  expect(error).toMatchObject({ code: "ERR_ARBITER", message: expect.stringContaining(remedy) });
 });
 
 test("the record of a standby is not believed", async () => {

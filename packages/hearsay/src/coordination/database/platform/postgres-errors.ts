@@ -99,7 +99,7 @@ export function statementError(error: unknown, objects: PostgresObjects): Servic
   return new ServiceFailure({
     expected: `an answer from ${objects.name}`,
     received: describeCause(cause),
-    cure: cureOf(code, objects),
+    cure: remedyOf(code, objects),
     cause,
     mayHaveRun: mayHaveRun(error),
   });
@@ -148,7 +148,7 @@ function codeOf({ originalCode, code, errno }: Record<string, unknown>): unknown
   return originalCode ?? (code === "ERR_POSTGRES_SERVER_ERROR" ? errno : code);
 }
 
-function cureOf(code: string | undefined, objects: PostgresObjects): string {
+function remedyOf(code: string | undefined, objects: PostgresObjects): string {
   switch (code) {
     case SQLSTATE.insufficientPrivilege:
       return `give the role USAGE on the schema, and run: ${objects.grant}`;

@@ -132,7 +132,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return map?.membership === "listed" && isMigrating(this.#parts, map);
   }
 
-  /** The other living members that have this map open, with or without the option. */
+  /** The other live members that have this map open, with or without the option. */
   replicas(name: string): string[] {
     const { directory, peers } = this.#parts;
     const all = [
@@ -142,7 +142,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return Array.from(new Set(all), (peer) => peers.nameOf(peer));
   }
 
-  /** The living members that have this map open without the option. */
+  /** The live members that have this map open without the option. */
   plainReplicas(name: string): string[] {
     const { directory, peers } = this.#parts;
     const stores = directory.membersWith("store", name);
@@ -151,7 +151,7 @@ export class DurableProtocol implements Tenant<DurableMessage, DurableCommand> {
     return stores.filter((peer) => !durable.has(peer)).map((peer) => peers.nameOf(peer));
   }
 
-  /** Whether another living member has this map open with the option. */
+  /** Whether another live member has this map open with the option. */
   isListed(name: string): boolean {
     return this.#parts.directory.membersWith("durable", name).length > 0;
   }

@@ -89,7 +89,7 @@ export type DurableCommand =
       readonly message: string;
       readonly mayHaveRun: boolean;
     }
-  /** What this node's disk has from before the map was durable. `foundedMs` is set if that includes the ledger of a ring. */
+  /** What this node's disk has from before the map was durable. `foundedMs` is set if that includes the replicated state of a ring. */
   | {
       readonly type: "stored";
       readonly map: string;

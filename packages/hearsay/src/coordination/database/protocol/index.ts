@@ -9,7 +9,7 @@
  *     polling, loading    what gossip has missed, and whole maps
  *     fetching, paging    the values of polled keys, and the size of pages
  *     migration, marks    replicas without the option `durable`
- *     old-votes           updates that exist only in the ledgers of the map's old ring
+ *     old-votes           updates that exist only in the replicated states of the map's old ring
  *
  * @see docs/protocols/durable-maps.md
  * @module

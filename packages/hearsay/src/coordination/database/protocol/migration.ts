@@ -102,8 +102,8 @@ export function onPeerFailed(step: Step, map: DurableMap, peer: PeerId): void {
   const name = map.plain.get(peer);
   // Voters of the old ring have its updates.
   if (name === undefined || map.votes !== undefined) return;
-  const living = step.parts.directory.membersWith("store", map.name);
-  if (!living.some((other) => other !== peer && map.plain.has(other))) {
+  const live = step.parts.directory.membersWith("store", map.name);
+  if (!live.some((other) => other !== peer && map.plain.has(other))) {
     notify(step, { type: "plainLost", map: map.name, name });
   }
 }

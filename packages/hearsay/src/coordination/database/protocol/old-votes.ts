@@ -1,5 +1,5 @@
 /**
- * With a policy, the latest updates of a map may exist only in its voters' ledgers. A single ledger can lack an acknowledged update,
+ * With a policy, the latest updates of a map may exist only in its voters' replicated states. A single state can lack an acknowledged update,
  * and can have one that never committed. So a durable replica votes in the old ring, if that runs or is in its vote file:
  *
  *     the leader      no plain replica remains ──▶ a quorum confirms a read ──▶ import ──▶ set the mark `~votes`

@@ -160,7 +160,7 @@ test("a job without a runner is reported after 30 s and then each minute, until 
   const { node, clock, singles, job } = setUp();
   const grantedTo = (run: number) =>
     node.change(agreed([voter("a"), voter("b")], { "job:j": { run } }));
-  // The ledger names this node, but the function has not started.
+  // The replicated state names this node, but the function has not started.
   await grantedTo(1);
   await clock.advance(29_999).then(() => node.change());
   expect([job.runner, singles.halts()]).toEqual([undefined, []]);

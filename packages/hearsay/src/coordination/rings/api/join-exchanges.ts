@@ -3,14 +3,14 @@
  *
  *     joined ──▶ exchanges its list of members with each ──▶ and for a while with each that it learns of
  *
- * Gossip sends each piece of news a few times, to members chosen at random. In a small cluster, it
+ * Gossip sends each update a few times, to members chosen at random. In a small cluster, it
  * misses a member once in a few hundred joins. That member learns of the node at the next
- * push/pull, up to 30 s later. In larger clusters news is sent more often.
+ * push/pull, up to 30 s later. In larger clusters an update is sent more often.
  * @module
  */
 import { CONVERGENCE_MS, later, LazySet } from "../../../core/kernel/index.ts";
 import type { Instant } from "../../../core/kernel/index.ts";
-import { isLivingMember } from "../../../cluster/ownership/index.ts";
+import { isLiveMember } from "../../../cluster/ownership/index.ts";
 import { noop } from "../../../runtime/noop.ts";
 import type { AskingContext } from "./ring-context.ts";
 
@@ -55,7 +55,7 @@ export class JoinExchanges {
     if (membership === undefined || membership.aliveCount - 1 > MAX_JOIN_EXCHANGES) return;
     const others = membership
       .members()
-      .filter((member) => member.name !== self && isLivingMember(member));
+      .filter((member) => member.name !== self && isLiveMember(member));
     if (others.length > MAX_JOIN_EXCHANGES) return;
     const uncontacted = others.filter(({ name }) => !this.#contacted.has(name));
     for (const { name } of uncontacted) this.#contacted.add(name);

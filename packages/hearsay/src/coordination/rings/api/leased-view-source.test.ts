@@ -12,7 +12,11 @@ const [A, B] = [member("a"), member("b")];
 
 /** The keys for which `a` may act. */
 function keysOf(members: object[], committed = members): string[] {
-  const group = { mayAct: true, isMember: true, state: { run: 1, ledger: { members }, committed } };
+  const group = {
+    mayAct: true,
+    isMember: true,
+    state: { run: 1, replicated: { members }, committed },
+  };
   const { view, earlier } = new LeasedViewSource(group as never, "a").current();
   return KEYS.filter((key) => [view, ...earlier].every(({ owners }) => owners.owner(key) === "a"));
 }

@@ -36,7 +36,7 @@ export class LeasedViewSource {
   /** Returns the same object as long as no key moves. */
   current(): CurrentOwners {
     const { state, mayAct, isMember } = this.#group;
-    const accepted = state?.ledger?.members ?? NO_MEMBERS;
+    const accepted = state?.replicated?.members ?? NO_MEMBERS;
     const committed = state?.committed ?? NO_MEMBERS;
     const before = this.#made;
     const isSameView = before?.accepted === accepted && before.committed === committed;

@@ -44,7 +44,7 @@ export interface RingView {
 /** @internal */
 export function ringViewOf(group: Group, forMs: number): RingView {
   const { name, options, state } = group;
-  const voters = state?.ledger?.members.filter(({ isVoter }) => isVoter) ?? [];
+  const voters = state?.replicated?.members.filter(({ isVoter }) => isVoter) ?? [];
   const rule = typeof options.rule === "number" ? `quorum ${options.rule}` : options.rule;
   return {
     name,

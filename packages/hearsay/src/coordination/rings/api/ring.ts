@@ -1,5 +1,5 @@
 /**
- * A ring: which living member owns which key. Made by `node.ring`.
+ * A ring: which live member owns which key. Made by `node.ring`.
  *
  *     the members that the node sees, or with a policy the agreed view ──▶ the owners ──▶ owner, owners, isMine
  *                                                                             └── differs from the last one ──▶ watchers
@@ -19,7 +19,7 @@ import {
 import type { AbortOptions } from "../../../core/kernel/index.ts";
 import {
   hasTags,
-  isLivingMember,
+  isLiveMember,
   makeView,
   NO_VIEW,
   ownerIn,
@@ -345,7 +345,7 @@ export class Ring {
     const { name, options } = this;
     const { length } = this.#rings
       .visibleMembers()
-      .filter((member) => isLivingMember(member) && hasTags(member, options));
+      .filter((member) => isLiveMember(member) && hasTags(member, options));
     if (length < 2 * quorum) return;
     this.#isWarned = true;
     const least = Math.floor(length / 2) + 1;

@@ -45,7 +45,7 @@ describe("owners", () => {
     ]);
   });
 
-  test("a draining node gives up its keys, unless a living member would not know that", async () => {
+  test("a draining node gives up its keys, unless a live member would not know that", async () => {
     const { node, clock, changes, mine } = setUp();
     node.see("b");
     await clock.advance();
@@ -182,7 +182,7 @@ describe("reports", () => {
     expect(node.troubles).toMatchObject([{ code: "ERR_HALTED", received: "minority" }]);
   });
 
-  test("a quorum that both halves of the living members can reach is reported once", async () => {
+  test("a quorum that both halves of the live members can reach is reported once", async () => {
     const { node, clock } = setUp({ policy: { quorum: 2 } });
     node.see("gone", { state: "dead" });
     const counts = [];
@@ -225,7 +225,7 @@ describe("reports", () => {
 });
 
 describe("joining", () => {
-  test("for five seconds, a new node contacts each living member once", async () => {
+  test("for five seconds, a new node contacts each live member once", async () => {
     const { node, clock, rings } = setUp();
     node.see("b");
     node.see("gone", { state: "dead" });

@@ -63,7 +63,7 @@ export class MapGroup {
     if (refusal !== undefined) throw this.#noOwner(refusal);
     const { state, coordinator } = group;
     if (coordinator !== undefined && (coordinator !== self || !group.isClosed)) return coordinator;
-    if (state?.ledger !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
+    if (state?.replicated !== undefined || state?.awaited !== undefined) throw this.#halted(waitMs);
     // A node that may not found the group asks others, until a replica does.
     const others = group.isEligible ? [] : rings.followed(UPDATE_REQUESTS).members;
     const other = others[this.#asked++ % others.length];

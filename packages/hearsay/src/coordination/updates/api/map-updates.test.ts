@@ -269,12 +269,12 @@ test("a node that has left sends updates to another leader, but never to itself"
   expect(() => map.ownerOf(1)).toThrow("no leader");
 });
 
-test("a node that may not bootstrap the group asks the members in turn, until a ledger exists", () => {
+test("a node that may not bootstrap the group asks the members in turn, until a replicated state exists", () => {
   const { mapGroup, group } = setUp();
   const map = mapGroup();
   group().change({ isEligible: false });
   expect([map.ownerOf(1), map.ownerOf(1)]).toEqual(["b", "c"]);
-  for (const state of [{ ledger: {} }, { awaited: {} }]) {
+  for (const state of [{ replicated: {} }, { awaited: {} }]) {
     group().change({ state });
     expect(() => map.ownerOf(1)).toThrow("no quorum");
   }
@@ -298,7 +298,11 @@ test.for([
   async ([followsRing, waitMs, missing, received]) => {
     const { clock, mapGroup, group } = setUp();
     const map = mapGroup(followsRing);
-    group().change({ isHalted: true, state: { ledger: {} }, halt: { ...group().halt, missing } });
+    group().change({
+      isHalted: true,
+      state: { replicated: {} },
+      halt: { ...group().halt, missing },
+    });
     await clock.advance(500);
     expect(() => map.ownerOf(waitMs)).toThrow(expect.objectContaining({ received }));
   },

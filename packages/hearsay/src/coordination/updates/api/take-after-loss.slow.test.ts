@@ -61,7 +61,7 @@ class Instances {
     return Promise.all([`${key} updated`, `${key} set`].map((one) => this.at(name).take(one)));
   }
 
-  /** Enough updates for a checkpoint, which removes the tokens from the ledger. */
+  /** Enough updates for a checkpoint, which removes the tokens from the replicated state. */
   async compact(name: string): Promise<void> {
     const large = (): string => "x".repeat(7000);
     for (let i = 0; i < 6; i++) await this.at(name).update(`large ${i}`, large);

@@ -80,7 +80,7 @@ test("a token survives rolling deployments, and is valid a week later", async ()
   });
 });
 
-describe.each(["in the ledger", "compacted"])("without disks, with tokens that are %s", (where) => {
+describe.each(["in the state", "compacted"])("without disks, with tokens that are %s", (where) => {
   type Open = (name: string) => ReplicatedMap<string>;
 
   async function withTokens(body: (open: Open) => Promise<void>): Promise<void> {

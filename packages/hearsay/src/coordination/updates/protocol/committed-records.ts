@@ -2,13 +2,13 @@
  * Each replica copies the committed records of a map's ring into its store, and reports the checkpoints that the store has.
  *
  *     committed records ──the map is ready──▶ store ──with a disk, its snapshot──▶ kept
- *     records that have left the ledger ──▶ a comparison with the leader ──┘
+ *     records that have left the replicated state ──▶ a comparison with the leader ──┘
  *
  * @see coordination/agreement/protocol/consensus/checkpoints.ts
  * @module
  */
 import { later, NEVER, NO_PEER } from "../../../core/kernel/index.ts";
-import type { CommittedRecords, LedgerRecord } from "../../agreement/protocol/index.ts";
+import type { CommittedRecords, ReplicatedRecord } from "../../agreement/protocol/index.ts";
 import { hasCheckpoint } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
 import type { UpdatesEvent } from "./events.ts";
@@ -36,8 +36,8 @@ export function takeRecords({ map }: MapStep, committed: CommittedRecords): void
   map.savedChanges = 0;
 }
 
-/** The rows merge like those of any other replica. The prefix keeps a record of the new ledger from replacing them before that. */
-export function takeAbandoned({ map }: MapStep, records: readonly LedgerRecord[]): void {
+/** The rows merge like those of any other replica. The prefix keeps a record of the new replicated state from replacing them before that. */
+export function takeAbandoned({ map }: MapStep, records: readonly ReplicatedRecord[]): void {
   for (const { key, value } of records) if (value !== undefined) map.waiting.set(`~${key}`, value);
 }
 
@@ -76,7 +76,7 @@ export function endStoring(step: MapStep, isDone: boolean): void {
 /** Whether the ring has a history, such as one from before a restart, of which the store may lack updates. */
 export function isBehind({ map, ring }: MapStep): boolean {
   if (map.checkpoints !== undefined) return map.lacking !== undefined || map.waiting.size > 0;
-  return (ring.ledger ?? ring.awaited ?? ring.role.leader) !== undefined;
+  return (ring.replicated ?? ring.awaited ?? ring.role.leader) !== undefined;
 }
 
 function catchUp(step: MapStep): void {
@@ -104,9 +104,9 @@ function keep(step: MapStep, store: MapStore, checkpoint: string): void {
 }
 
 function askForSnapshot({ map, ring, effects }: MapStep, store: MapStore, isNew = true): void {
-  const records = ring.ledger?.records.size ?? 0;
+  const records = ring.replicated?.records.size ?? 0;
   // Until its snapshot has the checkpoint, a replica cannot vote or succeed a leader that leaves.
-  const awaitsAdmission = ring.ledger?.members.every(({ run }) => run !== ring.run) === true;
+  const awaitsAdmission = ring.replicated?.members.every(({ run }) => run !== ring.run) === true;
   const isWorthIt = awaitsAdmission || records * KEYS_PER_RECORD >= store.size;
   const isUrgent = isNew && ring.disk.isUsed && isWorthIt;
   effects.notify<UpdatesEvent>({ type: "snapshotWanted", store: map.name, isUrgent });

@@ -1,23 +1,23 @@
 import { expect, test } from "vitest";
-import type { LedgerEpoch } from "../../agreement/protocol/index.ts";
+import type { StateEpoch } from "../../agreement/protocol/index.ts";
 import { kindOf } from "../../../gossip/maps/protocol/index.ts";
 import { Scene } from "../../../gossip/maps/protocol/test/scene.ts";
 import { epochToCommit, markedName, mayTake } from "./epochs.ts";
 import type { MapStep } from "./map-state.ts";
 
-const OTHER: LedgerEpoch = { id: 8, adopts: "none" };
+const OTHER: StateEpoch = { id: 8, adopts: "none" };
 
 function replica() {
   const scene = new Scene(kindOf("last-writer-wins"));
   const { store } = scene.node("ann");
-  const write = (epoch: LedgerEpoch | undefined) => {
+  const write = (epoch: StateEpoch | undefined) => {
     store.mutate({ type: "writeAs", writer: markedName("ann", epoch, store) }, scene.turn);
     store.mutate({ type: "set", key: "k", value: Uint8Array.of(1) }, scene.turn);
     return store.map.rowsAt("k")[0]!;
   };
-  const next = (epoch: LedgerEpoch) => {
-    const ledger = { epoch, position: { id: epoch.id } };
-    return epochToCommit({ map: { rule: "majority" }, ring: { ledger } } as MapStep, store);
+  const next = (epoch: StateEpoch) => {
+    const replicated = { epoch, position: { id: epoch.id } };
+    return epochToCommit({ map: { rule: "majority" }, ring: { replicated } } as MapStep, store);
   };
   return { scene, store, write, next };
 }

@@ -6,7 +6,7 @@
  * @see docs/protocols/one-time-values.md
  * @module
  */
-import type { LedgerEpoch } from "../../agreement/protocol/index.ts";
+import type { StateEpoch } from "../../agreement/protocol/index.ts";
 import type { Row } from "../../../gossip/crdt/index.ts";
 import { hasCheckpoint } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
@@ -14,7 +14,7 @@ import type { UpdatesEvent } from "./events.ts";
 import { mutate, UNAWAITED } from "./map-state.ts";
 import type { MapStep } from "./map-state.ts";
 
-export function mayTake(epoch: LedgerEpoch | undefined, { replica }: Row<unknown>): boolean {
+export function mayTake(epoch: StateEpoch | undefined, { replica }: Row<unknown>): boolean {
   if (epoch === undefined) return false;
   if (epoch.adopts === "all") return true;
   return isMarked(replica) ? isOfEpoch(replica, epoch) : epoch.adopts === "unmarked";
@@ -22,25 +22,27 @@ export function mayTake(epoch: LedgerEpoch | undefined, { replica }: Row<unknown
 
 /** A caller cannot tell a refused value from a taken value, and not every new epoch follows a reported loss. */
 export function reportRefusedTake({ map, ring, effects }: MapStep): void {
-  const id = ring.ledger?.epoch?.id;
+  const id = ring.replicated?.epoch?.id;
   if (map.reportedEpoch === id) return;
   map.reportedEpoch = id;
   effects.notify<UpdatesEvent>({ type: "takeRefused", store: map.name });
 }
 
-/** The epoch that a leader must commit before its first decision; `undefined` if the ledger's epoch stays as it is. */
-export function epochToCommit(step: MapStep, store: MapStore): LedgerEpoch | undefined {
-  const { ledger, term } = step.ring;
+/** The epoch that a leader must commit before its first decision; `undefined` if the replicated state's epoch stays as it is. */
+export function epochToCommit(step: MapStep, store: MapStore): StateEpoch | undefined {
+  const { replicated, term } = step.ring;
   const next = nextEpoch(step, store);
-  return ledger?.epoch?.mergedIn === 0 ? { ...(next ?? ledger.epoch), mergedIn: term } : next;
+  return replicated?.epoch?.mergedIn === 0
+    ? { ...(next ?? replicated.epoch), mergedIn: term }
+    : next;
 }
 
-function nextEpoch({ map, ring }: MapStep, store: MapStore): LedgerEpoch | undefined {
-  if (map.rule === "all" || ring.ledger === undefined) return undefined;
-  const { epoch, position } = ring.ledger;
+function nextEpoch({ map, ring }: MapStep, store: MapStore): StateEpoch | undefined {
+  if (map.rule === "all" || ring.replicated === undefined) return undefined;
+  const { epoch, position } = ring.replicated;
   // The publication that has started the present epoch has the same id as that epoch.
   const nextId = position.id + 1;
-  // The ledger comes from version 0.4, and an upgrade loses no commit.
+  // The replicated state comes from version 0.4, and an upgrade loses no commit.
   if (epoch === undefined) return { id: nextId, adopts: "all" };
   if (!hasCheckpoint(store, epoch.checkpoint ?? "")) return { id: nextId, adopts: "none" };
   if (epoch.adopts !== "undecided") return undefined;
@@ -53,7 +55,7 @@ function nextEpoch({ map, ring }: MapStep, store: MapStore): LedgerEpoch | undef
 /** `set` bypasses the leader, so each replica marks its own writes. */
 export function markOwnWrites(step: MapStep): void {
   const { map, ring, store } = step;
-  const epoch = ring.ledger?.epoch;
+  const epoch = ring.replicated?.epoch;
   if (store === undefined || epoch === undefined || map.markedEpoch === epoch.id) return;
   map.markedEpoch = epoch.id;
   mutate(step, UNAWAITED, { type: "writeAs", writer: markedName(store.map.replica, epoch, store) });
@@ -62,7 +64,7 @@ export function markOwnWrites(step: MapStep): void {
 /** The name of a writer in an epoch. `maxKeyBytes` also limits names, so a very low limit shortens both random parts. */
 export function markedName(
   writer: string,
-  epoch: LedgerEpoch | undefined,
+  epoch: StateEpoch | undefined,
   { map }: MapStore,
 ): string {
   if (epoch === undefined) return writer;
@@ -74,6 +76,6 @@ function isMarked(writer: string): boolean {
   return writer.includes("@");
 }
 
-function isOfEpoch(writer: string, { id }: LedgerEpoch): boolean {
+function isOfEpoch(writer: string, { id }: StateEpoch): boolean {
   return id.toString(36).endsWith(writer.slice(writer.indexOf("@") + 1));
 }

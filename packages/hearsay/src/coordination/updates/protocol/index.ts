@@ -5,7 +5,7 @@
  *     leader                              decides calls, commits their rows as records, and answers
  *     compare-and-swap, update-turns      the decision on one call, and the order of calls
  *     committed-records                   each replica copies records into its store, and keeps checkpoints
- *     inheritance                         the updates that the ledger lacks, after a bootstrap, a recovery or a change of policy
+ *     inheritance                         the updates that the replicated state lacks, after a bootstrap, a recovery or a change of policy
  *
  * @module
  */

@@ -7,8 +7,8 @@ import type { MapStep } from "./map-state.ts";
 
 /** A member of a recovered ring in term 9. The directory lists the replica `b`, but not yet the voter `c`. */
 function memberOf(type: "leader" | "follower", mergedIn: number | undefined, hasDisk = false) {
-  const ledger = { epoch: { mergedIn }, members: [{ name: "c", isVoter: true }] };
-  const ring = { term: 9, role: { type, leader: "b" }, ledger, disk: { isUsed: hasDisk } };
+  const replicated = { epoch: { mergedIn }, members: [{ name: "c", isVoter: true }] };
+  const ring = { term: 9, role: { type, leader: "b" }, replicated, disk: { isUsed: hasDisk } };
   const map = newMapState("map", ring as unknown as MapStep["ring"]);
   const transfer = new Transfer();
   const outputs: string[] = [];
@@ -28,7 +28,7 @@ function memberOf(type: "leader" | "follower", mergedIn: number | undefined, has
     inherit({ ...step, now: ms as Instant });
     return [...outputs.splice(0), map.inheritance ? "wait" : "done"].join(", ");
   };
-  return { at, map, epoch: ledger.epoch };
+  return { at, map, epoch: replicated.epoch };
 }
 
 test("after a recovery, the leader pulls the rows of all replicas once", () => {

@@ -1,9 +1,9 @@
 /**
- * Replicas can have rows of updates that the ledger lacks. Gossip would bring those rows later, and change a value that the leader
+ * Replicas can have rows of updates that the replicated state lacks. Gossip would bring those rows later, and change a value that the leader
  * has already given. So a node pulls the rows before it decides:
  *
  *     a new ring, or another policy       the founder, or the node that has seen that policy, pulls from all replicas
- *     a recovery, or a continued history  each leader pulls from all replicas, until one has committed `LedgerEpoch.mergedIn`
+ *     a recovery, or a continued history  each leader pulls from all replicas, until one has committed `StateEpoch.mergedIn`
  *                                         then each follower pulls from the leader, because it may be the next leader
  *
  * A replica that closes first transfers its rows to another one. So if a replica disappears before it has answered, all are asked again.
@@ -20,10 +20,10 @@ const CHECK_MS = 2;
 /** After this time, the ring continues without a silent replica, and reports that. Half of an update's default timeout. */
 const PATIENCE_MS = 5000;
 
-/** Call it before a whole ledger is taken. */
+/** Call it before a whole replicated state is taken. */
 export function inheritIfNew(step: MapStep): void {
   const { map, ring } = step;
-  const isFirst = map.checkpoints === undefined && ring.ledger?.records.size === 0;
+  const isFirst = map.checkpoints === undefined && ring.replicated?.records.size === 0;
   const isFounder = isFirst && ring.role.lead !== undefined && map.rule !== "all";
   if (!isFounder && !map.hasSeenOtherRule) return;
   map.hasSeenOtherRule = false;
@@ -65,13 +65,13 @@ export function inherit(step: MapStep): void {
   }
 }
 
-/** The ledger will not have the merged rows, so after a crash only the snapshot has them. */
+/** The replicated state will not have the merged rows, so after a crash only the snapshot has them. */
 function awaitsSnapshot(
   { map, ring, effects }: MapStep,
   inheritance: Inheritance,
   changes: number,
 ): boolean {
-  if (!ring.disk.isUsed || ring.ledger?.epoch?.mergedIn !== 0) return false;
+  if (!ring.disk.isUsed || ring.replicated?.epoch?.mergedIn !== 0) return false;
   const isUrgent = inheritance.changes === undefined;
   inheritance.changes ??= changes;
   if (map.savedChanges >= inheritance.changes) return false;
@@ -81,7 +81,7 @@ function awaitsSnapshot(
 
 function followEpoch(step: MapStep): void {
   const { map, ring } = step;
-  const mergedIn = ring.ledger?.epoch?.mergedIn;
+  const mergedIn = ring.replicated?.epoch?.mergedIn;
   if (mergedIn === undefined) return;
   const isMerged = mergedIn > 0;
   const isDue = ring.role.type === "leader" || (isMerged && ring.role.type === "follower");
@@ -95,12 +95,15 @@ function begin({ map, now }: MapStep, isMerged: boolean): void {
   map.inheritance = { isMerged, pending: undefined, startedAt: now, askedAt: now, checkAt: now };
 }
 
-function sourcesOf({ parts, map, ring: { role, ledger } }: MapStep, isMerged: boolean): string[] {
+function sourcesOf(
+  { parts, map, ring: { role, replicated } }: MapStep,
+  isMerged: boolean,
+): string[] {
   const { cluster } = parts.agreement;
   if (isMerged && role.type === "follower") return [role.leader];
   const names = new Set(parts.maps.listedHolders(map.name));
   // After a partition, the directory may not list the voters of the recovery yet.
-  for (const { name, isVoter } of ledger?.epoch?.mergedIn === 0 ? ledger.members : [])
+  for (const { name, isVoter } of replicated?.epoch?.mergedIn === 0 ? replicated.members : [])
     if (isVoter && cluster.participates(name) && !role.lead?.closed.has(name)) names.add(name);
   return [...names].filter((name) => !cluster.isGone(name));
 }

@@ -203,9 +203,9 @@ describe("with a policy", () => {
     },
   );
 
-  test("a full ledger refuses writes", () => {
+  test("a full replicated state refuses writes", () => {
     const node = UpdatesNode.proven();
-    node.ring.ledger.recordBytes = Infinity;
+    node.ring.replicated.recordBytes = Infinity;
     expect(node.outcome(node.run(ADD))).toMatchObject(NOT_RUN);
   });
 
@@ -224,7 +224,7 @@ describe("with a policy", () => {
       for (const id of [8, 9]) {
         write(node);
         expect(take()).toMatchObject({ values: { length: 1 } });
-        node.ring.ledger.epoch = { id, adopts: "none" };
+        node.ring.replicated.epoch = { id, adopts: "none" };
         expect([take(), take()]).toMatchObject([{ values: [] }, { values: [] }]);
       }
       expect(node.events("takeRefused")).toHaveLength(2);
@@ -233,7 +233,7 @@ describe("with a policy", () => {
   );
 
   test.for([
-    ["a ledger of 0.4", undefined, { id: 8, adopts: "all" }],
+    ["a state of 0.4", undefined, { id: 8, adopts: "all" }],
     [
       "a new ring with a restored snapshot",
       { id: 7, adopts: "undecided" },
@@ -242,7 +242,7 @@ describe("with a policy", () => {
   ] as const)("the first commit decides the epoch of %s", ([, epoch, expected]) => {
     const node = new UpdatesNode();
     node.store.isRestored = true;
-    node.ring.ledger.epoch = epoch;
+    node.ring.replicated.epoch = epoch;
     node.run(ADD);
     expect(node.published).toMatchObject([{ records: [], epoch: expected }]);
   });
@@ -269,7 +269,7 @@ describe("without a policy", () => {
   test.for<[...Change, number]>([
     ["records the remaining writes", () => {}, 1],
     ["records nothing on a follower", (node) => node.follow(), 0],
-    ["records nothing in a full ledger", (node) => (node.ring.ledger.recordBytes = Infinity), 0],
+    ["records nothing in a full state", (node) => (node.ring.replicated.recordBytes = Infinity), 0],
   ])("a flush %s", ([, change, count]) => {
     const node = UpdatesNode.proven("all");
     node.run(ADD);

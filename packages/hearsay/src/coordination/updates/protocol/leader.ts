@@ -11,8 +11,8 @@
  */
 import { describeThrown, later } from "../../../core/kernel/index.ts";
 import type { Thrown } from "../../../core/kernel/index.ts";
-import { isLedgerFull, READ_HEARTBEATS } from "../../agreement/protocol/index.ts";
-import type { LedgerEpoch, LedgerRecord } from "../../agreement/protocol/index.ts";
+import { isStateFull, READ_HEARTBEATS } from "../../agreement/protocol/index.ts";
+import type { StateEpoch, ReplicatedRecord } from "../../agreement/protocol/index.ts";
 import type { Row } from "../../../gossip/crdt/index.ts";
 import { MANY_WRITES, writeAgreedRows } from "../../../gossip/maps/protocol/index.ts";
 import type { MapStore } from "../../../gossip/maps/protocol/index.ts";
@@ -33,7 +33,7 @@ interface Draft {
 
 /** Under `all`, the time between two publications of rows. Each goes to all replicas. */
 const RECORD_MS = 100;
-/** A publication takes no further rows beyond this size, a quarter of what the ledger holds. */
+/** A publication takes no further rows beyond this size, a quarter of what the replicated state holds. */
 const BATCH_BYTES: number = 4 << 20;
 /** Under `all`, the writes of one event-loop iteration. They take about a millisecond. */
 const WRITES_AT_ONCE = 100;
@@ -106,7 +106,7 @@ export function lead(step: MapStep, isResumed: boolean): void {
   const mustFlush = isResigning(ring) && map.writing === undefined;
   if (now >= map.recordAt || mustFlush) recordWrites(step);
   // The followers wait for this commit before they pull, so it does not wait for a call.
-  const mustCommit = ring.role.lead !== undefined && ring.ledger?.epoch?.mergedIn === 0;
+  const mustCommit = ring.role.lead !== undefined && ring.replicated?.epoch?.mergedIn === 0;
   if (map.turns.isEmpty && !mustCommit) return;
   const reason = objection(step);
   if (reason !== undefined) return refuseAll(step, reason);
@@ -165,10 +165,10 @@ export function recordWrites({ parts, map, ring, store, now, effects }: MapStep)
   const keys = [...map.unrecorded];
   map.unrecorded.clear();
   map.recordAt = later(now, RECORD_MS);
-  if (store === undefined || ring.role.lead === undefined || ring.ledger === undefined) return;
+  if (store === undefined || ring.role.lead === undefined || ring.replicated === undefined) return;
   // The rows still spread as any write does.
-  if (isLedgerFull(ring.ledger)) return;
-  const records: LedgerRecord[] = [];
+  if (isStateFull(ring.replicated)) return;
+  const records: ReplicatedRecord[] = [];
   let bytes = 0;
   for (const key of keys.toReversed()) {
     const record = recordOf(store, key, store.map.rowsAt(key));
@@ -244,7 +244,7 @@ function write(step: MapStep, store: MapStore, { wallMs }: HostTime): void {
 
 function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: string): void {
   const { map, ring, now } = step;
-  if (ring.ledger !== undefined && isLedgerFull(ring.ledger)) {
+  if (ring.replicated !== undefined && isStateFull(ring.replicated)) {
     return refuseAll(step, "too many updates wait until all replicas have stored them");
   }
   map.wasLone = false;
@@ -268,7 +268,7 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
     bytes += key.length + (drafts.get(key)?.values[0]?.length ?? 0);
   }
   // The run is a name that no other writer has. Only the last row of a key gets a number: each gap would cost all replicas memory.
-  const replica = markedName(map.run.toString(36), ring.ledger?.epoch, store);
+  const replica = markedName(map.run.toString(36), ring.replicated?.epoch, store);
   const records = Array.from(drafts, ([key, { row }]) => {
     return recordOf(store, key, [{ ...row, replica, number: ++map.rows }]);
   });
@@ -282,10 +282,10 @@ function commit(step: MapStep, store: MapStore, { wallMs }: HostTime, tenure: st
 function publish(
   step: MapStep,
   tenure: string,
-  records: LedgerRecord[],
+  records: ReplicatedRecord[],
   calls: Decision[],
   keys: ReadonlySet<string>,
-  epoch?: LedgerEpoch,
+  epoch?: StateEpoch,
 ): void {
   const { parts, map, ring, effects } = step;
   const id = ++map.batches;
@@ -308,6 +308,6 @@ function recordOf(
   store: MapStore,
   key: string,
   rows: readonly Row<unknown>[],
-): LedgerRecord & { readonly value: Uint8Array } {
+): ReplicatedRecord & { readonly value: Uint8Array } {
   return { key: `=${key}`, value: writeAgreedRows(store, rows) };
 }

@@ -24,7 +24,7 @@ export function liveValues(
   if (!isTake && rows.every(({ expires }) => expires === undefined)) return values;
   const nowMs = step.parts.maps.clusterMs(wallMs, step.now);
   const unexpired = rows.filter(({ expires = Infinity }) => expires > nowMs);
-  const live = unexpired.filter((row) => !isTake || mayTake(step.ring.ledger?.epoch, row));
+  const live = unexpired.filter((row) => !isTake || mayTake(step.ring.replicated?.epoch, row));
   if (live.length === rows.length) return values;
   if (live.length < unexpired.length && values.length > 0) reportRefusedTake(step);
   return values.filter((value) => live.some((row) => hasValue(row, value)));

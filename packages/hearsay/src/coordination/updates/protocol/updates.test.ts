@@ -57,7 +57,7 @@ describe("the end of a ring", () => {
     expect(node.outcome(node.run(ADD))).toMatchObject({ code: "ERR_NO_OWNER", hasRun: false });
   });
 
-  test("the records of an abandoned ledger reach the store", () => {
+  test("the records of an abandoned replicated state reach the store", () => {
     const node = new UpdatesNode().follow();
     node.tell("recordsAbandoned", { records: firstRecords() });
     expect(node.value()).toBe("1");
@@ -198,7 +198,7 @@ describe("rows from before the ring", () => {
   test.for<[string, (node: UpdatesNode) => unknown]>([
     ["a follower", (node) => node.follow()],
     ["a leader without a policy", (node) => (node.ring.rule = "all")],
-    ["the leader of a ledger with records", (node) => node.ring.ledger.records.set("=k", {})],
+    ["the leader of a state with records", (node) => node.ring.replicated.records.set("=k", {})],
     ["a leader that has seen a commit", (node) => node.receive({})],
   ])("%s does not pull", ([, change]) => {
     const node = new UpdatesNode();
@@ -223,9 +223,9 @@ describe("rows from before the ring", () => {
 
   test("after a recovery, the leader pulls from the open voters and commits that without a call", () => {
     const node = new UpdatesNode();
-    const { ledger, role } = node.ring;
-    ledger.epoch = { id: 7, adopts: "all", checkpoint: "lost.1", mergedIn: 0 };
-    ledger.members = ["voter", "closed", "learner"].map((name) => ({
+    const { replicated, role } = node.ring;
+    replicated.epoch = { id: 7, adopts: "all", checkpoint: "lost.1", mergedIn: 0 };
+    replicated.members = ["voter", "closed", "learner"].map((name) => ({
       name,
       isVoter: name !== "learner",
     }));
@@ -240,7 +240,7 @@ describe("rows from before the ring", () => {
   test("after a merge, a follower pulls only from the leader, and reports no loss", () => {
     const node = new UpdatesNode().follow();
     node.replicas = ["b", "c"];
-    node.ring.ledger.epoch = { id: 7, adopts: "none", mergedIn: 1 };
+    node.ring.replicated.epoch = { id: 7, adopts: "none", mergedIn: 1 };
     node.tell("ringChanged");
     node.advance(10_000);
     expect([new Set(pulls(node)), node.events("updatesMissing")]).toEqual([new Set(["b"]), []]);
@@ -273,7 +273,7 @@ test("commands and events for a map without a ring are ignored", () => {
 test("a leader that is elected before its pull after a merge asks all replicas", () => {
   const node = new UpdatesNode();
   node.replicas = ["b", "c"];
-  node.ring.ledger.epoch = { id: 7, adopts: "none", mergedIn: 1 };
+  node.ring.replicated.epoch = { id: 7, adopts: "none", mergedIn: 1 };
   node.tell("ringChanged");
   expect(pulls(node)).toEqual(["b", "c"]);
 });

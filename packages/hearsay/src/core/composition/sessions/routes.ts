@@ -96,7 +96,7 @@ export interface RouteEvents {
 }
 
 export class Routes {
-  /** Living members. Empty if no tenant uses sessions, which saves memory in large simulations. */
+  /** Live members. Empty if no tenant uses sessions, which saves memory in large simulations. */
   readonly members: PeerSet;
   readonly #peers: Peers;
   readonly #links: Links;

@@ -154,11 +154,11 @@ export class SendQueue {
 
   /** The peer has received `count` pieces in total. Returns the newly acknowledged ones. */
   acknowledge(count: number): readonly SentPiece[] {
-    const news = count - this.acknowledged;
-    if (news <= 0 || news > this.sent.length) return [];
+    const newlyAcked = count - this.acknowledged;
+    if (newlyAcked <= 0 || newlyAcked > this.sent.length) return [];
     let pieces = this.sent;
-    if (news === pieces.length) this.sent = [];
-    else pieces = pieces.splice(0, news);
+    if (newlyAcked === pieces.length) this.sent = [];
+    else pieces = pieces.splice(0, newlyAcked);
     for (const { bytes } of pieces) this.sentBytes -= BOOKKEEPING_BYTES + bytes.length;
     this.acknowledged = count;
     this.cursor = Math.max(this.cursor, count);

@@ -6,7 +6,7 @@
  * - datagram: it waves at that member, which waves back
  * - exchange: it asks the member for its name backwards, and gets it on the same stream
  * - link: it keeps one to the member, and sends the number of its rounds
- * - news: its greeting travels on the node's other packets
+ * - updates: its greeting travels on the node's other packets
  */
 import { bytes, channelMessage, decodeUtf8, encodeUtf8, text, uint32 } from "../../codec/index.ts";
 import type { WireMessage } from "../../codec/index.ts";

@@ -272,7 +272,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     });
     this.newcomers.clear();
     this.meetAt = NEVER;
-    const known = [...this.contacts.keys()].filter((peer) => this.#isLiving(peer)).length;
+    const known = [...this.contacts.keys()].filter((peer) => this.#isLive(peer)).length;
     while (known + this.meetings.size < ENOUGH_CONTACTS && unknown.length > 0) {
       const [peer] = unknown.splice(rng.below(unknown.length), 1) as [PeerId];
       this.meetings.add(peer);
@@ -345,7 +345,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     const introduction = this.#introduction();
     for (const [peer, { isLinked }] of this.contacts) {
       if (isLinked) effects.sendLinked(peer, introduction);
-      else if (this.#isLiving(peer)) effects.send(peer, introduction);
+      else if (this.#isLive(peer)) effects.send(peer, introduction);
     }
   }
 
@@ -367,7 +367,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     return row?.peer === peer ? row : undefined;
   }
 
-  #isLiving(peer: PeerId): boolean {
+  #isLive(peer: PeerId): boolean {
     const state = this.#rowOf(peer)?.state;
     return state === "alive" || state === "suspect";
   }
@@ -392,7 +392,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     if (process === "" || process === this.own || this.exited.has(process)) return;
     const asked = new Set(this.#sample(process, NO_PEER, call.rng));
     for (const [peer, contact] of this.contacts) {
-      if (areRivals(contact.process, process) && this.#isLiving(peer)) asked.add(peer);
+      if (areRivals(contact.process, process) && this.#isLive(peer)) asked.add(peer);
     }
     for (const peer of asked) call.effects.send(peer, { type: "exitQuestion", process });
   }
@@ -421,7 +421,7 @@ export class Exits implements Tenant<ExitsMessage, ExitsCommand> {
     const chosen: PeerId[] = [];
     while (chosen.length < FAN_OUT && others.length > 0) {
       const [peer] = others.splice(rng.below(others.length), 1) as [PeerId];
-      if (this.#isLiving(peer)) chosen.push(peer);
+      if (this.#isLive(peer)) chosen.push(peer);
     }
     return chosen;
   }

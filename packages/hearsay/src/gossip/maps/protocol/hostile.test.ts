@@ -37,7 +37,7 @@ function attempt(act: () => void): void {
 }
 
 describe.each(KINDS.map((kind) => [kind.label, kind] as const))("%s", (label, kind) => {
-  test("bytes that are no words, or words that have changed on their way, harm nothing", () => {
+  test("malformed payloads, or payloads that have changed on their way, harm nothing", () => {
     const { comparison: theirs } = scene(kind, "bob");
     const payload = theirs.begin(TURN);
     const told = scene(kind, "bob").comparison.answer(scene(kind, "cee").comparison.begin(TURN), {

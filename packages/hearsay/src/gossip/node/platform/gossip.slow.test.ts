@@ -107,7 +107,7 @@ interface Wave {
   readonly text: string;
 }
 
-class Waves {
+class AckedMulticasts {
   readonly name = "waves";
   readonly wire = {
     channel: channel("x"),
@@ -138,7 +138,7 @@ test("a protocol of the program has typed commands and events", async () => {
     launch({
       seeds,
       transport: network.transport(),
-      tenants: ({ sampler }) => [new Waves(sampler)],
+      tenants: ({ sampler }) => [new AckedMulticasts(sampler)],
     });
   const { gossip: a } = await start([]);
   const { gossip: b } = await start([a.address]);

@@ -134,7 +134,7 @@ describe("suspect", () => {
     expect(scene.wait(60_000)).toEqual([]);
   });
 
-  test("strangers, old incarnations and the gone are not suspected", () => {
+  test("unknown peers, old incarnations and the gone are not suspected", () => {
     const scene = new ClaimsScene();
     scene.alive("b", 5);
     expect(scene.suspect("z", 1, "c")).toEqual([]);
@@ -227,7 +227,7 @@ describe("dead", () => {
     expect(scene.wait(60_000)).toEqual([]);
   });
 
-  test("strangers and old incarnations are not buried", () => {
+  test("unknown peers and old incarnations are not buried", () => {
     const scene = new ClaimsScene();
     scene.alive("b", 5);
     expect(scene.dead("b", 4, "c")).toEqual([]);
@@ -256,7 +256,7 @@ describe("of ourselves", () => {
     expect(scene.view()[0]).toBe("a alive@44");
   });
 
-  test("what was true of an earlier incarnation is no news", () => {
+  test("what was true of an earlier incarnation is not new", () => {
     const scene = new ClaimsScene();
     expect(scene.suspect("a", 9, "b")).toEqual([]);
     expect(scene.dead("a", 9, "b")).toEqual([]);
@@ -264,7 +264,7 @@ describe("of ourselves", () => {
     expect(scene.alive("a", 10)).toEqual([]);
   });
 
-  test("words that we never said are refuted, too", () => {
+  test("claims that this node never made are refuted, too", () => {
     const scene = new ClaimsScene();
     expect(scene.alive("a", 10, { meta: [1] })).toEqual([
       "spread alive a@11 at 10.0.0.1:7946",
@@ -378,7 +378,7 @@ describe("addresses", () => {
     expect(lines[64]).toEqual(["drop takeoverWaits"]);
   });
 
-  test("old news of an old address is no conflict, and the same incarnation at two is one", () => {
+  test("an old update about an old address is no conflict, and the same incarnation at two is one", () => {
     const scene = new ClaimsScene();
     scene.alive("b", 7);
     expect(scene.alive("b", 6, { address: elsewhere })).toEqual(["drop nameConflict"]);
@@ -475,7 +475,7 @@ describe("a veto", () => {
     expect(scene.alive("b", 1, { meta: [1] }).at(-1)).toBe("event join b (heardAlive)");
   });
 
-  test("is asked about news alone: of a member's change, its move, its return", () => {
+  test("is asked about updates alone: of a member's change, its move, its return", () => {
     const scene = withMeta();
     scene.alive("b", 1, { meta: [1] });
     expect(scene.alive("b", 1)).toEqual([]);
@@ -516,7 +516,7 @@ describe("the forgotten", () => {
     return scene;
   }
 
-  test("old news of a forgotten member makes no ghost, and whoever has its name is told", () => {
+  test("an old update about a forgotten member makes no ghost, and whoever has its name is told", () => {
     const scene = afterB();
     expect(scene.alive("b", 5)).toEqual(["drop forgotten", "tell 10.0.0.2:7946 of suspect b@5"]);
     expect(scene.view()).toEqual(["a alive@10", "c alive@1"]);
@@ -577,7 +577,7 @@ describe("the forgotten", () => {
   });
 });
 
-describe("our own news", () => {
+describe("our own updates", () => {
   test("new tags are told under the next incarnation", () => {
     const scene = new ClaimsScene();
     const meta = Uint8Array.of(1, 2);

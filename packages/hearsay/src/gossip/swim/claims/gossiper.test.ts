@@ -23,7 +23,7 @@ function gossiperOf(names: readonly string[]) {
   return { gossiper, tick };
 }
 
-test("each interval some members hear news", () => {
+test("each interval some members receive updates", () => {
   const { tick } = gossiperOf(["b", "c", "d"]);
   expect(tick(0)).toEqual(["gossip b", "gossip c", "sleep until 200"]);
   expect(tick(199)).toEqual(["sleep until 200"]);
@@ -35,7 +35,7 @@ test("missed ticks are not made up for", () => {
   expect(tick(5050)).toEqual(["gossip b", "sleep until 5250"]);
 });
 
-test("with no news it sleeps, and with news it goes on in step", () => {
+test("with no updates it sleeps, and with updates it goes on in step", () => {
   const { gossiper, tick } = gossiperOf(["b"]);
   expect(tick(50)).toEqual(["gossip b", "sleep until 250"]);
   gossiper.handleQueueChanged(false, at(60));
@@ -46,14 +46,14 @@ test("with no news it sleeps, and with news it goes on in step", () => {
   expect(tick(3250)).toEqual(["gossip b", "sleep until 3450"]);
 });
 
-test("news that comes at the moment of a tick goes with the next one", () => {
+test("an update that comes at the moment of a tick goes with the next one", () => {
   const { gossiper, tick } = gossiperOf(["b"]);
   gossiper.handleQueueChanged(false, at(0));
   gossiper.handleQueueChanged(true, at(400));
   expect(tick(400)).toEqual(["sleep until 600"]);
 });
 
-test("news that comes before the tick that was due is not late for it", () => {
+test("an update that comes before the tick that was due is not late for it", () => {
   const { gossiper, tick } = gossiperOf(["b"]);
   expect(tick(0)).toEqual(["gossip b", "sleep until 200"]);
   gossiper.handleQueueChanged(false, at(10));

@@ -159,7 +159,7 @@ describe("whoever dials", () => {
     expect(lines).toEqual([expect.stringMatching(/^merge b0 .* b999 of/u), "exchanged 1: fine"]);
   });
 
-  test("needs few steps for a long list without news", () => {
+  test("needs few steps for a long list without updates", () => {
     const scene = { own: 600, liveCount: 600, limits: MEMBERSHIP_PRESETS.lan };
     const { pushPull, open, chunks, timeout, merges } = pushPullOf(scene);
     open(0, "b:1");

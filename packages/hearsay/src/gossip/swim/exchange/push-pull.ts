@@ -103,7 +103,7 @@ export interface PushPullNeeds {
   ): ExchangeFailure | undefined;
   /** The member with this name in a state. */
   member(name: string): StateMember | undefined;
-  /** Living members with this node. */
+  /** Live members with this node. */
   liveCount(): number;
   /** Whether some members get updates only by state exchanges. */
   isStreamsOnly(): boolean;
@@ -148,11 +148,11 @@ export class PushPull {
   private next: Instant = NEVER;
   /** Delay of the next follow-up exchange after a join; 0 if none is planned. */
   private followUpMs = 0;
-  /** Living members after that exchange. */
+  /** Live members after that exchange. */
   private lastLiveCount = 0;
   /** When an exchange may be hastened again. */
   private hastenAt = -Infinity as Instant;
-  /** Living members that the other side of the latest exchange knew before it. */
+  /** Live members that the other side of the latest exchange knew before it. */
   private theirLiveCount = 0;
   private inbound = 0;
   /** Received on all streams that others have opened and that are under way. */

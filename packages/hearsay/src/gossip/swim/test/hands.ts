@@ -37,7 +37,7 @@ export interface Hand {
   readonly effects: RecordedEffects<MembershipMessage>;
   readonly rng: Sfc32;
   /** What waits to be gossiped, by key. */
-  readonly news: Map<string, MembershipMessage>;
+  readonly updates: Map<string, MembershipMessage>;
 }
 
 /**
@@ -66,7 +66,7 @@ export class Hands {
         membership: new Membership(init),
         effects: new RecordedEffects<MembershipMessage>(),
         rng: new Sfc32(i + 1),
-        news: new Map<string, MembershipMessage>(),
+        updates: new Map<string, MembershipMessage>(),
       });
       this.handle(name, { type: "start", channels: channelBit(channel("m")) });
     }
@@ -156,7 +156,7 @@ export class Hands {
   /** What `from` has to tell goes to `to`, all of it. */
   gossip(from: string, to: string): string[] {
     const lines: string[] = [];
-    for (const message of this.node(from).news.values())
+    for (const message of this.node(from).updates.values())
       lines.push(...this.tell(to, from, message));
     return lines;
   }
@@ -188,10 +188,10 @@ export class Hands {
   }
 
   #read(name: string): Effect[] {
-    const { effects, news } = this.node(name);
+    const { effects, updates } = this.node(name);
     const taken = effects.take();
     for (const effect of taken) {
-      if (effect.type === "offer") news.set(effect.key, effect.message);
+      if (effect.type === "offer") updates.set(effect.key, effect.message);
       if (effect.type === "send" && effect.message.type === "ping") {
         this.#pings.set(name, effect.message.seq);
       }

@@ -162,8 +162,8 @@ function requireSecret(
   if (typeof bind !== "string" || isLoopback(bind)) return;
   const expected = "a secret, for a node that listens on the network";
   const why = `It would find others by ${providerName}, because ${reason}`;
-  const cure = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, pass \`secret: false\`; for this machine alone, ${localHint}`;
-  const message = `secret: expected ${expected}, got none. ${why}. ${cure}`;
+  const remedy = `${MAKE_SECRET}, and give it to all instances as HEARSAY_SECRET. On a network that you trust, pass \`secret: false\`; for this machine alone, ${localHint}`;
+  const message = `secret: expected ${expected}, got none. ${why}. ${remedy}`;
   throw new HearsayError("ERR_KEY", message, { option: "secret", expected });
 }
 

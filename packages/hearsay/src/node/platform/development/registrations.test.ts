@@ -22,7 +22,7 @@ interface Setting {
 }
 
 /** The timers of reloads are fake. Those of the nodes are virtual. */
-async function develop(story: (setting: Setting) => Promise<void>): Promise<void> {
+async function develop(transcript: (setting: Setting) => Promise<void>): Promise<void> {
   const warnings: unknown[][] = [];
   vi.spyOn(process, "emitWarning").mockImplementation((...args) => void warnings.push(args));
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
@@ -46,7 +46,7 @@ async function develop(story: (setting: Setting) => Promise<void>): Promise<void
   };
   try {
     await server.load("node.js", "share();");
-    await cluster.run(() => story({ cluster, node, peer, load, logged, warnings }));
+    await cluster.run(() => transcript({ cluster, node, peer, load, logged, warnings }));
   } finally {
     await cluster.close();
     server.close();

@@ -151,7 +151,7 @@ export class Pods {
   }
 
   #failure(status: number, detail: string): ServiceFailure {
-    const cures: Record<number, string> = {
+    const remedies: Record<number, string> = {
       400: "check the selector",
       401: "check that the service account exists, and that its token has not expired",
       403: `bind a Role in the namespace ${this.#namespace} to the service account, with the verbs watch, get and list on pods; or set HEARSAY_DISCOVERY=dns:NAME for a headless service`,
@@ -160,7 +160,7 @@ export class Pods {
     return new ServiceFailure({
       expected: `pods of the namespace ${this.#namespace}`,
       received: `status ${status} (${cutText(detail, 300)})`,
-      cure: cures[status] ?? "check the health of the API server",
+      cure: remedies[status] ?? "check the health of the API server",
     });
   }
 }

@@ -63,9 +63,9 @@ export function localDiscovery(
         for (const file of ownFiles(query)) register(join(folder, file), query.ttlMs);
         const files = fs.readdirSync(folder);
         const all = files.flatMap((file) => entryOf(folder, file, ownGroups) ?? []);
-        const stranger = all.find((entry) => hasOtherSecret(entry, folder, groups));
-        if (stranger !== undefined && !hasWarned) warnOfOtherSecret(stranger);
-        hasWarned ||= stranger !== undefined;
+        const unknownPeer = all.find((entry) => hasOtherSecret(entry, folder, groups));
+        if (unknownPeer !== undefined && !hasWarned) warnOfOtherSecret(unknownPeer);
+        hasWarned ||= unknownPeer !== undefined;
         return all.filter(({ group }) => groups.includes(group));
       });
       const listed = new Set<string>();

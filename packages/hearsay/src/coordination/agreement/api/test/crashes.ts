@@ -22,7 +22,7 @@ export function crash(model: ModelState, victims: readonly number[]): void {
   }
   for (const [k, i] of victims.entries()) {
     const peer = i as PeerId;
-    for (const other of living(model)) {
+    for (const other of live(model)) {
       const process = processes[k]!;
       const signals = [
         { type: "processExited", peer: NO_PEER, process },
@@ -39,7 +39,7 @@ export function respawn(model: ModelState, i: number): void {
   model.start(i);
   for (const other of model.nodes.keys()) {
     if (other === i) continue;
-    if (!living(model).includes(other) || network.isBlocked({ from: i, to: other })) {
+    if (!live(model).includes(other) || network.isBlocked({ from: i, to: other })) {
       neverMet(model, i, other);
     } else {
       const signal = { type: "peerUp", peer: i as PeerId } as const;
@@ -55,13 +55,13 @@ export function neverMet(model: ModelState, i: number, other: number): void {
   model.handle(i, { type: "signal", signal });
 }
 
-export function living({ around: { hosts } }: ModelState): number[] {
+export function live({ around: { hosts } }: ModelState): number[] {
   return [...hosts.keys()].filter((i) => hosts[i]!.state !== "dead");
 }
 
-/** All sets of living nodes that leave one alive. */
+/** All sets of live nodes that leave one alive. */
 export function victimSets(model: ModelState): number[][] {
-  const all = living(model);
+  const all = live(model);
   return Array.from({ length: (1 << all.length) - 2 }, (_, bits) => {
     return all.filter((__, k) => ((bits + 1) & (1 << k)) !== 0);
   });

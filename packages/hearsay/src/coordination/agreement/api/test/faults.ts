@@ -3,7 +3,7 @@
  * @module
  */
 import type { PeerId } from "../../../../core/kernel/index.ts";
-import { crash, living, neverMet, respawn, victimSets } from "./crashes.ts";
+import { crash, live, neverMet, respawn, victimSets } from "./crashes.ts";
 import { NAMES } from "./model-node.ts";
 import { ARBITER, DISK } from "./network.ts";
 import type { ArbiterCall, CallKind } from "./network.ts";
@@ -85,7 +85,7 @@ export const FAULTS = {
     victimSets(model).map((set) => fault(`crash ${named(set)}`, () => crash(model, set))),
   respawn: (model) =>
     [...model.nodes.keys()]
-      .filter((i) => !living(model).includes(i))
+      .filter((i) => !live(model).includes(i))
       .map((i) => fault(`respawn ${NAMES[i]}`, () => respawn(model, i))),
   /** Before the ring exists: two sides that know each other only from discovery's list. */
   estrange: (model) =>
@@ -160,7 +160,7 @@ export function heal(model: ModelState): void {
   for (const [i, { protocol, name }] of model.nodes.entries()) {
     for (const [peer, other] of model.nodes.entries()) {
       if (model.around.dismissed.includes(peer)) continue;
-      if (other.name === name || protocol.cluster.living.has(other.name)) continue;
+      if (other.name === name || protocol.cluster.live.has(other.name)) continue;
       if (hosts[peer]!.state === "dead") continue;
       model.handle(i, { type: "signal", signal: { type: "peerUp", peer: peer as PeerId } });
     }

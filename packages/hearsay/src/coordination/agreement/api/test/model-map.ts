@@ -63,7 +63,7 @@ export interface SavedMap {
 
 const NO_ANSWERS: Answers = { given: [], floor: 0, keys: [] };
 const IDLE: Program = { calls: [], count: 0, askedIn: 0, isRefused: false, snapshot: undefined };
-/** `fill` writes more than a ledger keeps, so a checkpoint follows. */
+/** `fill` writes more than a replicated state keeps, so a checkpoint follows. */
 const ASKED = {
   add: { key: "counter", amount: 1 },
   latest: { key: "counter", before: [], turn: "none" },
@@ -237,18 +237,18 @@ export class ModelMap implements ReplicaOutputs {
     }
   }
 
-  /** Any member can become the leader, so it needs each acknowledged update in its ledger or in its store. */
+  /** Any member can become the leader, so it needs each acknowledged update in its replicated state or in its store. */
   #checkCopy(i: number): void {
     const { nodes, around, properties, isPromised } = this.#model;
     const { name, ring } = nodes[i]!;
-    const { ledger, voterId } = ring!;
-    if (!isPromised || ledger?.position.id !== around.history.tip) return;
-    if (checkpointsOf(ledger).base !== "") properties.reached.add("checkpoint");
-    if (ledger.members.every((member) => member.voterId !== voterId || isPlaceholder(member)))
+    const { replicated, voterId } = ring!;
+    if (!isPromised || replicated?.position.id !== around.history.tip) return;
+    if (checkpointsOf(replicated).base !== "") properties.reached.add("checkpoint");
+    if (replicated.members.every((member) => member.voterId !== voterId || isPlaceholder(member)))
       return;
     const { store } = this.replicas[i]!;
     for (const key of this.#answers.keys) {
-      if (ledger.records.has(`=${key}`)) continue;
+      if (replicated.records.has(`=${key}`)) continue;
       const [value] = store.values(key);
       const isOld =
         key === ASKED.add.key &&

@@ -43,7 +43,7 @@ export class Ids {
     return this.#drawn.get(key) as number;
   }
 
-  /** The ledger that its leader had when it drew the id of this one. */
+  /** The replicated state that its leader had when it drew the id of this one. */
   baseOf(id: number): number {
     return this.#bases[id] ?? 0;
   }
@@ -76,9 +76,9 @@ export class ModelNode {
       // `drawId` asks for these two. All else is the jitter of waits.
       if (bound === 0x1_0000) return 0;
       if (bound !== 0xffff_ffff) return index % bound;
-      const { voterId, term, ledger } = this.ring ?? {};
+      const { voterId, term, replicated } = this.ring ?? {};
       const circumstances = `${name} ${this.openings} ${voterId} ${term} ${this.#draws++}`;
-      return ids.draw(circumstances, ledger?.position.id ?? 0) - 1;
+      return ids.draw(circumstances, replicated?.position.id ?? 0) - 1;
     };
     this.#rng = { below } as Rng;
     this.#effects = {

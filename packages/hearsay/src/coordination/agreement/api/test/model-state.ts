@@ -7,7 +7,7 @@
  */
 import type { AgreementEvent, QuorumRule, RingCommand } from "../../protocol/index.ts";
 import type { ViewMember } from "../../protocol/index.ts";
-import { MAP_RING_PREFIX, viewsOf } from "../../protocol/ledger.ts";
+import { MAP_RING_PREFIX, viewsOf } from "../../protocol/replicated-state.ts";
 import { isLeased, isQuorum } from "../../protocol/quorums.ts";
 import { votersOf } from "../../protocol/consensus/vote-count.ts";
 import type { Address, ArbiterRecord, PeerId, Saved } from "../../../../core/kernel/index.ts";
@@ -29,7 +29,7 @@ export interface Setting {
   readonly spares?: number;
   readonly hasDisks?: boolean;
   /** Whether the vote files count while the ring is not open, and outlast a graceful leave, as for maps. */
-  readonly keepsLedgers?: boolean;
+  readonly keepsStates?: boolean;
   /** Whether a provider lists all instances, and the platform reports exits. */
   readonly hasDiscovery?: boolean;
   /** Whether no commit may be lost, even if a quorum is. */
@@ -44,7 +44,7 @@ export interface Setting {
   readonly isIdle?: boolean;
   /** Nodes that ignore requests for a read lease, as version 0.3 does. */
   readonly old?: string;
-  /** Whether the records of that map have left the ledger when the search begins. */
+  /** Whether the records of that map have left the replicated state when the search begins. */
   readonly isFilled?: boolean;
   /** These nodes and the others do not know each other until the network heals. */
   readonly apart?: readonly number[];
@@ -136,7 +136,7 @@ export class ModelState implements NodeOutputs {
   }
 
   get ringName(): string {
-    return this.setting.keepsLedgers === true ? `${MAP_RING_PREFIX}ring` : "ring";
+    return this.setting.keepsStates === true ? `${MAP_RING_PREFIX}ring` : "ring";
   }
 
   /** The ring of a map has no locks. */
@@ -244,13 +244,13 @@ export class ModelState implements NodeOutputs {
     this.around.separate &&= afterStep(this.around.separate, i, node);
     if (ring === undefined || !this.isPromised) return;
     if (this.map !== undefined) this.properties.checkReadLeases(this.nodes, time);
-    // If all that had the ledger have forgotten it, the ring is founded again, and no node can report the loss.
+    // If all that had the replicated state have forgotten it, the ring is founded again, and no node can report the loss.
     const isRefounded =
-      ring.role.lead !== undefined && ring.ledger?.position.historyId !== history.historyId;
-    // A replica that leaves with its ledger forgets nothing.
-    if (isRefounded && this.setting.keepsLedgers !== true && !this.#remembers(history.view))
+      ring.role.lead !== undefined && ring.replicated?.position.historyId !== history.historyId;
+    // A replica that leaves with its replicated state forgets nothing.
+    if (isRefounded && this.setting.keepsStates !== true && !this.#remembers(history.view))
       this.#loseQuorum();
-    if (!this.around.isVoid) this.properties.checkLedger(history, ring);
+    if (!this.around.isVoid) this.properties.checkState(history, ring);
     if (!this.around.isVoid) this.properties.checkActors(node, this.nodes, time);
   }
 
@@ -332,7 +332,7 @@ export class ModelState implements NodeOutputs {
     if (message.type === "commit" && message.isPriorOnly)
       this.properties.reached.add("commit by the prior view alone");
     // The last member has left. Tokens of the next ring with quorums grow only by the wall clock.
-    if (message.type === "announce" && message.isOver && this.setting.keepsLedgers !== true)
+    if (message.type === "announce" && message.isOver && this.setting.keepsStates !== true)
       this.around.isVoid ||= this.setting.rule !== "arbiter";
     if (this.around.hosts[to]!.state === "dead") return;
     const isOld = message.type === "beat" && this.setting.old?.includes(NAMES[to]!) === true;
@@ -371,7 +371,7 @@ export class ModelState implements NodeOutputs {
   /** With an arbiter, leases and tokens are still promised. */
   #loseMemory({ name, ring }: ModelNode, cause: string): void {
     const { around } = this;
-    const views = ring?.ledger === undefined ? [around.history.view] : viewsOf(ring.ledger);
+    const views = ring?.replicated === undefined ? [around.history.view] : viewsOf(ring.replicated);
     this.properties.reached.add("memory lost");
     if (around.separate !== undefined) return;
     if (this.setting.rule === "arbiter") return this.#beginAnew();
@@ -394,7 +394,7 @@ export class ModelState implements NodeOutputs {
 
   /**
    * With discovery, or after `forceLeave`, the ring must still have one leader and one holder, and must continue from the
-   * latest commit if any living node has it.
+   * latest commit if any live node has it.
    */
   #loseQuorum(isForced = false): void {
     const { around, nodes, setting } = this;
@@ -403,10 +403,10 @@ export class ModelState implements NodeOutputs {
     const isKept = nodes.some(({ ring }) => {
       return (
         ring?.role.lead === undefined &&
-        this.#ids.descends(ring?.ledger?.position.id ?? 0, history.tip)
+        this.#ids.descends(ring?.replicated?.position.id ?? 0, history.tip)
       );
     });
-    // The dead voters may have used terms that no living node has seen.
+    // The dead voters may have used terms that no live node has seen.
     history.leaders.clear();
     if (around.isVoid || isKept || setting.losesNothing === true) return;
     // All calls of the tick began before the loss, so the next ring must not grant them.

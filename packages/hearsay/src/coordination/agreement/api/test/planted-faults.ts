@@ -34,7 +34,7 @@ const LISTED = { ...THREE, hasDiscovery: true };
 export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the prior view needs no quorum",
-    file: "agreement/protocol/ledger.ts",
+    file: "agreement/protocol/replicated-state.ts",
     right: "? [members] : [members, prior]",
     wrong: "? [members] : [members]",
     scope: { ...THREE, faults: [["leave c"], ["cut a"]] },
@@ -75,9 +75,9 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   {
     name: "the vote file of a map that is not open is ignored",
     file: "agreement/protocol/agreement.ts",
-    right: "if (ledger !== undefined) this.unopened.set(command.ring, ledger);",
+    right: "if (replicated !== undefined) this.unopened.set(command.ring, replicated);",
     wrong: ";",
-    scope: { ...MAP, nodes: 2, hasDisks: true, keepsLedgers: true, faults: [["reboot a"]] },
+    scope: { ...MAP, nodes: 2, hasDisks: true, keepsStates: true, faults: [["reboot a"]] },
     breaks: "no commit is lost",
   },
   {
@@ -105,8 +105,8 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     breaks: "no commit is lost",
   },
   {
-    name: "a candidate with a staler ledger gets votes",
-    file: "agreement/protocol/ledger.ts",
+    name: "a candidate with a staler state gets votes",
+    file: "agreement/protocol/replicated-state.ts",
     right: "one.version > other.version",
     wrong: "false",
     scope: { ...THREE, faults: [["delay ab"], ["release a"], ["cut a"]] },
@@ -287,7 +287,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
     name: "the exit of any member ends a promise",
     file: "grants/read-lease.ts",
     right: "cluster.exitedAt(promise.holder.process) === undefined",
-    wrong: "!ring.ledger?.members.some((one) => cluster.hasExited(one))",
+    wrong: "!ring.replicated?.members.some((one) => cluster.hasExited(one))",
     scope: { ...MAP, nodes: 5, hasDiscovery: true, faults: [["shun a"], ["crash e"]] },
     breaks: "no leader beside a read lease",
   },
@@ -365,7 +365,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
       nodes: 2,
       spares: 1,
       hasDisks: true,
-      keepsLedgers: true,
+      keepsStates: true,
       hasDiscovery: true,
       faults: [["leave a"], ["join b"]],
     },

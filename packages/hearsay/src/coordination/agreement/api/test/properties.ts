@@ -53,11 +53,11 @@ export class Violation extends Error {
 
 /** What the properties remember of a path. It is part of the state. */
 export interface History {
-  /** The id of the latest committed ledger, its history id, and its view. */
+  /** The id of the latest committed state, its history id, and its view. */
   tip: number;
   historyId: number;
   view: readonly ViewMember[];
-  /** With an arbiter, a ring can begin anew. Ledgers of earlier terms may then be lost. */
+  /** With an arbiter, a ring can begin anew. Replicated states of earlier terms may then be lost. */
   firstTerm: number;
   /** Runs, by history id and term. */
   readonly leaders: Map<string, number>;
@@ -79,24 +79,24 @@ export class Properties {
     this.#ids = ids;
   }
 
-  checkLedger(history: History, { role, ledger, isCommitted, run }: Readonly<RingState>): void {
-    if (ledger === undefined) return;
-    const { id, historyId, term, version } = ledger.position;
+  checkState(history: History, { role, replicated, isCommitted, run }: Readonly<RingState>): void {
+    if (replicated === undefined) return;
+    const { id, historyId, term, version } = replicated.position;
     if (role.type === "leader") this.#checkLeadership(history, `${historyId} ${term}`, run);
-    const { origin } = ledger;
+    const { origin } = replicated;
     if (origin !== undefined && origin.term > history.firstTerm) {
       if (!this.#ids.descends(origin.position.id, history.tip))
         throw new Violation("no commit is lost", `term ${term} continues an outdated copy`);
       this.reached.add("history continues");
       [history.firstTerm, history.tip] = [origin.term, 0];
     }
-    // A leader can commit one ledger and publish the next in one step.
+    // A leader can commit one replicated state and publish the next in one step.
     if (!isCommitted && (role.lead?.committedVersion ?? 0) === 0) return;
     const committed = isCommitted ? id : this.#ids.baseOf(id);
     if (term < history.firstTerm || this.#ids.descends(history.tip, committed)) return;
     if (!this.#ids.descends(committed, history.tip))
       throw new Violation("no commit is lost", `term ${term}, version ${version}`);
-    const view = (isCommitted ? ledger.members : ledger.prior) ?? [];
+    const view = (isCommitted ? replicated.members : replicated.prior) ?? [];
     const growth = memberCountOf(view) - memberCountOf(history.view);
     this.reached.add("commit");
     if (view.some(isPlaceholder)) this.reached.add("evicted member votes");
@@ -145,10 +145,10 @@ export class Properties {
 
   /** A bit for each key that `isMine` gives to a node while it has a lease. */
   keysOf({ name: self, ring }: ModelNode): number {
-    if (ring?.ledger === undefined || ring.committed === undefined) return 0;
+    if (ring?.replicated === undefined || ring.committed === undefined) return 0;
     const isMember = ring.wanted.isEligible && !ring.wanted.isClosing && !ring.isRetired;
     if (!isMember) return 0;
-    const sources = `${ring.run} ${this.#textOf(ring.ledger.members)} ${this.#textOf(ring.committed)}`;
+    const sources = `${ring.run} ${this.#textOf(ring.replicated.members)} ${this.#textOf(ring.committed)}`;
     let bits = this.#keys.get(sources);
     if (bits !== undefined) return bits;
     const group = { state: ring, mayAct: true, isMember } as unknown as Group;

@@ -30,7 +30,7 @@ const MERGED: Milestone[] = ["memory lost", "rings merge"];
 
 const MAJORITY = { rule: "majority", nodes: 3 } as const;
 const MAP = { ...MAJORITY, hasMap: true } as const;
-const STORED = { ...MAP, hasDisks: true, keepsLedgers: true } as const;
+const STORED = { ...MAP, hasDisks: true, keepsStates: true } as const;
 const APART = { rule: "majority", isCold: true } as const;
 
 /** Each policy with each size, under each single fault. One node's clock is slow, and the leader is not the oldest. */

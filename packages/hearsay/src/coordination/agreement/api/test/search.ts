@@ -1,7 +1,7 @@
 /**
  * Searches all states that the production machine can reach within a scope.
  *
- *     ●──●──●──●──▶ settled       ● a moment: a node has changed its term, role, ledger, lease or disk
+ *     ●──●──●──●──▶ settled       ● a moment: a node has changed its term, role, replicated state, lease or disk
  *        └─ fault ──●──●──▶ …     at each moment, each instance of the next fault begins a path of its own
  *
  * A path ends where it meets a state that was searched already. States are compared by the SHA-256 of all their data.
@@ -39,7 +39,7 @@ export interface Finding {
   /** Paths that ended because a quorum had lost its memory. */
   readonly voidPaths: number;
   readonly reached: ReadonlySet<Milestone>;
-  readonly violation?: { readonly property: Property; readonly story: string };
+  readonly violation?: { readonly property: Property; readonly transcript: string };
 }
 
 /** How long a path goes on after its last fault: all leases end, and all that they held moves. */
@@ -58,7 +58,7 @@ class Search {
   readonly #scope: Scope;
   readonly #model: ModelState;
   readonly #seen = new Set<string>();
-  readonly #story: string[] = [];
+  readonly #transcript: string[] = [];
   #paths = 0;
   #voidPaths = 0;
 
@@ -77,8 +77,10 @@ class Search {
       this.#follow(0, model.around.time, true);
     } catch (error) {
       if (!(error instanceof Violation)) throw error;
-      const story = [...this.#story, `${model.around.time} ms: ${error.message}`].join("\n");
-      found = { violation: { property: error.property, story } };
+      const transcript = [...this.#transcript, `${model.around.time} ms: ${error.message}`].join(
+        "\n",
+      );
+      found = { violation: { property: error.property, transcript } };
     }
     const counts = { steps: model.steps, states: this.#seen.size, paths: this.#paths };
     return { ...counts, voidPaths: this.#voidPaths, reached: model.properties.reached, ...found };
@@ -93,7 +95,7 @@ class Search {
     let hasRested = false;
     this.#paths++;
     for (let step = 0; !model.around.isVoid; step++) {
-      if (step > MAX_STEPS || this.#story.length > MAX_FORKS)
+      if (step > MAX_STEPS || this.#transcript.length > MAX_FORKS)
         throw new Violation("it comes to rest", "nodes answer each other without end");
       if (isAnyOrder) model.network.sort();
       const { next } = model.network;
@@ -134,10 +136,10 @@ class Search {
     });
     const ways = faults.map(({ name, inject }) => () => {
       const { time } = model.around;
-      this.#story.push(`${time} ms, ${step} steps later: ${name}`);
+      this.#transcript.push(`${time} ms, ${step} steps later: ${name}`);
       inject();
       this.#follow(depth + 1, time, true);
-      this.#story.pop();
+      this.#transcript.pop();
     });
     this.#tryEach(ways);
   }
@@ -145,9 +147,9 @@ class Search {
   #deliverEach(indexes: readonly number[], depth: number, since: number): void {
     const ways = indexes.map((index) => () => {
       const { from, to, body } = this.#model.network.inFlight[index]!;
-      this.#story.push(`first from ${from} to ${to}: ${body.type}`);
+      this.#transcript.push(`first from ${from} to ${to}: ${body.type}`);
       this.#follow(depth, since, this.#step(index, depth < this.#scope.faults.length));
-      this.#story.pop();
+      this.#transcript.pop();
     });
     this.#tryEach(ways);
   }
@@ -209,12 +211,12 @@ class Search {
 function progressOf(node: ModelNode | undefined): string {
   const ring = node?.ring;
   if (ring === undefined) return "";
-  const { term, role, ledger, isCommitted, leaseUntil, disk } = ring;
+  const { term, role, replicated, isCommitted, leaseUntil, disk } = ring;
   const { call, leader } = ring.arbitration;
   const swap = call?.leader;
   const isRoutine = swap?.term === leader?.term && swap?.seats.length === leader?.seats.length;
   return (
-    `${term} ${role.leader} ${role.election?.term ?? 0} ${ledger?.position.id} ${isCommitted} ` +
+    `${term} ${role.leader} ${role.election?.term ?? 0} ${replicated?.position.id} ${isCommitted} ` +
     `${leaseUntil === undefined} ${disk.saved} ${swap !== undefined && !isRoutine}`
   );
 }

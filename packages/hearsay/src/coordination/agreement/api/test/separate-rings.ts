@@ -25,7 +25,7 @@ export function afterEvent(
 ): SeparateRings {
   if (event.type === "ringMemoryLost") return withHistoryId(rings, i, 0);
   if (event.type !== "claimGranted") return rings;
-  const historyId = ring!.ledger!.position.historyId;
+  const historyId = ring!.replicated!.position.historyId;
   const token = Math.max(event.token, new Map(rings.tokens).get(historyId) ?? 0);
   return { ...rings, tokens: [...new Map(rings.tokens).set(historyId, token)] };
 }
@@ -35,8 +35,8 @@ export function afterStep(
   i: number,
   { name, ring }: ModelNode,
 ): SeparateRings {
-  if (ring?.ledger === undefined || !ring.isCommitted) return rings;
-  const { historyId } = ring.ledger.position;
+  if (ring?.replicated === undefined || !ring.isCommitted) return rings;
+  const { historyId } = ring.replicated.position;
   const before = rings.historyIds[i] ?? 0;
   if (before === 0) return withHistoryId(rings, i, historyId);
   if (before === historyId) return rings;
@@ -46,7 +46,7 @@ export function afterStep(
 /** One ring has settled. A resource that has seen a token of the other ring must not refuse the present holders for ever. */
 export function checkMerged({ tokens }: SeparateRings, nodes: readonly ModelNode[]): void {
   const { position, grants } = nodes.find(({ ring }) => ring?.role.lead !== undefined)!.ring!
-    .ledger!;
+    .replicated!;
   const foreign = tokens
     .filter(([historyId]) => historyId !== position.historyId)
     .map(([, token]) => token);

@@ -46,22 +46,22 @@ export function settledState(setting: Setting, machine: Machine): ModelState {
   return model;
 }
 
-/** All that have the ring open have a lease and the same committed ledger, which has all that they want. */
+/** All that have the ring open have a lease and the same committed state, which has all that they want. */
 export function isSettled({ nodes, network, around, map }: ModelState): boolean {
   if (network.inFlight.length > 0 || map?.isSettled === false) return false;
   const open = nodes.filter(({ ring }) => ring !== undefined);
-  const ledger = open.find(({ ring }) => ring?.role.lead !== undefined)?.ring?.ledger;
-  if (ledger === undefined) return open.length === 0;
+  const replicated = open.find(({ ring }) => ring?.role.lead !== undefined)?.ring?.replicated;
+  if (replicated === undefined) return open.length === 0;
   const held = new Set(open.flatMap(heldBy));
   const eligible = open.filter(({ ring }) => ring!.wanted.isEligible);
   return (
     held.size === open.flatMap(heldBy).length &&
-    memberCountOf(ledger.members) === eligible.length &&
+    memberCountOf(replicated.members) === eligible.length &&
     open.every((node) => {
-      const { ledger: own, role, isCommitted, wanted, run, claims } = node.ring!;
-      const member = ledger.members.find((one) => one.run === run);
+      const { replicated: own, role, isCommitted, wanted, run, claims } = node.ring!;
+      const member = replicated.members.find((one) => one.run === run);
       const isServed = member?.isVoter === true && member.settledWeight === wanted.weight;
-      const isInStep = role.leader !== undefined && own?.position.id === ledger.position.id;
+      const isInStep = role.leader !== undefined && own?.position.id === replicated.position.id;
       const isGranted = [...claims.values()].every(({ key }) => held.has(key));
       const isActing = isCommitted && !wanted.isClosing && node.mayAct(around.time);
       return isInStep && isActing && isGranted && isServed === wanted.isEligible;

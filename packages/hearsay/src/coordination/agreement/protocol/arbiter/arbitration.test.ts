@@ -76,7 +76,7 @@ test.for([
       floor: 1e9,
       role: { lead: { inheritedEndAt: 6000 } },
     });
-    expect([...step.ring.ledger!.grants.keys()]).toEqual(grants);
+    expect([...step.ring.replicated!.grants.keys()]).toEqual(grants);
     expect(step.events.some(({ type }) => type === "ringMemoryLost")).toBe(!seats.includes(1));
   },
 );
@@ -121,7 +121,7 @@ test.for([
 
 test("commits need the voters of a swap in flight or in doubt, until a swap succeeds", () => {
   const step = leader();
-  step.ledger.members = [...step.ledger.members, step.register("d"), step.register("e")];
+  step.replicated.members = [...step.replicated.members, step.register("d"), step.register("e")];
   step.follower("e").version = 0;
   step.silence("c");
   keepLeaderRecord(step, step.lead);
@@ -140,7 +140,7 @@ test("a swap confirms only the round and the ticks from before its start", () =>
   keepLeaderRecord(step, lead);
   lead.round = 3;
   lead.lastTickVersion = 2;
-  Object.assign(step.ledger.position, { version: 2 });
+  Object.assign(step.replicated.position, { version: 2 });
   answer(step, proposalOf(step));
   expect([lead.confirmedRound, areTicksRecorded(lead)]).toEqual([2, false]);
   keepLeaderRecord(step, lead);
@@ -244,14 +244,14 @@ test.for([
 );
 
 test.for([false, true])(
-  "a newcomer inherits a record's ticks, unless a member with a ledger can go first: %s",
+  "a newcomer inherits a record's ticks, unless a member with a replicated state can go first: %s",
   (hasRival) => {
-    const step = candidate().withoutLedger();
+    const step = candidate().withoutState();
     const record = { ...OF_B, seats: [2], memory: { ticks: { 1000: ["x"] } } };
     read(step, record);
     if (hasRival) onStatus(step, "b", step.status("b"));
     answer(step, read(step.at(6000), record));
-    expect(ticksOf(step.ring.ledger)).toMatchObject(hasRival ? [] : [{ key: "tick:x" }]);
+    expect(ticksOf(step.ring.replicated)).toMatchObject(hasRival ? [] : [{ key: "tick:x" }]);
   },
 );
 
@@ -264,7 +264,7 @@ test("the answers of followers grant no lease without a swap", () => {
 
 test("each swap reserves tokens above the last token", () => {
   const step = leader();
-  step.ledger.lastToken = OWN.ceiling;
+  step.replicated.lastToken = OWN.ceiling;
   expect(read(step, OWN)?.ceiling).toBeGreaterThan(OWN.ceiling);
 });
 
@@ -295,7 +295,7 @@ test("a leader creates a vanished record without expecting its old version", () 
 });
 
 test("a record that is missing after an outage may have been held", () => {
-  const step = candidate().withoutLedger();
+  const step = candidate().withoutState();
   consultArbiter(step);
   answer(step, undefined, true);
   expect(read(step, undefined)).toBeUndefined();
@@ -306,15 +306,15 @@ test.for([
   [[], true, true],
   [[], false, false],
 ] as const)(
-  "taking over the voters %j (with an old ledger: %s) may lose commits: %s",
-  ([seats, hasLedger, isLost]) => {
-    const step = hasLedger ? candidate() : candidate().withoutLedger();
+  "taking over the voters %j (with an old replicated state: %s) may lose commits: %s",
+  ([seats, hasState, isLost]) => {
+    const step = hasState ? candidate() : candidate().withoutState();
     const record = { ...OF_B, seats };
     answer(step, read(step, record) ?? read(step.at(6000), record));
     expect([
       step.eventsOf("ringMemoryLost").length,
-      step.ring.ledger?.epoch?.adopts,
-      step.ring.ledger?.epoch?.mergedIn,
+      step.ring.replicated?.epoch?.adopts,
+      step.ring.replicated?.epoch?.mergedIn,
       step.ring.memory.since,
     ]).toEqual([
       Number(isLost),

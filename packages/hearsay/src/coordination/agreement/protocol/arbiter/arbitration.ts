@@ -15,7 +15,7 @@ import type { ArbiterAnswer } from "../events.ts";
 import { confirmRound } from "../grants/leases.ts";
 import { isSilent } from "../consensus/follower-quorums.ts";
 import { recordSharing } from "./tick-rows.ts";
-import { drawTimed, ledgerPositionOf } from "../ring-state.ts";
+import { drawTimed, statePositionOf } from "../ring-state.ts";
 import type { LeaderRecord, RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, RecordProgress } from "../leader-state.ts";
 import { callArbiter, contestRecord } from "./arbiter-calls.ts";
@@ -119,11 +119,11 @@ function renew(step: RingStep, lead: LeaderState): void {
   const { leader, inDoubt } = ring.arbitration;
   // While a swap is in doubt, the voters do not change: this node remembers only two lists.
   const voterIds = inDoubt?.seats ?? votersInSync(step, lead);
-  const lastToken = Math.max(ring.ledger?.lastToken ?? 0, lead.floor);
+  const lastToken = Math.max(ring.replicated?.lastToken ?? 0, lead.floor);
   const ceiling = Math.max(leader?.ceiling ?? 0, lastToken + RESERVED_TOKENS);
   const own = { term: ring.term, coordinator: step.self, run: ring.run };
   const memory = recordTicks(step, voterIds.length);
-  (lead as Owning<RecordProgress>).recordingVersion = ledgerPositionOf(ring).version;
+  (lead as Owning<RecordProgress>).recordingVersion = statePositionOf(ring).version;
   callArbiter(step, {
     ...own,
     round: Math.max(1, lead.round),
@@ -135,10 +135,10 @@ function renew(step: RingStep, lead: LeaderState): void {
 }
 
 function votersInSync(step: RingStep, lead: LeaderState): number[] {
-  const { ledger, isCommitted, voterId: own, arbitration, told } = step.ring;
-  if (ledger === undefined || (isCommitted && ledger.members.length === 0)) return [];
+  const { replicated, isCommitted, voterId: own, arbitration, told } = step.ring;
+  if (replicated === undefined || (isCommitted && replicated.members.length === 0)) return [];
   const listed = new Set(arbitration.leader?.seats);
-  const inSync = ledger.members.filter((member) => {
+  const inSync = replicated.members.filter((member) => {
     if (isSilent(step, lead, member)) return false;
     const version = lead.followers.get(member.name)?.version ?? 0;
     return listed.has(member.voterId) || version >= Math.max(1, lead.committedVersion);
@@ -154,11 +154,11 @@ function votersInSync(step: RingStep, lead: LeaderState): number[] {
 function tryTakeOver(step: RingStep): void {
   const { ring, cluster, now, timing } = step;
   const { leader, seenAt, handedOver } = ring.arbitration;
-  if (ring.role.leader !== undefined || (ring.ledger === undefined && !ring.told.isEligible))
+  if (ring.role.leader !== undefined || (ring.replicated === undefined && !ring.told.isEligible))
     return;
   if (hasJustConceded(step)) return;
   const voterIds = leader?.seats ?? [];
-  const isListed = voterIds.includes(ring.voterId) && ring.ledger !== undefined;
+  const isListed = voterIds.includes(ring.voterId) && ring.replicated !== undefined;
   // A voter that may lack commits waits until all leases have ended. That lets listed voters go
   // first.
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
@@ -169,25 +169,25 @@ function tryTakeOver(step: RingStep): void {
     if (shouldContest(step)) return contestRecord(step);
     if (defersTakeOver(step)) return;
   }
-  const holder = ring.ledger?.members.find(({ run }) => run === leader?.run);
+  const holder = ring.replicated?.members.find(({ run }) => run === leader?.run);
   const isVacant = isListed && holder !== undefined && cluster.hasExited(holder);
   if (voterIds.length > 0 && !isInvited && !isVacant && now < later(seenAt, waitMs)) return;
   const isGone = (voterId: number): boolean => {
-    const member = ring.ledger?.members.find((one) => one.voterId === voterId);
+    const member = ring.replicated?.members.find((one) => one.voterId === voterId);
     if (member === undefined) return true;
     return cluster.isGone(member.name) || (member.run === leader?.run && !isInvited);
   };
   const others = voterIds.filter((voterId) => voterId !== ring.voterId && !isGone(voterId));
   const floor = Math.max(
     leader?.ceiling ?? 0,
-    ring.ledger?.lastToken ?? 0,
+    ring.replicated?.lastToken ?? 0,
     ring.floor,
     drawTimed(step),
   );
   const term = Math.max(ring.term, ring.highestTerm, leader?.term ?? 0) + 1;
   const own = { term, round: 0, coordinator: step.self, run: ring.run };
   // An unlisted voter adds itself only as the leader. Otherwise, after a swap in doubt, it
-  // could take its stale ledger for the latest.
+  // could take its stale replicated state for the latest.
   const next = isListed ? [ring.voterId, ...others] : voterIds;
   const memory = leader === undefined ? recordTicks(step, 0) : leader.memory;
   callArbiter(step, {

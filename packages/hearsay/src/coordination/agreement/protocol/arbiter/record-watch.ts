@@ -2,7 +2,7 @@
  * What a candidate concludes from its reads of the arbiter's record.
  *
  * A record that does not change shows that its holders are gone only if they could have written it.
- * So after a failed call, or if a member with a later ledger answers, a candidate first *touches*
+ * So after a failed call, or if a member with a later state answers, a candidate first *touches*
  * the record: it writes the same value again, and then gives the others time to take over.
  *
  * A record that has vanished was held. A placeholder that lists no real voter takes its place, so
@@ -12,8 +12,8 @@
 import { later } from "../../../../core/kernel/index.ts";
 import type { ArbiterRecord } from "../../../../core/kernel/index.ts";
 import { readLeaderRecord, toAsciiJson, touchRecord, UNKNOWN_LEADER } from "./arbiter-calls.ts";
-import { isAhead } from "../ledger.ts";
-import { ledgerPositionOf } from "../ring-state.ts";
+import { isAhead } from "../replicated-state.ts";
+import { statePositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import { noteHolder } from "../grants/tick-memory.ts";
 import type { RingStatus } from "../wire.ts";
@@ -42,10 +42,10 @@ export function observeRecord(step: RingStep, record: ArbiterRecord | undefined)
   if ((arbitration.leader?.seats.length ?? 0) > 0) noteHolder(step, "arbiter");
 }
 
-/** A member with a later ledger goes before this node. */
+/** A member with a later state goes before this node. */
 export function onRivalStatus({ ring }: RingStep, { rule, position }: RingStatus): void {
   if (rule !== "arbiter" || ring.rule !== "arbiter") return;
-  if (isAhead(position, ledgerPositionOf(ring))) ring.arbitration.isDoubted = true;
+  if (isAhead(position, statePositionOf(ring))) ring.arbitration.isDoubted = true;
 }
 
 /**
@@ -56,7 +56,7 @@ export function defersTakeOver(step: RingStep): boolean {
   const { ring, now, timing } = step;
   const { leader, version, seenAt, touchedAt, isDoubted } = ring.arbitration;
   const isPlaceholder = leader?.coordinator === UNKNOWN_LEADER.coordinator;
-  const isSecond = isDoubted || (isPlaceholder && ring.ledger === undefined);
+  const isSecond = isDoubted || (isPlaceholder && ring.replicated === undefined);
   if (!isSecond && version !== undefined) return false;
   if (touchedAt === undefined) {
     // A live leader changes the record within this time, or restores it.
@@ -96,7 +96,7 @@ function placeholderOf({ ring }: RingStep): string | undefined {
   return toAsciiJson({
     ...UNKNOWN_LEADER,
     term: Math.max(ring.term, ring.highestTerm, leader?.term ?? 0),
-    ceiling: Math.max(leader?.ceiling ?? 0, ring.ledger?.lastToken ?? 0),
+    ceiling: Math.max(leader?.ceiling ?? 0, ring.replicated?.lastToken ?? 0),
     // Without `memoryMs`, because later ticks may have vanished with the record.
     memory: { ...leader?.memory, memoryMs: undefined },
     // This node has only failed to read. Nothing shows that a node without the database has used the ring.

@@ -17,10 +17,10 @@ const PREFIX = "tick:";
 /** The most that one voter, or the brackets of one `ttlMs`, add to a record. */
 const ENTRY_BYTES = 16;
 
-/** The newest ticks of the ledger that fit into a record with this many voters. */
+/** The newest ticks of the replicated state that fit into a record with this many voters. */
 export function recordTicks(step: RingStep, voters: number): RecordedTicks {
   const { ring, now } = step;
-  const all = ticksOf(ring.ledger);
+  const all = ticksOf(ring.replicated);
   if (all.length === 0) return { memoryMs: memoryMsOf(step) };
   const wallMs = Math.floor(ring.wallOrigin + now);
   const ticks: Record<string, string[]> = {};

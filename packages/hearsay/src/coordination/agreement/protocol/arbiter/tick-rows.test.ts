@@ -33,7 +33,7 @@ test.for<[Partial<LeaderRecord> | undefined, TickRoute]>([
 
 test.for<RingCase>([
   ["a follower claims no rows", (step) => step.register("d")],
-  ["another policy is seen", (step) => noteHolder(step.withoutLedger(), "majority")],
+  ["another policy is seen", (step) => noteHolder(step.withoutState(), "majority")],
 ])("the ring is recorded as shared when %s", ([, arrange]) => {
   const step = new LedRing("arbiter");
   step.at(100).ring.claimsRows = true;

@@ -1,5 +1,5 @@
 /**
- * The state on which the safety of consensus rests: the voter's identity, its term and its ledger.
+ * The state on which the safety of consensus rests: the voter's identity, its term and its replicated state.
  *
  * Callers reject invalid messages first, so a failed assertion here is a bug in this node.
  * @module
@@ -8,8 +8,8 @@ import { invariant } from "../../../../core/kernel/index.ts";
 import { persist } from "../ring-state.ts";
 import type { AcceptorState, RingState } from "../ring-state.ts";
 import type { RingSuccessors, VoterState } from "../wire.ts";
-import { applyChange, emptyLedger } from "../ledger.ts";
-import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
+import { applyChange, emptyReplicatedState } from "../replicated-state.ts";
+import type { ReplicatedState, ReplicatedChange, ViewMember } from "../replicated-state.ts";
 
 /** A voter votes only by entering a term, so the stored term is also the record of its vote. */
 export function recordVote(ring: RingState, term: number): void {
@@ -24,24 +24,24 @@ export function enterTerm(state: AcceptorState, term: number): void {
   state.term = term;
 }
 
-/** Applies a change of the current leader, and returns the new, uncommitted ledger. */
-export function storeChange(ring: RingState, change: LedgerChange): Ledger {
+/** Applies a change of the current leader, and returns the new, uncommitted state. */
+export function storeChange(ring: RingState, change: ReplicatedChange): ReplicatedState {
   const state: AcceptorState = ring;
-  const base = change.baseId === 0 ? undefined : state.ledger;
+  const base = change.baseId === 0 ? undefined : state.replicated;
   invariant(change.position.term === state.term, "a voter accepts only changes of its term");
   invariant(change.baseId === (base?.position.id ?? 0), "a change applies only to its base");
-  state.ledger = applyChange(base ?? emptyLedger(), change);
+  state.replicated = applyChange(base ?? emptyReplicatedState(), change);
   state.successors = undefined;
   state.isCommitted = false;
   if (base === undefined) {
     markAllRecordsChanged(state);
-    // The node may have missed the commit of a member that this ledger removes again. That member's
+    // The node may have missed the commit of a member that this replicated state removes again. That member's
     // keys are not free yet.
-    state.committed &&= state.ledger.prior;
+    state.committed &&= state.replicated.prior;
   }
   for (const { key } of change.records) state.changedRecords?.push(key);
   persist(ring);
-  return state.ledger;
+  return state.replicated;
 }
 
 /** @param view the view that is in force from now on */
@@ -52,9 +52,9 @@ export function markCommitted(state: AcceptorState, view: readonly ViewMember[] 
 
 /** Ends joint consensus: the previous view no longer needs to give a quorum. */
 export function dropPrior(ring: RingState): void {
-  if (ring.ledger?.prior === undefined || ring.ledger.members.length === 0) return;
-  if (ring.ledger.prior !== ring.ledger.members) persist(ring);
-  ring.ledger.prior = undefined;
+  if (ring.replicated?.prior === undefined || ring.replicated.members.length === 0) return;
+  if (ring.replicated.prior !== ring.replicated.members) persist(ring);
+  ring.replicated.prior = undefined;
 }
 
 export function markAllRecordsChanged(state: AcceptorState): void {
@@ -65,14 +65,14 @@ export function markRecordsReported(state: AcceptorState): void {
   state.changedRecords = [];
 }
 
-export function discardLedger(state: AcceptorState): void {
-  state.ledger = undefined;
+export function discardState(state: AcceptorState): void {
+  state.replicated = undefined;
   state.successors = undefined;
   state.committed = undefined;
   state.isCommitted = false;
 }
 
-/** A voter that has discarded its ledger must not count as the same voter. */
+/** A voter that has discarded its replicated state must not count as the same voter. */
 export function replaceVoterId(state: AcceptorState, voterId: number, mayBeAwaited: boolean): void {
   state.mayBeAwaited = mayBeAwaited;
   state.formerVoterId = state.voterId;
@@ -85,7 +85,7 @@ export function restoreAcceptor(state: AcceptorState, stored: VoterState): void 
   state.formerVoterId = stored.formerVoterId;
   state.mayBeAwaited = stored.mayBeAwaited === true;
   state.term = stored.term;
-  state.ledger = stored.ledger && applyChange(emptyLedger(), stored.ledger);
+  state.replicated = stored.replicated && applyChange(emptyReplicatedState(), stored.replicated);
   state.successors = stored.successors;
 }
 

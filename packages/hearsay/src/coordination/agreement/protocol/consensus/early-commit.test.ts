@@ -1,11 +1,11 @@
 import { expect, test } from "vitest";
 import { LedRing } from "../test/led-ring.ts";
 import { earlyCommitTest } from "./early-commit.ts";
-import { snapshotOf } from "../ledger.ts";
+import { snapshotOf } from "../replicated-state.ts";
 
 function mayCommit(step: LedRing): boolean {
-  step.ledger.prior ??= step.ledger.members;
-  const change = { ...snapshotOf(step.ledger), members: [] };
+  step.replicated.prior ??= step.replicated.members;
+  const change = { ...snapshotOf(step.replicated), members: [] };
   return earlyCommitTest(step, step.lead, change)?.(step.follower("b")) === true;
 }
 
@@ -17,7 +17,7 @@ test("a follower commits by itself only among two or three voters", () => {
 
 test.for<[string, (step: LedRing) => unknown]>([
   ["before the first commit of the term", ({ lead }) => (lead.committedVersion = 0)],
-  ["while the view changes", ({ ledger }) => (ledger.prior = ledger.members.slice(1))],
+  ["while the view changes", ({ replicated }) => (replicated.prior = replicated.members.slice(1))],
   ["with a disk", (step) => Object.assign(step.follower("b").settings.process!, { hasDisk: true })],
   ["as another voter", (step) => (step.follower("b").voterId = 9)],
   ["if the leader has no vote", (step) => (step.follower("a").voterId = 9)],

@@ -11,7 +11,7 @@
  * @see Moraru, Andersen and Kaminsky 2013, There Is More Consensus in Egalitarian Parliaments ("thrifty")
  * @module
  */
-import type { Ledger, LedgerChange } from "../ledger.ts";
+import type { ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
 import { followerOf } from "./follower-quorums.ts";
 import { isLeased, isQuorumOf } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -30,10 +30,10 @@ const PAIR = 2;
 export function earlyCommitTest(
   { ring, self }: RingStep,
   lead: LeaderState,
-  change: LedgerChange,
+  change: ReplicatedChange,
 ): ((follower: Follower) => boolean) | undefined {
   const { rule } = ring;
-  const { members, prior } = ring.ledger as Ledger;
+  const { members, prior } = ring.replicated as ReplicatedState;
   if (!isLeased(rule) || rule === "arbiter" || lead.committedVersion === 0) return undefined;
   // Views take effect at the leader first. Records need not: the leader answers no read of a key while its write is in flight.
   if (change.members.length + change.removed.length > 0 || prior !== members) return undefined;
@@ -56,7 +56,10 @@ export function earlyCommitTest(
 }
 
 /** Whether a change gives a lock straight from its holder to a waiting claim. */
-export function passesLock(before: Ledger | undefined, { grants }: LedgerChange): boolean {
+export function passesLock(
+  before: ReplicatedState | undefined,
+  { grants }: ReplicatedChange,
+): boolean {
   return grants.some(({ key }) => key.startsWith("lock:") && before?.grants.has(key) === true);
 }
 
@@ -65,7 +68,10 @@ export function passesLock(before: Ledger | undefined, { grants }: LedgerChange)
  * that get a grant, or else on the most current follower.
  * @param early followers that each complete the quorum
  */
-export function bystandersOf(early: readonly Follower[], { grants }: LedgerChange): Set<string> {
+export function bystandersOf(
+  early: readonly Follower[],
+  { grants }: ReplicatedChange,
+): Set<string> {
   const names = new Set<string>();
   let current: Follower | undefined;
   for (const follower of early) {

@@ -12,7 +12,7 @@ import type { RingStep } from "../ring-state.ts";
  */
 const MAX_RANKS = 64;
 
-/** Whether the ring has had no leader for a whole lease. The node may then give up its ledger for that of a younger ring. */
+/** Whether the ring has had no leader for a whole lease. The node may then give up its replicated state for that of a younger ring. */
 export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
   return ring.role.leader === undefined && now >= later(ring.leaderlessSince, timing.graceMs);
 }
@@ -23,14 +23,14 @@ export function isLongLeaderless({ ring, timing, now }: RingStep): boolean {
  */
 export function rankOf({ ring, cluster, self }: RingStep): number {
   const isHealthy = (name: string): boolean => !cluster.isDegraded(name);
-  if (ring.ledger === undefined) {
+  if (ring.replicated === undefined) {
     const all = [self, ...cluster.participants]
       .filter(isHealthy)
       .map((name) => ({ name, weight: 1 }));
     const rank = new Rendezvous(all).owners(ring.name, MAX_RANKS).indexOf(self);
     return rank === -1 ? MAX_RANKS : rank;
   }
-  const line = ring.ledger.members.filter(
+  const line = ring.replicated.members.filter(
     ({ name, isVoter }) => isVoter && !cluster.isGone(name) && isHealthy(name),
   );
   const rank = line.findIndex(({ voterId }) => voterId === ring.voterId);

@@ -2,12 +2,12 @@
  * What a leader knows of its followers: which of them answer, and whether they are a quorum.
  * @module
  */
-import type { ViewMember } from "../ledger.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import type { RingStep, RingFacts } from "../ring-state.ts";
 import type { Follower, LeaderState } from "../leader-state.ts";
 import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { viewsOf } from "../ledger.ts";
+import { viewsOf } from "../replicated-state.ts";
 import { isLeased, isQuorumOf, minMembers } from "../quorums.ts";
 import { SILENT_HEARTBEATS } from "../timing.ts";
 import type { AgreementTiming } from "../timing.ts";
@@ -32,10 +32,10 @@ export function isSilent({ cluster }: RingStep, lead: LeaderState, member: ViewM
 
 /** Whether the followers that pass a test are a quorum of each view that may be in force. */
 export function hasQuorum(
-  { ring: { ledger, rule }, cluster, now, timing }: RingFacts,
+  { ring: { replicated, rule }, cluster, now, timing }: RingFacts,
   lead: LeaderState,
   passes: (follower: Follower) => boolean,
-  views: readonly (readonly ViewMember[])[] = ledger === undefined ? [] : viewsOf(ledger),
+  views: readonly (readonly ViewMember[])[] = replicated === undefined ? [] : viewsOf(replicated),
 ): boolean {
   const voterIds = new Set<number>();
   for (const follower of lead.followers.values())
@@ -45,7 +45,7 @@ export function hasQuorum(
     const follower = lead.followers.get(name);
     if (follower !== undefined) return follower.voterId === voterId;
     if (cluster.isGone(name) || lead.closed.has(name)) return false;
-    return cluster.living.has(name) || now < unlistedUntil(lead, timing);
+    return cluster.live.has(name) || now < unlistedUntil(lead, timing);
   };
   return views.every((view) => {
     let count = 0;

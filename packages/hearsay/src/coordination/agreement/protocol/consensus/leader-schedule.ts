@@ -6,7 +6,7 @@ import { earlier } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { LeaderSchedule, LeaderState, Owning } from "../leader-state.ts";
 
-/** The ledger may need a change. */
+/** The replicated state may need a change. */
 export function markDue(lead: LeaderState): void {
   (lead as Owning<LeaderSchedule>).isDue = true;
 }

@@ -3,11 +3,11 @@ import { NEVER } from "../../../../core/kernel/index.ts";
 import type { PeerId, Peers } from "../../../../core/kernel/index.ts";
 import { ringPlaceOf } from "../../../../core/multicast/index.ts";
 import { LedRing } from "../test/led-ring.ts";
-import type { NoticeWave } from "../wire.ts";
+import type { NoticeMulticast } from "../wire.ts";
 import { Notices } from "./notices.ts";
 import { noticeOf } from "../group/status-messages.ts";
 
-test("a notice is repeated with a backoff until its echo includes every member", () => {
+test("a notice is repeated with a backoff until its acknowledgement includes every member", () => {
   const step = new LedRing("majority", "ab");
   const peers = { has: () => true, nameOf: () => "b" } as unknown as Peers;
   const notices = new Notices({
@@ -16,8 +16,11 @@ test("a notice is repeated with a backoff until its echo includes every member",
     cluster: step.cluster,
     noticeOf: (_ring, serial) => noticeOf(step.ring, "a", serial),
   });
-  const waves: NoticeWave[] = [];
-  const effects = { post: (_peer: PeerId, wave: NoticeWave) => waves.push(wave), expect() {} };
+  const multicasts: NoticeMulticast[] = [];
+  const effects = {
+    post: (_peer: PeerId, multicast: NoticeMulticast) => multicasts.push(multicast),
+    expect() {},
+  };
   const at = (now: number) => ({ now, effects }) as unknown as Parameters<Notices["timeout"]>[0];
   notices.spread("r", at(0));
   for (const [ms, sum, next] of [
@@ -26,7 +29,11 @@ test("a notice is repeated with a backoff until its echo includes every member",
     [6000, ringPlaceOf("b"), NEVER],
   ] as const) {
     notices.timeout(at(ms));
-    notices.onEcho(step.cluster.peerOf("b"), { type: "noticed", id: waves.pop()!.id, sum }, at(ms));
+    notices.onAck(
+      step.cluster.peerOf("b"),
+      { type: "noticed", id: multicasts.pop()!.id, sum },
+      at(ms),
+    );
     expect(notices.deadline).toBe(next);
   }
 });

@@ -1,8 +1,8 @@
 /**
- * How the many members outside a ring learn of its leader: from a notice, in a wave along the
+ * How the many members outside a ring learn of its leader: from a notice that travels down the
  * multicast tree. So the leader needs about log n links for them.
  *
- * The echo sums up the ring places of the members that got it. Relays may know other members than
+ * The acknowledgement sums up the ring places of the members that got it. Relays may know other members than
  * the leader, so it sends its latest notice again until that sum is the one it expects.
  * @module
  */
@@ -18,11 +18,11 @@ import {
   EVERY_ZONE,
   MulticastTree,
   ringPlaceOf,
-  Waves,
+  AckedMulticasts,
   WHOLE_RING,
 } from "../../../../core/multicast/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import type { AgreementMessage, Notice, NoticeEcho, NoticeWave } from "../wire.ts";
+import type { AgreementMessage, Notice, NoticeAck, NoticeMulticast } from "../wire.ts";
 
 interface Context {
   readonly now: Instant;
@@ -37,8 +37,8 @@ export interface NoticesParts {
   noticeOf(ring: string, serial: number): Notice | undefined;
 }
 
-/** The latest wave of a ring, until its echo is complete. */
-interface OwnWave {
+/** The latest multicast of a ring, until its acknowledgement is complete. */
+interface OwnMulticast {
   readonly serial: number;
   readonly waitMs: number;
 }
@@ -52,8 +52,8 @@ const LAST_REPEAT_MS = 32_000;
 
 export class Notices {
   readonly #parts: NoticesParts;
-  private readonly waves: Waves<Notice, number, Context>;
-  private readonly own = new LazyMap<string, OwnWave>();
+  private readonly multicasts: AckedMulticasts<Notice, number, Context>;
+  private readonly own = new LazyMap<string, OwnMulticast>();
   private readonly repeatAt = new Deadlines<string>();
   private serial = 0;
   #tree: MulticastTree | undefined;
@@ -61,13 +61,13 @@ export class Notices {
   constructor(parts: NoticesParts) {
     const { peers } = parts;
     this.#parts = parts;
-    this.waves = new Waves(peers, {
+    this.multicasts = new AckedMulticasts(peers, {
       treeOf: () => (this.#tree ??= this.#newTree()),
       send: (peer, id, reach, notice, { effects }) => {
         effects.post(peer, { type: "notice", id, reach, notice });
       },
-      echo: (peer, id, places, { effects }) => {
-        if (peer === NO_PEER) this.#onOwnEcho(id, sumOf(places));
+      ack: (peer, id, places, { effects }) => {
+        if (peer === NO_PEER) this.#onOwnAck(id, sumOf(places));
         else effects.post(peer, { type: "noticed", id, sum: sumOf(places) });
       },
       // It keeps its copy in its session.
@@ -76,7 +76,7 @@ export class Notices {
   }
 
   get deadline(): Instant {
-    return earlier(this.waves.deadline, this.repeatAt.next);
+    return earlier(this.multicasts.deadline, this.repeatAt.next);
   }
 
   /** Tells all members of the ring's leader, if that is this node. */
@@ -86,39 +86,43 @@ export class Notices {
     this.own.set(ring, { serial: notice.serial, waitMs });
     this.repeatAt.set(ring, later(context.now, waitMs));
     const source = { peer: NO_PEER, id: notice.serial, reach: EVERY_ZONE };
-    this.waves.finish(this.waves.begin(source, notice, context), [], context);
+    this.multicasts.finish(this.multicasts.begin(source, notice, context), [], context);
   }
 
   /** A node that does not know the leader cannot ask it, so it does not count itself. */
-  passOn(peer: PeerId, { id, reach, notice }: NoticeWave, context: Context): void {
+  passOn(peer: PeerId, { id, reach, notice }: NoticeMulticast, context: Context): void {
     const { self, cluster } = this.#parts;
-    const own = cluster.living.has(notice.leaderName) ? [ringPlaceOf(self)] : [];
-    this.waves.finish(this.waves.begin({ peer, id, reach }, notice, context), own, context);
+    const own = cluster.live.has(notice.leaderName) ? [ringPlaceOf(self)] : [];
+    this.multicasts.finish(
+      this.multicasts.begin({ peer, id, reach }, notice, context),
+      own,
+      context,
+    );
   }
 
-  onEcho(peer: PeerId, { id, sum }: NoticeEcho, context: Context): void {
-    this.waves.onEcho(peer, id, [sum], context);
+  onAck(peer: PeerId, { id, sum }: NoticeAck, context: Context): void {
+    this.multicasts.onAck(peer, id, [sum], context);
   }
 
   onSession(input: SessionInput, context: Context): void {
-    this.waves.onSession(input, context);
+    this.multicasts.onSession(input, context);
   }
 
   onMemberChanged(peer: PeerId, isGone: boolean, context: Context): void {
     this.#tree = undefined;
-    if (isGone) this.waves.onGone(peer, context);
+    if (isGone) this.multicasts.onGone(peer, context);
   }
 
   timeout(context: Context): void {
-    this.waves.timeout(context);
+    this.multicasts.timeout(context);
     for (let ring; (ring = this.repeatAt.takeDue(context.now)) !== undefined;) {
-      const { waitMs } = this.own.get(ring) as OwnWave;
+      const { waitMs } = this.own.get(ring) as OwnMulticast;
       this.spread(ring, context, Math.min(2 * waitMs, LAST_REPEAT_MS));
     }
   }
 
-  #onOwnEcho(serial: number, sum: number): void {
-    const [ring] = [...this.own].find(([, wave]) => wave.serial === serial) ?? [];
+  #onOwnAck(serial: number, sum: number): void {
+    const [ring] = [...this.own].find(([, multicast]) => multicast.serial === serial) ?? [];
     if (ring === undefined) return;
     if (sum === sumOf(this.#parts.cluster.participants.map(ringPlaceOf))) this.#end(ring);
   }

@@ -21,12 +21,12 @@ test.for([
 test("only the first grant of a ring waits for standbys, and for one heartbeat at most", () => {
   const step = new LedRing();
   step.ring.takesStandbys = true;
-  step.ledger.members = step.ledger.members.slice(0, 2);
+  step.replicated.members = step.replicated.members.slice(0, 2);
   step.claim("a", "lock:x");
   const grantsAt = (ms: number) =>
-    nextGrants(step.at(ms), step.lead, step.ledger, step.ledger.members).changes.size;
+    nextGrants(step.at(ms), step.lead, step.replicated, step.replicated.members).changes.size;
   expect(grantsAt(0)).toBe(1);
-  step.ledger.lastToken = 0;
+  step.replicated.lastToken = 0;
   expect([499, 500].map(grantsAt)).toEqual([0, 1]);
 });
 

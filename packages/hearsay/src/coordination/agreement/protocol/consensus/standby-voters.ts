@@ -8,7 +8,7 @@
  */
 import { Rendezvous } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import type { ViewMember } from "../ledger.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import { ENOUGH_VOTERS } from "../quorums.ts";
 
@@ -32,7 +32,7 @@ export function awaitsStandbys(step: RingStep, view: readonly ViewMember[]): boo
   if (!ring.takesStandbys || now >= (ring.role.lead?.electedAt ?? -Infinity) + timing.heartbeatMs)
     return false;
   const possible = Math.min(ENOUGH_VOTERS, cluster.participants.length + 1);
-  return ring.ledger?.lastToken === 0 && view.length < possible;
+  return ring.replicated?.lastToken === 0 && view.length < possible;
 }
 
 /** Whether a standby voter can leave a ring with this committed view. */

@@ -8,7 +8,7 @@
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { CandidateFacts, RingStep } from "../ring-state.ts";
 import { setElectionTimer } from "./campaign-state.ts";
-import { viewsOf } from "../ledger.ts";
+import { viewsOf } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 
 /** A healthy follower starts a pre-vote unless its degraded leader transfers leadership in time. A leader that answers stays. */
@@ -26,8 +26,8 @@ export function watchDegradedLeader({ ring, cluster, self, now, timing }: RingSt
 export function isPassedOver({ ring, cluster, self }: CandidateFacts, member: string): boolean {
   const isUnresponsive = (name: string): boolean =>
     name !== self && cluster.isDegraded(name) && ring.unanswered.has(name);
-  if (isLeased(ring.rule) || ring.ledger === undefined || !isUnresponsive(member)) return false;
-  return viewsOf(ring.ledger).every((view) => {
+  if (isLeased(ring.rule) || ring.replicated === undefined || !isUnresponsive(member)) return false;
+  return viewsOf(ring.replicated).every((view) => {
     const voters = view.filter(({ name, isVoter }) => isVoter && !cluster.isGone(name));
     return 2 * voters.filter(({ name }) => isUnresponsive(name)).length < voters.length;
   });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Election } from "../ring-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
-import { NO_POSITION } from "../ledger.ts";
+import { NO_POSITION } from "../replicated-state.ts";
 import { isQuorum } from "../quorums.ts";
 import { countVotes, supportersOf } from "./vote-count.ts";
 
@@ -16,8 +16,8 @@ function wins(step: LedRing, names: string, term = 0, ofB: Partial<RingStatus> =
 
 test("a candidate needs its own vote, and a quorum of both views during a change", () => {
   const step = new LedRing("majority", "abcde");
-  const { members } = step.ledger;
-  Object.assign(step.ledger, { members: members.slice(0, 3), prior: members.slice(2) });
+  const { members } = step.replicated;
+  Object.assign(step.replicated, { members: members.slice(0, 3), prior: members.slice(2) });
   expect(["ab", "ade", "bcde", "acd"].filter((names) => wins(step, names))).toEqual(["acd"]);
 });
 
@@ -62,7 +62,7 @@ test.for([
 ] as const)(
   "a member with the policy %s and history %i allows a bootstrap: %s",
   ([rule, historyId, allows]) => {
-    const step = new LedRing().withoutLedger();
+    const step = new LedRing().withoutState();
     const election = step.election({
       a: {},
       b: { rule, isVote: false, position: { ...NO_POSITION, historyId } },

@@ -2,11 +2,11 @@
  * Counts the answers of an election. The pre-vote and the vote use the same rules.
  * @module
  */
-import { ledgerPositionOf } from "../ring-state.ts";
+import { statePositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
 import type { RingStatus } from "../wire.ts";
-import { isAhead, viewsOf } from "../ledger.ts";
-import type { ViewMember } from "../ledger.ts";
+import { isAhead, viewsOf } from "../replicated-state.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { isPassedOver } from "./unresponsive-members.ts";
 
@@ -20,9 +20,9 @@ export interface VoteCount {
 
 /** Returns `undefined` unless the candidate has its own vote, and either a quorum or unanimity. */
 export function countVotes(step: CandidateFacts, election: Election): VoteCount | undefined {
-  const { ledger, rule } = step.ring;
+  const { replicated, rule } = step.ring;
   const isAnswered = hasAllAnswers(step, election);
-  if (!isAnswered && (ledger === undefined || !isLeased(rule))) return undefined;
+  if (!isAnswered && (replicated === undefined || !isLeased(rule))) return undefined;
   const supporters = supportersOf(step, election);
   if (!supporters.has(step.self)) return undefined;
   const voterIds = new Set(Array.from(supporters.values(), ({ voterId }) => voterId));
@@ -32,7 +32,8 @@ export function countVotes(step: CandidateFacts, election: Election): VoteCount 
       votersOf(view, ({ voterId }) => voterIds.has(voterId)),
     );
   };
-  const hasQuorum = ledger !== undefined && isLeased(rule) && viewsOf(ledger).every(decides);
+  const hasQuorum =
+    replicated !== undefined && isLeased(rule) && viewsOf(replicated).every(decides);
   const isUnanimous = isAnswered && !hasObjection(step, election, supporters);
   return hasQuorum || isUnanimous ? { supporters, hasQuorum, isUnanimous } : undefined;
 }
@@ -59,7 +60,7 @@ function supports(step: CandidateFacts, { term, answers }: Election, status: Rin
   const isAbandoned = isLeased(ring.rule)
     ? cluster.isExitedMember(leaderName)
     : cluster.isGone(leaderName) || isPassedOver(step, leaderName);
-  return (isFree || isAbandoned) && !isAhead(position, ledgerPositionOf(ring));
+  return (isFree || isAbandoned) && !isAhead(position, statePositionOf(ring));
 }
 
 /** Of two policies for one ring, the one that has a view continues, or else the first by name. */
@@ -71,7 +72,7 @@ export function hasObjection(
   const own = String(ring.rule);
   return [...answers].some(([name, { rule, position }]) => {
     if (rule === "" || rule === own) return rule === own && !supporters.has(name);
-    return ring.ledger === undefined && (position.historyId !== 0 || rule < own);
+    return ring.replicated === undefined && (position.historyId !== 0 || rule < own);
   });
 }
 

@@ -1,5 +1,5 @@
 /**
- * The contents of a vote file: a voter's id, term and ledger. With them, a restarted process is the same voter.
+ * The contents of a vote file: a voter's id, term and replicated state. With them, a restarted process is the same voter.
  * @module
  */
 import { DecodeError, HOUR_MS } from "../../../../core/kernel/index.ts";
@@ -7,15 +7,15 @@ import { DRAWS_PER_MS } from "../ring-state.ts";
 import type { RingState } from "../ring-state.ts";
 import { VOTER_STATE } from "../wire.ts";
 import type { RingSuccessors, VoterState } from "../wire.ts";
-import { applyChange, emptyLedger, snapshotOf, viewsOf } from "../ledger.ts";
-import type { ViewMember } from "../ledger.ts";
+import { applyChange, emptyReplicatedState, snapshotOf, viewsOf } from "../replicated-state.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { isQuorum } from "../quorums.ts";
 import type { QuorumRule } from "../quorums.ts";
 import { votersOf } from "./vote-count.ts";
 
 export function voterFileOf(ring: RingState): Uint8Array {
   const { name, term, voterId, formerVoterId, floor, ticks, recordedAtMs } = ring;
-  const ledger = ring.ledger && snapshotOf(ring.ledger);
+  const replicated = ring.replicated && snapshotOf(ring.replicated);
   const rule = String(ring.rule);
   const state = {
     type: "voterState",
@@ -25,7 +25,7 @@ export function voterFileOf(ring: RingState): Uint8Array {
     voterId,
     formerVoterId,
     floor,
-    ledger,
+    replicated,
     ticks,
     promisedTo: ring.promise?.holder,
     recordedAtMs,
@@ -35,29 +35,29 @@ export function voterFileOf(ring: RingState): Uint8Array {
   return encodeVoterState(state);
 }
 
-/** The file of a ring that is not open, with these successors; `undefined` if the file has no ledger of that ring. */
+/** The file of a ring that is not open, with these successors; `undefined` if the file has no replicated state of that ring. */
 export function withSuccessors(
   name: string,
   bytes: Uint8Array,
   successors: RingSuccessors,
 ): Uint8Array | undefined {
   const state = decodeVoterState(bytes);
-  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  if (state?.ring !== name || state.replicated === undefined) return undefined;
   return encodeVoterState({ ...state, successors });
 }
 
-/** The policy of the ring whose ledger a file has, and when that ring was bootstrapped; `undefined` if the file has no ledger. */
+/** The policy of the ring whose replicated state a file has, and when that ring was bootstrapped; `undefined` if the file has no state. */
 export function storedRingOf(
   name: string,
   bytes: Uint8Array,
 ): { readonly rule: string; readonly foundedMs: number } | undefined {
   const state = decodeVoterState(bytes);
-  if (state?.ring !== name || state.ledger === undefined) return undefined;
-  const { origin, position } = state.ledger;
+  if (state?.ring !== name || state.replicated === undefined) return undefined;
+  const { origin, position } = state.replicated;
   return { rule: state.rule, foundedMs: origin?.term ?? position.historyId / DRAWS_PER_MS };
 }
 
-/** Whether a file has a ledger of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
+/** Whether a file has a replicated state of this ring and policy, from which the node `self` can neither be elected nor recover alone. */
 export function needsOtherVoters(
   self: string,
   ring: string,
@@ -65,11 +65,11 @@ export function needsOtherVoters(
   bytes: Uint8Array,
 ): boolean {
   const state = decodeVoterState(bytes);
-  if (state?.ring !== ring || state.rule !== String(rule) || state.ledger === undefined)
+  if (state?.ring !== ring || state.rule !== String(rule) || state.replicated === undefined)
     return false;
   const isOwn = ({ name, voterId }: ViewMember): boolean =>
     name === self || voterId === state.voterId || voterId === state.formerVoterId;
-  const views = viewsOf(applyChange(emptyLedger(), state.ledger));
+  const views = viewsOf(applyChange(emptyReplicatedState(), state.replicated));
   return views.some((view) => !isQuorum(rule, votersOf(view, isOwn)));
 }
 
@@ -80,7 +80,7 @@ export function needsOtherVoters(
  */
 export function votesObsoleteAtMs(name: string, bytes: Uint8Array): number | undefined {
   const state = decodeVoterState(bytes);
-  if (state?.ring !== name || state.ledger !== undefined || state.formerVoterId === 0)
+  if (state?.ring !== name || state.replicated !== undefined || state.formerVoterId === 0)
     return undefined;
   if (state.ticks.length > 0 || state.mayBeAwaited === true) return undefined;
   return state.floor / DRAWS_PER_MS + HOUR_MS;

@@ -2,13 +2,13 @@
  * A follower's side of leases: its own lease, the leases that it has helped to grant, and its
  * promise for the leader's read lease.
  *
- * A lease confirms that the follower's ledger was the latest at a timestamp of its own clock. The
+ * A lease confirms that the follower's replicated state was the latest at a timestamp of its own clock. The
  * lease counts from that timestamp, so no network delay makes it longer.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { ledgerPositionOf, persist } from "../ring-state.ts";
+import { statePositionOf, persist } from "../ring-state.ts";
 import type { FollowerLeases, RingStep } from "../ring-state.ts";
 import type { RingHeartbeat, LeaseHolder } from "../wire.ts";
 import { reviewClaims } from "./own-claims.ts";
@@ -25,7 +25,7 @@ export function renewOwnLease(step: RingStep, { stamp, version, leaseMs }: RingH
   const { ring, now } = step;
   const state: FollowerLeases = ring;
   if (stamp === undefined || !(stamp <= now && now < stamp + leaseMs)) return;
-  if (ledgerPositionOf(ring).version < version) return;
+  if (statePositionOf(ring).version < version) return;
   const hadLease = state.leaseUntil !== undefined;
   state.leaseUntil = Math.max(state.leaseUntil ?? now, stamp + leaseMs) as Instant;
   if (hadLease) return;
@@ -63,7 +63,7 @@ export function endPromise(state: FollowerLeases): void {
   state.promise = undefined;
 }
 
-/** The lease and the promise end with the ledger. */
+/** The lease and the promise end with the replicated state. */
 export function dropLeases(state: FollowerLeases): void {
   state.leaseUntil = undefined;
   state.promise = undefined;

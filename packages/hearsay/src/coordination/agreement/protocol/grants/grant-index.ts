@@ -1,9 +1,9 @@
 /**
- * The leader's index of the ledger's grants, so that a change need not visit the remembered ticks.
+ * The leader's index of the replicated state's grants, so that a change need not visit the remembered ticks.
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger, LedgerChange } from "../ledger.ts";
+import type { Grant, ReplicatedState, ReplicatedChange } from "../replicated-state.ts";
 import { MAX_TICKS } from "../limits.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, GrantIndex } from "../leader-state.ts";
@@ -11,17 +11,17 @@ import { TICK_MEMORY_FACTOR } from "./tick-memory.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 
 /**
- * Indexes the ledger of a new leader. Each tick starts a full period again, which needs no trust in
+ * Indexes the replicated state of a new leader. Each tick starts a full period again, which needs no trust in
  * wall clocks. But with frequent elections no tick would ever expire, so a ring that is half full
  * deducts the age of its ticks.
  */
-export function indexLedger(step: RingStep, lead: LeaderState, { grants }: Ledger): void {
+export function indexState(step: RingStep, lead: LeaderState, { grants }: ReplicatedState): void {
   const isHalfFull = 2 * grants.size >= MAX_TICKS;
   for (const grant of grants.values())
     index(step, lead, grant, isHalfFull ? minAgeMs(step, grant) : 0);
 }
 
-export function indexChange(step: RingStep, lead: LeaderState, change: LedgerChange): void {
+export function indexChange(step: RingStep, lead: LeaderState, change: ReplicatedChange): void {
   const { openGrants } = lead as Owning<GrantIndex>;
   for (const key of change.released) openGrants.delete(key);
   for (const grant of change.grants) index(step, lead, grant, 0);

@@ -4,9 +4,9 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import type { Refused, SideRefusal } from "../../../../cluster/ownership/index.ts";
-import { laterLedgerHolder } from "../recovery/later-ledger.ts";
-import { viewsOf } from "../ledger.ts";
-import type { ViewMember } from "../ledger.ts";
+import { laterStateHolder } from "../recovery/later-state.ts";
+import { viewsOf } from "../replicated-state.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import type { QuorumRule } from "../quorums.ts";
 import type { ListObstacle, RingState } from "../ring-state.ts";
@@ -63,16 +63,16 @@ export function haltOf(
   self: string,
   now: Instant,
 ): Halt {
-  const { rule, ledger, awaited } = ring;
+  const { rule, replicated, awaited } = ring;
   const { isFailing, saved, asked, askedAt } = ring.disk;
   if (saved < asked && (isFailing || now - askedAt >= SLOW_WRITE_MS)) return DISK_HALT;
   if (ring.obstacle !== undefined) return listHalt(ring.obstacle);
   if (rule === "arbiter" && (awaited?.length ?? 0) === 0) return arbitratedHalt(ring);
   const isHere = ({ name, voterId }: ViewMember): boolean => {
     if (name === self) return voterId === ring.voterId;
-    return cluster.living.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
+    return cluster.live.has(name) && !cluster.isGone(name) && !ring.unanswered.has(name);
   };
-  const views = ledger === undefined || !isLeased(rule) ? [] : viewsOf(ledger);
+  const views = replicated === undefined || !isLeased(rule) ? [] : viewsOf(replicated);
   // Members that restarted without their state cannot vote while others are missing. So elections
   // can fail although enough members are present.
   const isStuck = ring.role.leader === undefined && ring.failures > 0;
@@ -88,7 +88,7 @@ export function haltOf(
   if (missing.length > 0) {
     const seen = `${voters.filter(isSeen).length} of ${voters.length} voters`;
     const words = `this node sees ${seen}, without ${listed(missing)}`;
-    const areRunning = missing.every((name) => cluster.living.has(name) && !cluster.isGone(name));
+    const areRunning = missing.every((name) => cluster.live.has(name) && !cluster.isGone(name));
     const awaitsDisk = voters.some(
       (one) => !isSeen(one) && one.process?.hasDisk === true && cluster.hasExited(one),
     );
@@ -99,7 +99,7 @@ export function haltOf(
     const words = `the ring may still be active on ${listed(awaited)}, which this node does not see`;
     return { why: whyOf(rule), words, cure: REMOVE, missing: awaited };
   }
-  const seen = ledger?.members.filter(isHere).length ?? 0;
+  const seen = replicated?.members.filter(isHere).length ?? 0;
   if (typeof rule === "number" && seen < rule) {
     const words = `this node sees fewer members with the ring open than the quorum, which is ${rule}`;
     return { why: "noQuorum", words, cure: "Start more members", missing };
@@ -113,7 +113,7 @@ export function haltOf(
       missing,
     };
   }
-  const holder = laterLedgerHolder(ring);
+  const holder = laterStateHolder(ring);
   if (holder !== undefined) {
     const words = `${holder} has a later state of the ring than this node`;
     const cure = "The ERR_HALTED error on that member names the missing members";

@@ -11,15 +11,15 @@ const weightOfC = (step: LedRing, current = 0) =>
 function evict(step: LedRing, name: string, times: readonly number[]): void {
   step.silence(name);
   for (const ms of times)
-    noteEvictions(step.at(ms), step.lead, step.ledger.members, [step.follower(name).run]);
+    noteEvictions(step.at(ms), step.lead, step.replicated.members, [step.follower(name).run]);
 }
 
 test("the leader lowers a degraded member's weight in two steps, and admits it with the low weight", () => {
   const step = new LedRing();
-  const next = () => nextView(step, step.lead, step.ledger)[2];
+  const next = () => nextView(step, step.lead, step.replicated)[2];
   step.degraded.add("c");
   expect(next()).toMatchObject({ weight: DEGRADED_SHARE, settledWeight: 1, isVoter: true });
-  step.ledger.members = step.ledger.members.slice(0, 2);
+  step.replicated.members = step.replicated.members.slice(0, 2);
   expect(next()).toMatchObject({ weight: DEGRADED_SHARE, settledWeight: 0, isVoter: true });
 });
 

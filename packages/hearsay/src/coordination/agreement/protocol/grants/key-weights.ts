@@ -7,7 +7,7 @@
 import { later } from "../../../../core/kernel/index.ts";
 import { DEGRADED_SHARE } from "../../../../cluster/ownership/index.ts";
 import type { ClusterState } from "../cluster-state.ts";
-import type { ViewMember } from "../ledger.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, EvictionHistory } from "../leader-state.ts";

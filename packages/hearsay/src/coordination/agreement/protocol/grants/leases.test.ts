@@ -59,9 +59,9 @@ test("a leader must resign after four heartbeats without a quorum", () => {
 test("a quorum counts only voters, in both views, and the oldest voter breaks a tie", () => {
   const step = new LedRing("majority", "abcde");
   const decides = (names: string) => hasQuorum(step, step.lead, ({ name }) => names.includes(name));
-  Object.assign(step.ledger.members[4]!, { isVoter: false });
+  Object.assign(step.replicated.members[4]!, { isVoter: false });
   expect(["ab", "bc", "bce", "bcd"].filter(decides)).toEqual(["ab", "bcd"]);
-  step.ledger.prior = step.ledger.members.slice(1, 4);
+  step.replicated.prior = step.replicated.members.slice(1, 4);
   expect(["ab", "bc", "bcd"].filter(decides)).toEqual(["bcd"]);
 });
 
@@ -146,7 +146,7 @@ test("a member that never registers is silent after four heartbeats", () => {
   step.lead.followers.delete("b");
   for (const ms of [0, 500, 1000, 1500]) {
     sendHeartbeats(step.at(ms), step.lead);
-    expect([step.lead.isDue, isSilent(step, step.lead, step.ledger.members[1]!)]).toEqual([
+    expect([step.lead.isDue, isSilent(step, step.lead, step.replicated.members[1]!)]).toEqual([
       true,
       ms === 1500,
     ]);

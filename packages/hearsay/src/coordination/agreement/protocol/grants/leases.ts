@@ -11,7 +11,7 @@
 import { earlier, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { isLeased } from "../quorums.ts";
-import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import { statePositionOf, sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, HeartbeatState } from "../leader-state.ts";
 import { FEW_FOLLOWERS, SILENT_HEARTBEATS, READ_HEARTBEATS } from "../timing.ts";
@@ -110,7 +110,7 @@ function sendHeartbeat(step: RingStep, lead: LeaderState, follower: Follower): v
     leaseMs: Math.floor(step.timing.leaseMs),
     graceMs: Math.ceil(step.timing.graceMs),
   };
-  const { version } = ledgerPositionOf(step.ring);
+  const { version } = statePositionOf(step.ring);
   const own = { stamp: follower.granted, read: requestLease(step, lead) };
   sendTo(step, follower.name, { type: "beat", round: lead.round, version, ...own, ...times });
   follower.granted = undefined;

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { MAX_TICKS } from "../limits.ts";
 import { LedRing } from "../test/led-ring.ts";
-import { indexLedger } from "./grant-index.ts";
+import { indexState } from "./grant-index.ts";
 import { nextGrants } from "./next-grants.ts";
 import { takenTick } from "./tick-memory.ts";
 import { refuseTries } from "./try-claims.ts";
 
-function changesOf(step: LedRing, view = step.ledger.members) {
-  return Object.fromEntries(nextGrants(step, step.lead, step.ledger, view).changes);
+function changesOf(step: LedRing, view = step.replicated.members) {
+  return Object.fromEntries(nextGrants(step, step.lead, step.replicated, view).changes);
 }
 
 test("a lock goes to the oldest claim of a member that answers, with a token above the floor", () => {
@@ -30,7 +30,7 @@ test("a lock stays with a silent holder, and passes on after a release or an evi
   step.grant("c", "lock:x");
   step.silence("c");
   expect(changesOf(step)).toStrictEqual({});
-  expect(changesOf(step, step.ledger.members.slice(0, 2))["lock:x"]?.run).toBe(12);
+  expect(changesOf(step, step.replicated.members.slice(0, 2))["lock:x"]?.run).toBe(12);
   step.follower("c").claims.delete(1);
   expect(changesOf(step)["lock:x"]?.run).toBe(12);
   step.lead.followers.delete("c");
@@ -42,14 +42,14 @@ test("a tick is taken when its winner confirms it or is evicted, and is free if 
   const claim = step.claim("c", "tick:x");
   const taken = { "tick:x": { ...step.grant("c", "tick:x"), isTaken: true } };
   expect(changesOf(step)).toStrictEqual({});
-  expect(changesOf(step, step.ledger.members.slice(0, 2))).toEqual(taken);
+  expect(changesOf(step, step.replicated.members.slice(0, 2))).toEqual(taken);
   claim.token = 100;
   expect(changesOf(step)).toEqual(taken);
   step.follower("c").claims.delete(1);
   expect(changesOf(step)).toStrictEqual({ "tick:x": undefined });
 });
 
-test("a tick is not granted after its ttlMs, from before the ring's memory, or if another ledger has it", () => {
+test("a tick is not granted after its ttlMs, from before the ring's memory, or if another replicated state has it", () => {
   const step = new LedRing();
   step.claim("b", "tick:x");
   expect(changesOf(step.at(999))["tick:x"]).toMatchObject({ run: 12, grantedAtMs: 999 });
@@ -63,7 +63,7 @@ test("a tick is not granted after its ttlMs, from before the ring's memory, or i
 test("a tick is forgotten after three times its ttlMs, and only together with another change", () => {
   const step = new LedRing();
   step.grant("b", "tick:x", { isTaken: true });
-  indexLedger(step, step.lead, step.ledger);
+  indexState(step, step.lead, step.replicated);
   expect(changesOf(step.at(3000))).toStrictEqual({});
   step.claim("b", "lock:x");
   expect([2999, 3000].map((ms) => "tick:x" in changesOf(step.at(ms)))).toEqual([false, true]);
@@ -142,12 +142,12 @@ test.for(["answers a later round", "is silent for a heartbeat"])(
     for (const name of "bc") step.claim(name, "lock:x", { isTry: true });
     step.grant("b", "lock:x");
     step.lead.hasTries = true;
-    refuseTries(step, step.lead, step.ledger, new Map());
+    refuseTries(step, step.lead, step.replicated, new Map());
     if (how.startsWith("answers")) step.follower("b").round++;
     else step.at(500);
-    refuseTries(step, step.lead, step.ledger, new Map([["lock:x", undefined]]));
+    refuseTries(step, step.lead, step.replicated, new Map([["lock:x", undefined]]));
     expect([step.sent(), step.lead.extraRoundAt, step.lead.reviewAt]).toEqual([[], 0, 500]);
-    refuseTries(step, step.lead, step.ledger, new Map());
+    refuseTries(step, step.lead, step.replicated, new Map());
     expect([step.sent(), step.follower("c").claims.size]).toMatchObject([
       [{ to: "c", type: "refusal" }],
       0,
@@ -157,7 +157,7 @@ test.for(["answers a later round", "is silent for a heartbeat"])(
 
 test("the first member with external work gets no grant before all members know of it", () => {
   const step = new LedRing();
-  Object.assign(step.ledger.members[1]!, {
+  Object.assign(step.replicated.members[1]!, {
     settledWeight: 0,
     process: { id: "b", hasDisk: false, hasExternalWork: true },
   });
@@ -171,7 +171,7 @@ test("the first member with external work gets no grant before all members know 
 test("a ring that is full of ticks refuses further ticks, and still grants locks", () => {
   const step = new LedRing();
   for (let i = 1; i < MAX_TICKS; i++)
-    step.ledger.grants.set(`tick:${i}`, takenTick(`tick:${i}`, 1000));
+    step.replicated.grants.set(`tick:${i}`, takenTick(`tick:${i}`, 1000));
   ["tick:x", "tick:y", "lock:x"].forEach((key, i) =>
     step.claim("b", key, { id: i + 1, failsIfFull: true }),
   );
@@ -192,5 +192,5 @@ test("a holder's next claim does not jump the queue unless it replaces the held 
 test("the token of adopted work becomes the last token", () => {
   const step = new LedRing("all");
   step.claim("b", "job:x", { token: 150 });
-  expect(nextGrants(step, step.lead, step.ledger, step.ledger.members).lastToken).toBe(150);
+  expect(nextGrants(step, step.lead, step.replicated, step.replicated.members).lastToken).toBe(150);
 });

@@ -9,8 +9,8 @@
  */
 import { preferredMember } from "../../../../cluster/ownership/index.ts";
 import { meetsFixedQuorum, isAnswering, followerOf } from "../consensus/follower-quorums.ts";
-import { isPlaceholder } from "../ledger.ts";
-import type { Grant, Ledger, ViewMember } from "../ledger.ts";
+import { isPlaceholder } from "../replicated-state.ts";
+import type { Grant, ReplicatedState, ViewMember } from "../replicated-state.ts";
 import { MAX_GRANTS, MAX_TICKS } from "../limits.ts";
 import { isLeased } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
@@ -45,7 +45,7 @@ export function raiseLeaderFloor(lead: LeaderState, floor: number): void {
   (lead as Owning<GrantConstraints>).floor = Math.max(lead.floor, floor);
 }
 
-/** Takes over the tokens and ticks that a new follower knows from other ledgers. */
+/** Takes over the tokens and ticks that a new follower knows from other replicated states. */
 export function inheritRegistration(lead: LeaderState, registration: RingRegistration): void {
   const state = lead as Owning<GrantConstraints>;
   raiseLeaderFloor(lead, registration.floor);
@@ -56,30 +56,30 @@ export function inheritRegistration(lead: LeaderState, registration: RingRegistr
 export function nextGrants(
   step: RingStep,
   lead: LeaderState,
-  ledger: Ledger,
+  replicated: ReplicatedState,
   view: readonly ViewMember[],
 ): GrantChanges {
   const next: GrantChanges = {
     changes: new Map(),
-    lastToken: Math.max(ledger.lastToken, lead.floor),
+    lastToken: Math.max(replicated.lastToken, lead.floor),
   };
-  if (ledger.grants.size + lead.offeredTicks.length === 0 && !hasClaims(lead)) return next;
+  if (replicated.grants.size + lead.offeredTicks.length === 0 && !hasClaims(lead)) return next;
   const runs = new Set<number>();
   for (const { run } of view) runs.add(run);
   const followers = new Map<number, Follower>();
   for (const follower of lead.followers.values()) followers.set(follower.run, follower);
-  const queues = queuesOf(step, lead, mayClaim(lead, ledger, view));
+  const queues = queuesOf(step, lead, mayClaim(lead, replicated, view));
   const mayGrant =
-    meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, ledger.members);
+    meetsFixedQuorum(step, lead, isAnswering) && !awaitsStandbys(step, replicated.members);
   for (const key of lead.openGrants) {
-    const grant = ledger.grants.get(key) as Grant;
+    const grant = replicated.grants.get(key) as Grant;
     const kept = keep(grant, followers.get(grant.run), runs.has(grant.run), lead);
     if (kept !== grant) next.changes.set(key, kept);
   }
-  let size = ledger.grants.size + addOfferedTicks(lead, ledger, next);
+  let size = replicated.grants.size + addOfferedTicks(lead, replicated, next);
   let lacksRoom = false;
   for (const [key, queue] of queues) {
-    const before = ledger.grants.get(key);
+    const before = replicated.grants.get(key);
     const grant = next.changes.has(key) ? next.changes.get(key) : before;
     const resolved = resolveConflicts(step, grant, queue);
     if (resolved !== grant) next.changes.set(key, resolved);
@@ -108,10 +108,14 @@ export function nextGrants(
 }
 
 /**
- * Adds the ticks that followers have brought from other ledgers, and returns their number. Ticks
+ * Adds the ticks that followers have brought from other replicated states, and returns their number. Ticks
  * that do not fit stay offered, so they get any later room before a claim does.
  */
-function addOfferedTicks(lead: LeaderState, { grants }: Ledger, next: GrantChanges): number {
+function addOfferedTicks(
+  lead: LeaderState,
+  { grants }: ReplicatedState,
+  next: GrantChanges,
+): number {
   let [added, visited] = [0, 0];
   for (const tick of lead.offeredTicks) {
     if (grants.size + added >= MAX_TICKS) break;
@@ -125,7 +129,7 @@ function addOfferedTicks(lead: LeaderState, { grants }: Ledger, next: GrantChang
   return added;
 }
 
-/** The ledger is full. Forgetting a tick early would let it run twice. */
+/** The replicated state is full. Forgetting a tick early would let it run twice. */
 function refuseOrDefer(step: RingStep, lead: LeaderState, queue: readonly Claimant[]): void {
   for (const { follower, claim } of queue) {
     if (claim.failsIfFull === true) sendRefusal(step, follower, claim);
@@ -144,7 +148,7 @@ function hasClaims({ followers }: LeaderState): boolean {
  */
 function mayClaim(
   lead: LeaderState,
-  { members, position }: Ledger,
+  { members, position }: ReplicatedState,
   view: readonly ViewMember[],
 ): readonly ViewMember[] {
   const isExternal = ({ process }: ViewMember): boolean => process?.hasExternalWork === true;

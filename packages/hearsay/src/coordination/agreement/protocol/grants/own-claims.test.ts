@@ -48,7 +48,7 @@ test.for<[string, Change]>([
   ["moved", (step) => step.grant("b", "lock:x")],
   ["moved", (step) => step.grant("a", "lock:x", { token: 101 })],
   ["moved", (step) => step.grant("a", "lock:x", { isRecalled: true })],
-  ["moved", ({ ledger }) => ledger.grants.clear()],
+  ["moved", ({ replicated }) => replicated.grants.clear()],
   ["ineligible", close],
 ])("a held lock ends once as %s, and only its holder releases it (%#)", ([why, change]) => {
   const step = holding("lock:x");
@@ -78,7 +78,7 @@ test.for<[string, Change]>([
   expect([review(step), step.sent()]).toMatchObject([[why], [{ type: "release", id: 1 }]]);
 });
 
-test("the winner confirms a tick, and keeps its claim until the ledger lists the tick as taken", () => {
+test("the winner confirms a tick, and keeps its claim until the replicated state lists the tick as taken", () => {
   const step = holding("tick:x");
   review(step.at(2000));
   expect(step.sent()).toMatchObject([{ type: "claim", claim: { token: 100 } }]);
@@ -179,7 +179,7 @@ test("a tick that has run does not delay the removal of its node", () => {
   ]);
 });
 
-test("a tick that has run stays claimed for its ttlMs if the ledger loses its grant", () => {
+test("a tick that has run stays claimed for its ttlMs if the replicated state loses its grant", () => {
   const step = holding("tick:x");
   step.grant("b", "tick:x");
   for (const ms of [999, 1000]) {

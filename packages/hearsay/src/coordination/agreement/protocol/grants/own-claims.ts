@@ -8,7 +8,7 @@
  */
 import { later } from "../../../../core/kernel/index.ts";
 import { CHECKPOINTS_KEY, hasKeptBase } from "../consensus/checkpoints.ts";
-import type { MemberProcess } from "../ledger.ts";
+import type { MemberProcess } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import type { ClaimEnd } from "../events.ts";
 import { sendTo } from "../ring-state.ts";
@@ -61,14 +61,14 @@ export function reportedClaimOf({ now }: RingStep, claim: OwnClaim): ReportedCla
   return { id, key, ttlMs, replaces, rebalances, waitedMs, token, isTry, failsIfFull };
 }
 
-/** Call it when the ledger, the lease or the wanted membership has changed. */
+/** Call it when the replicated state, the lease or the wanted membership has changed. */
 export function reviewClaims(step: RingStep): void {
-  const { claims, wanted, ledger } = step.ring;
+  const { claims, wanted, replicated } = step.ring;
   if (claims.size === 0) return;
   // While this node stays a member, only a grant changes the state of a lock's waiter.
   const affected =
     wanted.isEligible && !wanted.isClosing
-      ? claims.active((key) => ledger?.grants.get(key)?.claim)
+      ? claims.active((key) => replicated?.grants.get(key)?.claim)
       : claims.values();
   for (const claim of affected) review(step, claim);
 }
@@ -93,7 +93,7 @@ export function sendSettings(step: RingStep): void {
   const process = processOf(step);
   if (isSame && weight === told.weight && kept === told.kept && process === told.process) return;
   const state: OwnRequests = ring;
-  if (told.isEligible && !isEligible && ring.ledger !== undefined) state.isRetired = true;
+  if (told.isEligible && !isEligible && ring.replicated !== undefined) state.isRetired = true;
   state.told = { isEligible, weight, isClosing, kept, process, ...(claimsRows && { claimsRows }) };
   const { leader } = ring.role;
   if (leader === undefined) return;
@@ -104,12 +104,12 @@ export function sendSettings(step: RingStep): void {
  * A map's ring grants nothing under a lease, so a replica that is opened again need not wait for its
  * removal, during which the ring could end. Its new store must have the compacted records.
  */
-function mayCancelRetirement({ kind, rule, wanted, ledger }: RingState): boolean {
+function mayCancelRetirement({ kind, rule, wanted, replicated }: RingState): boolean {
   if (kind !== "map" || !isLeased(rule)) return false;
-  if (ledger === undefined || !wanted.isEligible || wanted.isClosing) return false;
+  if (replicated === undefined || !wanted.isEligible || wanted.isClosing) return false;
   return wanted.kept === undefined
-    ? !ledger.records.has(CHECKPOINTS_KEY)
-    : hasKeptBase(ledger, wanted);
+    ? !replicated.records.has(CHECKPOINTS_KEY)
+    : hasKeptBase(replicated, wanted);
 }
 
 function processOf({ ring, cluster }: RingStep): MemberProcess | undefined {
@@ -134,7 +134,7 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const { ring } = step;
   if (claim.phase === "ending") return undefined;
   if (!ring.wanted.isEligible || ring.wanted.isClosing) return "ineligible";
-  const grant = ring.ledger?.grants.get(claim.key);
+  const grant = ring.replicated?.grants.get(claim.key);
   const isMine = grant?.run === ring.run && grant.claim === claim.id;
   const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
   if (claim.phase === "waiting") {
@@ -145,15 +145,15 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   if (!hasLease) return "leaseEnded";
   if (isLeased(ring.rule) && (!isMine || grant.token !== claim.token)) return "moved";
   if (grant === undefined || !ring.isCommitted) return undefined;
-  // When a partition heals, the run with the greater token goes on. With equal tokens, the ledger
+  // When a partition heals, the run with the greater token goes on. With equal tokens, the replicated state
   // decides.
   return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
 }
 
-/** A leader of 0.3 queues every claim, so the follower must judge by its own ledger. */
+/** A leader of 0.3 queues every claim, so the follower must judge by its own replicated state. */
 function isLedBy03(ring: RingState): boolean {
-  const { ledger, isCommitted, told } = ring;
-  const leader = ledger?.members.find(({ name }) => name === ring.role.leader);
+  const { replicated, isCommitted, told } = ring;
+  const leader = replicated?.members.find(({ name }) => name === ring.role.leader);
   if (leader === undefined || told.process === undefined) return false;
   return isCommitted && leader.process === undefined;
 }
@@ -161,12 +161,12 @@ function isLedBy03(ring: RingState): boolean {
 /** A tick needs no lease: its grant never moves unless this node returns it. */
 function reviewTick(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const { ring, now } = step;
-  const grant = ring.isCommitted ? ring.ledger?.grants.get(claim.key) : undefined;
+  const grant = ring.isCommitted ? ring.replicated?.grants.get(claim.key) : undefined;
   const isLate = now - claim.since >= claim.ttlMs;
   if (claim.phase === "held") {
     // Keep the claim while its grant is open. Otherwise the leader would think that the tick
     // was returned.
-    const known = ring.ledger?.grants.get(claim.key);
+    const known = ring.replicated?.grants.get(claim.key);
     const isOpen = known?.run === ring.run && known.claim === claim.id;
     if (grant?.isTaken === true || (isLate && !isOpen)) releaseClaim(step, claim.id);
     return undefined;

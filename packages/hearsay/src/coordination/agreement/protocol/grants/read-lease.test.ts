@@ -34,7 +34,7 @@ test.for<[string, (step: LedRing) => unknown]>([
   for (const more of [
     { leaderName: "b" },
     { run: 99 },
-    { position: { ...step.ledger.position, term: 0 } },
+    { position: { ...step.replicated.position, term: 0 } },
   ])
     onLeaseHolderStatus(step, "b", step.status("b", more));
   expect(reviewPromise(step.at(1199))).toBeUndefined();

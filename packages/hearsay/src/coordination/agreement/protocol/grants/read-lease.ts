@@ -11,7 +11,7 @@
 import { later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
-import { viewsOf } from "../ledger.ts";
+import { viewsOf } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import { staggerOf } from "../consensus/election-rank.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
@@ -25,14 +25,15 @@ import { hasQuorum } from "../consensus/follower-quorums.ts";
 export function hasReadLease(view: RingFacts): boolean {
   const { ring, now, timing } = view;
   const { lead } = ring.role;
-  if (lead === undefined || !isLeased(ring.rule) || ring.ledger?.members.length === 0) return false;
+  if (lead === undefined || !isLeased(ring.rule) || ring.replicated?.members.length === 0)
+    return false;
   const isFresh = (stamp: number): boolean => now < stamp + timing.readLeaseMs;
   // No candidate takes over within `silenceMs` of a write to the arbiter.
   if (ring.rule === "arbiter") return isFresh(ring.arbitration.wroteAt);
   return hasQuorum(view, lead, ({ readStamp }) => isFresh(readStamp));
 }
 
-/** A leader resigns for good, and has a ledger of its term only after its election. */
+/** A leader resigns for good, and has a replicated state of its term only after its election. */
 export function onLeaseHolderStatus(step: RingStep, from: string, status: RingStatus): void {
   const { promise } = step.ring;
   if (promise?.holder.run !== status.run || status.position.term < promise.term) return;
@@ -71,9 +72,9 @@ export function awaitsLostLease(
   if (!("loss" in result) || ring.kind !== "map") return false;
   const runs = new Set(Array.from(supportersOf(step, election).values(), ({ run }) => run));
   const mayRead =
-    ring.ledger === undefined
+    ring.replicated === undefined
       ? result.loss?.cause === "unlisted"
-      : viewsOf(ring.ledger)
+      : viewsOf(ring.replicated)
           .flat()
           .some((member) => !runs.has(member.run) && !cluster.hasExited(member));
   if (!mayRead) return false;

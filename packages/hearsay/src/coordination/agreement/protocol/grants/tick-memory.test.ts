@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { NO_POSITION } from "../ledger.ts";
+import { NO_POSITION } from "../replicated-state.ts";
 import { announceTo } from "../group/status-messages.ts";
 import { advance } from "../ring-inputs.ts";
 import { LedRing } from "../test/led-ring.ts";
@@ -22,11 +22,11 @@ const TICKS = [takenTick("tick:x", 1000)];
 
 function outsider(): LedRing {
   const step = new LedRing().at(1000);
-  step.ring.ledger = undefined;
+  step.ring.replicated = undefined;
   return step;
 }
 
-test("a node that gives up its ledger stores the ticks that have run, until a ledger has them", () => {
+test("a node that gives up its replicated state stores the ticks that have run, until a state has them", () => {
   const step = new LedRing();
   step.grant("b", "tick:taken", { isTaken: true });
   step.grant("b", "tick:open");
@@ -37,8 +37,8 @@ test("a node that gives up its ledger stores the ticks that have run, until a le
     ticks: [{ key: "tick:taken" }, { key: "tick:own", isTaken: true }],
     disk: { count: 1 },
   });
-  step.ledger.grants.delete("tick:own");
-  dropCommittedTicks(step, step.ledger);
+  step.replicated.grants.delete("tick:own");
+  dropCommittedTicks(step, step.replicated);
   expect(step.ring.ticks).toMatchObject([{ key: "tick:own" }]);
 });
 
@@ -78,7 +78,7 @@ test("an awaited member that is gone is a gap in the memory", () => {
   const step = outsider();
   step.ring.memory.awaited.add("b");
   expect(reportedMemoryMs(step)).toBe(0);
-  step.cluster.living.delete("b");
+  step.cluster.live.delete("b");
   expect(reportedMemoryMs(step)).toBe(1);
 });
 
@@ -104,14 +104,14 @@ test.for([
 ] as const)(
   "%i ms after a ring's end, a memory of %i ms may predate the end: %s",
   ([ms, memoryMs, expected]) => {
-    const step = new LedRing().withoutLedger();
+    const step = new LedRing().withoutState();
     inheritEnded(step, step.announcement({ isOver: true }));
     expect(mayPredateEnd(step, step.at(ms).election({ b: { memoryMs } }))).toBe(expected);
   },
 );
 
 test("an announced leader is a gap in a newcomer's memory", () => {
-  const step = new LedRing().withoutLedger();
+  const step = new LedRing().withoutState();
   step.cluster.onAnnouncement("b", step.announcement());
   advance(step);
   expect(reportedMemoryMs(step)).toBe(1);

@@ -13,7 +13,7 @@
  */
 import { DAY_MS, later } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger } from "../ledger.ts";
+import type { Grant, ReplicatedState } from "../replicated-state.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, InheritedTicks, RingStep } from "../ring-state.ts";
@@ -35,11 +35,11 @@ export function takenTick(key: string, ttlMs: number): Grant {
 }
 
 /** Includes open grants, because their holders may have run them. */
-export function ticksOf(ledger: Ledger | undefined): Grant[] {
-  return [...(ledger?.grants.values() ?? [])].filter(({ ttlMs }) => ttlMs > 0);
+export function ticksOf(replicated: ReplicatedState | undefined): Grant[] {
+  return [...(replicated?.grants.values() ?? [])].filter(({ ttlMs }) => ttlMs > 0);
 }
 
-/** Keeps ticks outside the ledger, until a committed ledger has them. */
+/** Keeps ticks outside the replicated state, until a committed state has them. */
 export function keepTicks({ ring, now }: RingStep, ticks: readonly Grant[]): void {
   if (ticks.length === 0) return;
   const wallMs = Math.max(0, Math.ceil(ring.wallOrigin + now));
@@ -51,12 +51,12 @@ export function keepTicks({ ring, now }: RingStep, ticks: readonly Grant[]): voi
   persist(ring);
 }
 
-/** Keeps the ticks of a ledger that this node gives up. An open grant may never have been committed. */
+/** Keeps the ticks of a replicated state that this node gives up. An open grant may never have been committed. */
 export function keepOwnTicks(step: RingStep): void {
-  const { ledger, run, claims } = step.ring;
+  const { replicated, run, claims } = step.ring;
   const hasRun = (tick: Grant): boolean =>
     tick.isTaken || (tick.run === run && claims.get(tick.claim)?.phase === "held");
-  keepTicks(step, ticksOf(ledger).filter(hasRun));
+  keepTicks(step, ticksOf(replicated).filter(hasRun));
 }
 
 /** Ticks that have run before this instant may be unknown. */
@@ -77,38 +77,38 @@ export function reportedMemoryMs(step: RingStep): number {
 
 /** For a status: no token that this node can know of is greater. */
 export function reportedFloor({ ring, now }: RingStep): number {
-  const { ledger, floor, memory, wallOrigin } = ring;
+  const { replicated, floor, memory, wallOrigin } = ring;
   const timed =
-    ledger === undefined
+    replicated === undefined
       ? memory.tokenOrigin + now * DRAWS_PER_MS
-      : Math.max(ledger.lastToken, (wallOrigin + now) * DRAWS_PER_MS);
+      : Math.max(replicated.lastToken, (wallOrigin + now) * DRAWS_PER_MS);
   return Math.ceil(Math.max(floor, timed));
 }
 
 /** There is evidence that a ring with this policy has the name, and may run ticks. */
 export function noteHolder(step: RingStep, rule: string): void {
   const { ring } = step;
-  const { ledger, memory } = ring;
-  if (ledger === undefined) noteOtherPolicy(step, rule);
+  const { replicated, memory } = ring;
+  if (replicated === undefined) noteOtherPolicy(step, rule);
   const isForeign = rule !== String(ring.rule);
-  if (ledger === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
+  if (replicated === undefined && (isForeign || memory.heldUnder === "")) memory.heldUnder = rule;
 }
 
 /** Collects what the cluster and the last election show of a ring that this node is not part of. */
 export function watchHolder(step: RingStep): void {
   const { ring, cluster } = step;
-  if (ring.ledger !== undefined) return;
+  if (ring.replicated !== undefined) return;
   const hint = cluster.hintOf(ring.name);
   if (hint !== undefined && !cluster.isGone(hint.leaderName)) noteHolder(step, hint.rule);
   for (const name of ring.awaited ?? []) ring.memory.awaited.add(name);
 }
 
-/** The sender of a status may have a ledger of a ring that this node is not part of. */
+/** The sender of a status may have a replicated state of a ring that this node is not part of. */
 export function onHolderStatus(step: RingStep, { rule, position, floor }: RingStatus): void {
   const { ring, now } = step;
   const { memory } = ring;
   const { historyId, term } = position;
-  if (ring.ledger !== undefined || historyId === 0) return;
+  if (ring.replicated !== undefined || historyId === 0) return;
   if (historyId === memory.ended.historyId && term <= memory.ended.term) return;
   noteHolder(step, rule);
   // If that ring crashes, its last token is unknown, but cannot have outrun its wall clocks.
@@ -121,7 +121,7 @@ export function inheritEnded(step: RingStep, announcement: RingAnnouncement): vo
   const { rule, historyId, term, memoryMs, ticks, lastToken } = announcement;
   raiseTokenFloor(ring, lastToken);
   keepTicks(step, ticks);
-  if (ring.ledger !== undefined) return;
+  if (ring.replicated !== undefined) return;
   noteOtherPolicy(step, rule);
   if (rule !== "all" || ring.rule !== "all") limitMemory(step, later(now, -memoryMs));
   ring.memory.ended = { historyId, term };
@@ -146,8 +146,8 @@ export function inheritAnswers(step: RingStep, answers: Iterable<RingStatus>): v
   for (const { rule, ticks, memoryMs, floor, position } of answers) {
     if (rule !== String(ring.rule)) continue;
     keepTicks(step, ticks);
-    // A member without a ledger reports a gap because it has missed what this node's ledger has.
-    const isOutsider = position.historyId === 0 && ring.ledger !== undefined;
+    // A member without a replicated state reports a gap because it has missed what this node's state has.
+    const isOutsider = position.historyId === 0 && ring.replicated !== undefined;
     if (memoryMs > 0 && !isOutsider) limitMemory(step, later(now, -memoryMs));
     if (position.historyId === 0) raiseTokenFloor(ring, floor);
   }
@@ -180,12 +180,12 @@ function noteOtherPolicy({ ring, now }: RingStep, rule: string): void {
 /** Until when a ring that this node has not inherited from may have held the name. */
 function heldUntil({ ring, cluster, now }: RingStep): number {
   const { heldUnder, awaited } = ring.memory;
-  if (ring.ledger !== undefined) return -Infinity;
-  if ([...awaited].some((name) => !cluster.living.has(name))) return now;
+  if (ring.replicated !== undefined) return -Infinity;
+  if ([...awaited].some((name) => !cluster.live.has(name))) return now;
   // Under `all`, a second run is better than none. With an arbiter, the record has the ticks.
   const isExempt = ring.rule === "all" || ring.rule === "arbiter";
   if (heldUnder !== "" && !(isExempt && heldUnder === ring.rule)) return now;
-  return isExempt ? -Infinity : cluster.strangerDroppedAt;
+  return isExempt ? -Infinity : cluster.unknownPeerDroppedAt;
 }
 
 /** Takes the inherited ticks from the voter's file. */
@@ -194,8 +194,8 @@ export function restoreTicks({ ring }: RingStep, ticks: readonly Grant[]): void 
   state.ticks = ticks;
 }
 
-/** Inherited ticks need no second copy once a committed ledger has them. */
-export function dropCommittedTicks({ ring }: RingStep, { grants }: Ledger): void {
+/** Inherited ticks need no second copy once a committed state has them. */
+export function dropCommittedTicks({ ring }: RingStep, { grants }: ReplicatedState): void {
   const state: InheritedTicks = ring;
   state.ticks = ring.ticks.filter(({ key }) => !grants.has(key));
 }

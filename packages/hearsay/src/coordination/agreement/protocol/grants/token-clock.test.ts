@@ -11,8 +11,8 @@ test.for([
 });
 
 test.for<(step: LedRing) => unknown>([
-  ({ ledger }) => (ledger.lastToken = 9000 * 1024),
-  ({ ledger }) => Object.assign(ledger.position, { historyId: 9000 * 1024 }),
+  ({ replicated }) => (replicated.lastToken = 9000 * 1024),
+  ({ replicated }) => Object.assign(replicated.position, { historyId: 9000 * 1024 }),
   ({ ring }) => (ring.floor = 9000 * 1024),
   ({ ring }) => (ring.term = 9000),
   ({ ring }) => (ring.wallOrigin = 10_000),
@@ -21,7 +21,7 @@ test.for<(step: LedRing) => unknown>([
   (change) => {
     const step = new LedRing().at(500);
     change(step);
-    expect(lostTokenBound(step, step.ledger)).toBe(10_500 * 1024);
+    expect(lostTokenBound(step, step.replicated)).toBe(10_500 * 1024);
   },
 );
 
@@ -33,8 +33,8 @@ test("a recovery renews all tokens, except those of ticks and of work that runs 
   addClaim(step, step.claim("a", "lock:held"));
   addClaim(step, step.claim("a", "lock:awaited", { id: 2 }));
   step.grant("a", "lock:awaited", { claim: 2 });
-  expect(renewTokens(step, step.ledger, 500)).toBe(502);
-  expect(Array.from(step.ledger.grants.values(), ({ token }) => token)).toEqual([
+  expect(renewTokens(step, step.replicated, 500)).toBe(502);
+  expect(Array.from(step.replicated.grants.values(), ({ token }) => token)).toEqual([
     100, 100, 501, 502,
   ]);
 });

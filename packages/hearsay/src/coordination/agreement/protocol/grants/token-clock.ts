@@ -11,9 +11,9 @@
  * @module
  */
 import { MINUTE_MS, SECOND_MS } from "../../../../core/kernel/index.ts";
-import type { Ledger } from "../ledger.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
-import { DRAWS_PER_MS, drawTimed, ledgerPositionOf } from "../ring-state.ts";
+import { DRAWS_PER_MS, drawTimed, statePositionOf } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 
 /** The difference between wall clocks that docs/run-it-once.md allows. */
@@ -24,14 +24,14 @@ export function lowestToken(step: RingStep): number {
   const { ring } = step;
   const clock = drawTimed(step);
   if (!isLeased(ring.rule)) return clock;
-  return Math.max(ledgerPositionOf(ring).historyId, clock - MAX_SKEW_MS * DRAWS_PER_MS);
+  return Math.max(statePositionOf(ring).historyId, clock - MAX_SKEW_MS * DRAWS_PER_MS);
 }
 
-/** An upper bound of the tokens that lost voters can have granted after this ledger. */
-export function lostTokenBound(step: RingStep, { lastToken, position }: Ledger): number {
+/** An upper bound of the tokens that lost voters can have granted after this replicated state. */
+export function lostTokenBound(step: RingStep, { lastToken, position }: ReplicatedState): number {
   const { ring, now } = step;
   const clock = clockToken(step);
-  // A term that is ahead of the clock comes from an earlier recovery, whose ledger this node may lack.
+  // A term that is ahead of the clock comes from an earlier recovery, whose replicated state this node may lack.
   const recovered = ring.term * DRAWS_PER_MS;
   const known = Math.max(
     lastToken,
@@ -45,11 +45,15 @@ export function lostTokenBound(step: RingStep, { lastToken, position }: Ledger):
 }
 
 /**
- * Gives the jobs and locks of a recovered ledger tokens above `bound`, and returns the last token.
+ * Gives the jobs and locks of a recovered state tokens above `bound`, and returns the last token.
  * Lost voters may have granted the same keys later, so no waiter may start with its old token. Work
  * that runs with an old token is aborted, except on this node, whose lease proves its grants.
  */
-export function renewTokens({ ring }: RingStep, { grants }: Ledger, bound: number): number {
+export function renewTokens(
+  { ring }: RingStep,
+  { grants }: ReplicatedState,
+  bound: number,
+): number {
   let token = bound;
   for (const [key, grant] of grants) {
     const isHeldHere = grant.run === ring.run && ring.claims.get(grant.claim)?.phase === "held";
@@ -59,7 +63,7 @@ export function renewTokens({ ring }: RingStep, { grants }: Ledger, bound: numbe
 }
 
 /** Members of 0.1 and 0.2 take their tokens from the clock, so tokens must not lag while one is alive. */
-export function oldMembersTokenBound(step: RingStep, { elders }: Ledger): number {
+export function oldMembersTokenBound(step: RingStep, { elders }: ReplicatedState): number {
   return elders.length === 0 || step.ring.rule === "arbiter" ? 0 : clockToken(step);
 }
 

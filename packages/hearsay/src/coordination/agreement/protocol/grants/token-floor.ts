@@ -1,5 +1,5 @@
 /**
- * Lower bounds for fencing tokens, which keep tokens growing when one ledger replaces another.
+ * Lower bounds for fencing tokens, which keep tokens growing when one replicated state replaces another.
  * @module
  */
 import type { TokenFloors } from "../ring-state.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { later } from "../../../../core/kernel/index.ts";
-import type { Grant, Ledger } from "../ledger.ts";
+import type { Grant, ReplicatedState } from "../replicated-state.ts";
 import { sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Follower, QueuedClaim, Owning, TryState } from "../leader-state.ts";
@@ -22,7 +22,7 @@ export function noteTry(lead: LeaderState): void {
 export function refuseTries(
   step: RingStep,
   lead: LeaderState,
-  { grants }: Ledger,
+  { grants }: ReplicatedState,
   changes: ReadonlyMap<string, Grant | undefined>,
 ): void {
   if (!lead.hasTries) return;

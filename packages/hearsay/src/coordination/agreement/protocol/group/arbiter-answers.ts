@@ -22,7 +22,7 @@ export function onArbiterAnswer(step: RingStep, answer: ArbiterAnswer): void {
 function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver): void {
   const { ring, now, timing } = step;
   const { lastHeartbeat } = ring;
-  const isListed = before?.seats.includes(ring.voterId) === true && ring.ledger !== undefined;
+  const isListed = before?.seats.includes(ring.voterId) === true && ring.replicated !== undefined;
   const hasSeenLastRound =
     lastHeartbeat.term === before?.term && lastHeartbeat.round >= before.round;
   const graceMs = Math.max(ring.graceMs, timing.graceMs);
@@ -31,8 +31,8 @@ function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver):
   enterTerm(ring, leader.term);
   raiseTokenFloor(ring, leader.ceiling - RESERVED_TOKENS);
   if (isListed) return startLeadership(step, { leasesEndAt });
-  // A node that still has a ledger has missed the end of the ring, and perhaps commits before it.
-  const isLost = before !== undefined && (before.seats.length > 0 || ring.ledger !== undefined);
+  // A node that still has a replicated state has missed the end of the ring, and perhaps commits before it.
+  const isLost = before !== undefined && (before.seats.length > 0 || ring.replicated !== undefined);
   // If the previous leader claimed rows too, the database has all ticks.
   if (isLost && !(ring.claimsRows && before.sharedAt !== undefined)) {
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [before.coordinator] });
@@ -40,8 +40,8 @@ function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver):
   inheritRecord(step, before, seenAt);
   // Greater tokens may have been granted since, so jobs and locks end. Ticks stay, so that they do
   // not run again.
-  for (const { key, ttlMs } of ring.ledger?.grants.values() ?? [])
-    if (ttlMs === 0) ring.ledger?.grants.delete(key);
+  for (const { key, ttlMs } of ring.replicated?.grants.values() ?? [])
+    if (ttlMs === 0) ring.replicated?.grants.delete(key);
   const { voterId, run, told } = ring;
   const own = {
     name: step.self,
@@ -54,6 +54,6 @@ function completeTakeOver(step: RingStep, { leader, before, seenAt }: TakeOver):
   startLeadership(step, {
     leasesEndAt: now,
     members: [own],
-    mayLackCommits: isLost || ring.ledger !== undefined,
+    mayLackCommits: isLost || ring.replicated !== undefined,
   });
 }

@@ -16,7 +16,7 @@ import type { RingStatus, VoteRequest } from "../wire.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaign, campaignNow, countAnswers, onStatus, onVoteRequest } from "./candidate.ts";
 import { onAnnounce } from "./follower.ts";
-import { NO_POSITION } from "../ledger.ts";
+import { NO_POSITION } from "../replicated-state.ts";
 
 const HOLDER = { run: 13, process: "c", graceMs: 1200 };
 
@@ -27,7 +27,7 @@ function request(step: LedRing, more: Partial<VoteRequest> = {}): void {
     term: 2,
     attempt: 3,
     rule: "majority",
-    position: step.ledger.position,
+    position: step.replicated.position,
     ...more,
   });
 }
@@ -71,9 +71,9 @@ test.for([{ rule: "all" }, { term: 1 }, { position: NO_POSITION }])(
   },
 );
 
-test("a vote for an older ring gives up the ledger", () => {
+test("a vote for an older ring gives up the replicated state", () => {
   const step = new LedRing();
-  request(step, { position: { ...step.ledger.position, historyId: 4 } });
+  request(step, { position: { ...step.replicated.position, historyId: 4 } });
   expect(step.sent()).toMatchObject([{ isVote: true, position: NO_POSITION, formerVoterId: 1 }]);
 });
 
@@ -109,7 +109,7 @@ test("answers to another attempt, or from members that were not asked, do not co
 
 test("a candidate asks the voters of both views, and a leader that an answer names", () => {
   const step = new LedRing().leaderless();
-  step.ledger.prior = [step.register("d")];
+  step.replicated.prior = [step.register("d")];
   step.register("e");
   campaign(step);
   answer(step, "bc", { leaderName: "e" });
@@ -151,7 +151,7 @@ test("a failed attempt asks for evidence and a new list, and the next attempt as
 });
 
 test("a bootstrap waits two heartbeats for members that start together", () => {
-  const step = new LedRing().withoutLedger();
+  const step = new LedRing().withoutState();
   step.ring.failures = 1;
   campaign(step.at(999));
   expect(step.sent()).toEqual([]);
@@ -188,7 +188,7 @@ test.for([
   ([version, ms, role]) => {
     const step = new LedRing().leaderless();
     campaign(step);
-    request(step.at(ms), { term: 0, position: { ...step.ledger.position, version } });
+    request(step.at(ms), { term: 0, position: { ...step.replicated.position, version } });
     expect(step.ring.role.type).toBe(role);
   },
 );
@@ -213,7 +213,7 @@ test.for<[Partial<RingStatus>, number]>([
   "a newcomer reads the arbiter only if no other policy may have the ring: %j",
   ([more, calls]) => {
     const step = new LedRing("arbiter");
-    step.withoutLedger().ring.failures = 1;
+    step.withoutState().ring.failures = 1;
     campaign(step);
     answer(step, "abc", { position: NO_POSITION, ...more });
     expect(step.eventsOf("arbiterCall")).toHaveLength(calls);
@@ -227,7 +227,7 @@ test.for([
 ] as const)(
   "a newcomer reports a ring as lost only if it crashed and was replaced: %s, history %i",
   ([reason, historyId, reports]) => {
-    const step = new LedRing().withoutLedger();
+    const step = new LedRing().withoutState();
     campaign(step);
     answer(step, "b");
     step.down("b", reason);
@@ -245,8 +245,8 @@ test("the status of a leader that has resigned releases a held vote", () => {
   expect(step.sent()).toMatchObject([{ isVote: true }]);
 });
 
-test("a newcomer that sees a ledger waits for its ring, and remembers its tokens", () => {
-  const step = new LedRing().withoutLedger();
+test("a newcomer that sees a replicated state waits for its ring, and remembers its tokens", () => {
+  const step = new LedRing().withoutState();
   campaign(step);
   answer(step, "b", { floor: 1e9 });
   expect([step.ring.awaited, reportedFloor(step), reportedMemoryMs(step)]).toEqual([[], 1e9, 1]);
@@ -254,7 +254,7 @@ test("a newcomer that sees a ledger waits for its ring, and remembers its tokens
 
 test("with an arbiter, ticks travel in the pre-vote", () => {
   const step = new LedRing("arbiter");
-  step.withoutLedger().ring.failures = 1;
+  step.withoutState().ring.failures = 1;
   campaign(step);
   answer(step, "abc", { position: NO_POSITION, ticks: [takenTick("tick:x", 1000)] });
   request(step, { term: 0 });
@@ -263,7 +263,7 @@ test("with an arbiter, ticks travel in the pre-vote", () => {
 
 test("a newcomer does not read the arbiter before it has asked all members, or while another policy's leader is silent", () => {
   const step = new LedRing("arbiter");
-  campaign(step.withoutLedger());
+  campaign(step.withoutState());
   campaign(step);
   step.cluster.onAnnouncement("b", step.announcement({ rule: "majority" }));
   campaign(step);

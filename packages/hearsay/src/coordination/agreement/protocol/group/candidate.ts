@@ -5,7 +5,7 @@
  *     first attempt    the members of its view; without one, a few members that may know the leader
  *     later attempts   all members of the cluster; in a large one, only for a bootstrap, a recovery, or after a restart
  *
- * A voter votes once in each term, and only to a candidate whose ledger is not behind its own.
+ * A voter votes once in each term, and only to a candidate whose replicated state is not behind its own.
  * @module
  */
 import { earlier, later } from "../../../../core/kernel/index.ts";
@@ -21,12 +21,12 @@ import {
 } from "../grants/tick-memory.ts";
 import { mayRecover, mayRunOtherwise, missingWitnesses } from "../recovery/absence.ts";
 import { awaitElection, awaitMembers, noteFindings, noteSighting } from "../recovery/findings.ts";
-import { recoveryTerm } from "../recovery/later-ledger.ts";
+import { recoveryTerm } from "../recovery/later-state.ts";
 import { decideRecovery, rivalsOf } from "../recovery/recovery.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
 import { awaitsDrop } from "../recovery/discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "../recovery/witnesses.ts";
-import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import { statePositionOf, sendTo } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
 import type { RingStatus, VoteRequest } from "../wire.ts";
 import { recordVote } from "../consensus/acceptor.ts";
@@ -38,7 +38,7 @@ import {
   noteTerm,
   setElectionTimer,
 } from "../consensus/campaign-state.ts";
-import { isAhead, viewsOf } from "../ledger.ts";
+import { isAhead, viewsOf } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import { abandonHistory, becomeCandidate, becomeLeaderless, endCandidacy } from "./roles.ts";
 import { isLongLeaderless, rankOf, staggerOf } from "../consensus/election-rank.ts";
@@ -64,21 +64,21 @@ export function campaign(step: RingStep): void {
   noteCampaign(ring, now);
   const { participants } = cluster;
   const mayBootstrap = ring.told.isEligible && (ring.failures > 0 || participants.length === 0);
-  // After a restart, the voters of its ledger may have other names.
+  // After a restart, the voters of its replicated state may have other names.
   const knowsVoters = cluster.isLarge && ring.committed !== undefined;
-  const isWide = ring.ledger === undefined ? mayBootstrap : ring.failures > 0 && !knowsVoters;
+  const isWide = ring.replicated === undefined ? mayBootstrap : ring.failures > 0 && !knowsVoters;
   // Members that start together must know each other before they bootstrap a ring.
   const settledAt = later(
     Math.min(cluster.grownAt, ring.leaderlessSince) as Instant,
     2 * timing.heartbeatMs,
   );
   const hasQuorums = isLeased(ring.rule) && ring.rule !== "arbiter";
-  if (ring.ledger === undefined && isWide && hasQuorums && now < settledAt) {
+  if (ring.replicated === undefined && isWide && hasQuorums && now < settledAt) {
     setElectionTimer(ring, later(settledAt, staggerOf(step)));
     return;
   }
   requestVotes(step, 0, isWide, isWide ? participants : nearest(step));
-  if (ring.rule === "arbiter" && ring.ledger !== undefined) consultArbiter(step);
+  if (ring.rule === "arbiter" && ring.replicated !== undefined) consultArbiter(step);
 }
 
 /**
@@ -95,7 +95,7 @@ export function campaignNow(step: RingStep): void {
 export function onVoteRequest(step: RingStep, from: string, message: VoteRequest): void {
   const { ring, self, timing } = step;
   const { attempt, term, position } = message;
-  const own = ledgerPositionOf(ring);
+  const own = statePositionOf(ring);
   const isForeign = own.historyId !== 0 && own.historyId !== position.historyId;
   const isFit = message.rule === String(ring.rule) && !isAhead(own, position);
   // A candidate of an older ring has won its pre-vote, so this ring yields.
@@ -122,13 +122,13 @@ export function onStatus(step: RingStep, from: string, status: RingStatus): void
   if (!election.pending.delete(from)) return;
   election.answers.set(from, status);
   const { leaderName } = status;
-  if (ring.ledger === undefined && status.position.historyId !== 0 && leaderName === "") {
+  if (ring.replicated === undefined && status.position.historyId !== 0 && leaderName === "") {
     awaitElection(ring);
     if (status.rule === String(ring.rule)) noteSighting(ring, from, status.position.historyId);
   }
   // A leader answers with its announcement.
-  const isNews = !election.asked.has(leaderName) && cluster.participates(leaderName);
-  if (isNews && election.term === 0) ask(step, election, leaderName);
+  const isNew = !election.asked.has(leaderName) && cluster.participates(leaderName);
+  if (isNew && election.term === 0) ask(step, election, leaderName);
 }
 
 /** Advances the election if its answers allow that. Returns the result if this node has won. */
@@ -232,17 +232,17 @@ function ask(step: RingStep, election: Election, name: string): void {
   const question = {
     attempt: ring.attempts,
     rule: String(ring.rule),
-    position: ledgerPositionOf(ring),
+    position: statePositionOf(ring),
   };
   sendTo(step, name, { type: "canvass", term: election.term, ...question });
 }
 
 function nearest(step: RingStep): string[] {
-  const { ledger, failures, contacts } = step.ring;
-  if (ledger === undefined) return informants(step);
-  const inView = viewsOf(ledger).flatMap((view) => view.map(({ name }) => name));
+  const { replicated, failures, contacts } = step.ring;
+  if (replicated === undefined) return informants(step);
+  const inView = viewsOf(replicated).flatMap((view) => view.map(({ name }) => name));
   if (failures === 0 || !step.cluster.isLarge) return inView;
-  // The ledger may be out of date.
+  // The replicated state may be out of date.
   return [...inView, ...contacts, ...informants(step, inView)];
 }
 
@@ -267,7 +267,7 @@ function fail(step: RingStep, election: Election): void {
   const longestMs = ring.rule === "arbiter" ? timing.heartbeatMs : timing.leaseMs / 3;
   countFailedAttempt(ring);
   // The arbiter cannot tell whether the same ring runs under another policy.
-  if (ring.rule === "arbiter" && ring.ledger === undefined && election.isWide) {
+  if (ring.rule === "arbiter" && ring.replicated === undefined && election.isWide) {
     const missing = missingWitnesses(step, election);
     awaitMembers(ring, missing);
     if (
@@ -291,18 +291,18 @@ function askAboutMissing(step: RingStep, election: Election): void {
   const { ring } = step;
   const { answers, isWide } = election;
   const runs = new Set(Array.from(answers.values(), ({ run }) => run));
-  if (ring.ledger !== undefined) {
-    for (const { name, run, process } of new Set(viewsOf(ring.ledger).flat()))
+  if (ring.replicated !== undefined) {
+    for (const { name, run, process } of new Set(viewsOf(ring.replicated).flat()))
       if (process !== undefined && !runs.has(run)) step.inquire(name, process.id);
   }
-  const witnesses = ring.ledger === undefined ? namedWitnesses(election) : (ring.awaited ?? []);
+  const witnesses = ring.replicated === undefined ? namedWitnesses(election) : (ring.awaited ?? []);
   for (const name of isWide ? witnesses : [])
     for (const process of witnessProcesses(step, election, name)) step.inquire(name, process);
   const needsList = ring.obstacle !== undefined || (ring.dropsUnlisted && ring.failures > 1);
   if (needsList || awaitsDrop(step)) step.notify({ type: "listWanted" });
 }
 
-/** Of two nodes with equal ledgers, a healthy node goes before a degraded node. Names decide between two running campaigns. */
+/** Of two nodes with equal replicated states, a healthy node goes before a degraded node. Names decide between two running campaigns. */
 function goesBefore({ ring, cluster, self }: RingStep, rival: string): boolean {
   if (cluster.isDegraded(rival) !== cluster.isDegraded(self)) return cluster.isDegraded(rival);
   return ring.role.election !== undefined && rival > self;
@@ -314,14 +314,14 @@ function goesBefore({ ring, cluster, self }: RingStep, rival: string): boolean {
  */
 function yieldToCandidate(step: RingStep, from: string, { position }: VoteRequest): void {
   const { ring, now, timing } = step;
-  const isBetter = isAhead(position, ledgerPositionOf(ring));
-  if (isBetter && ring.ledger === undefined && ring.awaited === undefined) {
+  const isBetter = isAhead(position, statePositionOf(ring));
+  if (isBetter && ring.replicated === undefined && ring.awaited === undefined) {
     awaitElection(ring);
     step.notify({ type: "ringChanged" });
   }
   if (!isBetter && goesBefore(step, from)) return;
   if (!isBetter && isAboutToTakeOver(step)) return;
-  // A node without a ledger may only be looking for the leader, and is then no rival.
+  // A node without a replicated state may only be looking for the leader, and is then no rival.
   if (position.historyId === 0 && ring.failures === 0) return;
   if (now >= later(ring.campaignedAt, (rankOf(step) + 1) * timing.leaseMs)) return;
   const waitMs = isLongLeaderless(step)

@@ -7,8 +7,8 @@ import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import { enterTerm, markRecordsReported } from "../consensus/acceptor.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { onAnnounce, onLeaderMessage, reportRecords } from "./follower.ts";
-import { setRecord, viewsOf } from "../ledger.ts";
-import type { LedgerChange } from "../ledger.ts";
+import { setRecord, viewsOf } from "../replicated-state.ts";
+import type { ReplicatedChange } from "../replicated-state.ts";
 
 const HEAD = { ring: "r", term: 1 };
 const COMMIT = { ...HEAD, type: "commit", version: 2, isPriorOnly: false } as const;
@@ -23,7 +23,11 @@ const BEAT = {
 } as const;
 const HOLDER = { run: 12, process: "b", graceMs: 1200 };
 
-function receive(step: LedRing, more: Partial<LedgerChange> = {}, completesQuorum = false): void {
+function receive(
+  step: LedRing,
+  more: Partial<ReplicatedChange> = {},
+  completesQuorum = false,
+): void {
   onLeaderMessage(step, "b", {
     ...HEAD,
     type: "publish",
@@ -96,7 +100,7 @@ test.for([
   ([historyId, ms, yields]) => {
     const step = new LedRing().leaderless();
     onAnnounce(step.at(ms), "b", step.announcement({ historyId }));
-    expect([step.ring.ledger === undefined, step.ring.role.leader === "b"]).toEqual([
+    expect([step.ring.replicated === undefined, step.ring.role.leader === "b"]).toEqual([
       yields,
       yields,
     ]);
@@ -117,15 +121,15 @@ test.for([
   [{ term: 0 }, false],
   [{ historyId: 4 }, false],
 ] as const)(
-  "the end of a ring with %o discards an outdated ledger, and reports the loss: %s",
+  "the end of a ring with %o discards an outdated state, and reports the loss: %s",
   ([more, ends]) => {
     const step = new LedRing().leaderless();
-    setRecord(step.ledger, SAMPLE_RECORD);
+    setRecord(step.replicated, SAMPLE_RECORD);
     onAnnounce(step, "b", step.announcement({ ...more, isOver: true }));
-    expect([step.ring.ledger === undefined, step.eventsOf("ringMemoryLost").length > 0]).toEqual([
-      ends,
-      ends,
-    ]);
+    expect([
+      step.ring.replicated === undefined,
+      step.eventsOf("ringMemoryLost").length > 0,
+    ]).toEqual([ends, ends]);
   },
 );
 
@@ -146,11 +150,11 @@ test("a follower accepts a change after storing it, and reports its records once
   ]);
 });
 
-test("a snapshot replaces the ledger, and all records except the checkpoints are reported", () => {
+test("a snapshot replaces the replicated state, and all records except the checkpoints are reported", () => {
   const step = new LedRing().following("b");
   markRecordsReported(step.ring);
-  setRecord(step.ledger, { ...SAMPLE_RECORD, key: "old" });
-  const { members } = step.ledger;
+  setRecord(step.replicated, { ...SAMPLE_RECORD, key: "old" });
+  const { members } = step.replicated;
   const prior = [...members, step.register("d")];
   receive(step, {
     baseId: 0,
@@ -177,10 +181,10 @@ test("a follower ignores a change of another term", () => {
   expect(step.sent()).toEqual([]);
 });
 
-test("the leader's snapshot replaces another side's ledger of the same version", () => {
+test("the leader's snapshot replaces another side's replicated state of the same version", () => {
   const step = new LedRing("all");
-  receive(step.following("b"), { baseId: 0, position: { ...step.ledger.position, id: 9 } });
-  expect(step.ring.ledger?.position.id).toBe(9);
+  receive(step.following("b"), { baseId: 0, position: { ...step.replicated.position, id: 9 } });
+  expect(step.ring.replicated?.position.id).toBe(9);
 });
 
 test("a follower that completes the quorum commits that change, and no later change", () => {
@@ -206,7 +210,7 @@ test.for([
   expect(step.ring.isCommitted).toBe(false);
 });
 
-test("a follower with the ledger of an earlier term ignores commits and heartbeats", () => {
+test("a follower with the replicated state of an earlier term ignores commits and heartbeats", () => {
   const step = new LedRing().following("b");
   receive(step);
   step.sent();
@@ -220,9 +224,9 @@ test.for([false, true])(
   (isPriorOnly) => {
     const step = new LedRing().following("b");
     receive(step, { removed: [13] });
-    expect([viewsOf(step.ledger).length, step.events]).toEqual([2, [{ type: "ringChanged" }]]);
+    expect([viewsOf(step.replicated).length, step.events]).toEqual([2, [{ type: "ringChanged" }]]);
     onLeaderMessage(step, "b", { ...COMMIT, isPriorOnly });
-    expect([viewsOf(step.ledger).length, step.ring.disk.count]).toEqual([1, 2]);
+    expect([viewsOf(step.replicated).length, step.ring.disk.count]).toEqual([1, 2]);
   },
 );
 
@@ -233,7 +237,7 @@ test("a follower gives up a lock before the change that takes it is committed", 
   expect(step.eventsOf("claimEnded")).toMatchObject([{ why: "moved" }]);
 });
 
-test("a commit drops the inherited ticks that the ledger has", () => {
+test("a commit drops the inherited ticks that the replicated state has", () => {
   const step = new LedRing().following("b");
   const ticks = [takenTick("tick:x", 1), takenTick("tick:y", 1)];
   keepTicks(step, ticks);
@@ -285,7 +289,7 @@ test.for([false, true])(
 test("a follower reports the last records of a ring that ends", () => {
   const step = new LedRing().following("b");
   receive(step, { removed: [11, 12, 13], records: [SAMPLE_RECORD] }, true);
-  expect([step.ring.ledger, step.eventsOf("recordsChanged")]).toMatchObject([
+  expect([step.ring.replicated, step.eventsOf("recordsChanged")]).toMatchObject([
     undefined,
     [{ records: [SAMPLE_RECORD] }],
   ]);

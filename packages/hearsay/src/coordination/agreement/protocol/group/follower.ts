@@ -1,5 +1,5 @@
 /**
- * A node follows a leader: it accepts ledgers, answers heartbeats, and gets leases.
+ * A node follows a leader: it accepts replicated states, answers heartbeats, and gets leases.
  * @module
  */
 import { assertNever, later } from "../../../../core/kernel/index.ts";
@@ -13,14 +13,14 @@ import {
 import { endRetirement, refuseClaim, reportedClaimOf, reviewClaims } from "../grants/own-claims.ts";
 import { adoptMemory, dropCommittedTicks } from "../grants/tick-memory.ts";
 import { reportLostPredecessor, stopAwaiting } from "../recovery/findings.ts";
-import { isKeptOnDisks } from "../recovery/kept-ledgers.ts";
-import { noteChange } from "../recovery/later-ledger.ts";
-import { ledgerPositionOf, persist, sendTo } from "../ring-state.ts";
+import { isKeptOnDisks } from "../recovery/kept-states.ts";
+import { noteChange } from "../recovery/later-state.ts";
+import { statePositionOf, persist, sendTo } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import type {
   RingHeartbeat,
   LeaderMessage,
-  LedgerCommit,
+  StateCommit,
   Publish,
   RingAnnouncement,
 } from "../wire.ts";
@@ -34,7 +34,7 @@ import {
 import { forgetAttempts, setElectionTimer } from "../consensus/campaign-state.ts";
 import { campaignNow } from "./candidate.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
-import type { LedgerChange } from "../ledger.ts";
+import type { ReplicatedChange } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import { abandonHistory, becomeFollower, followSelf, leaveRing, setLeft } from "./roles.ts";
 import { isLongLeaderless } from "../consensus/election-rank.ts";
@@ -43,7 +43,7 @@ import { announceTo, sendStatus } from "./status-messages.ts";
 export function onAnnounce(step: RingStep, from: string, announce: RingAnnouncement): void {
   const { ring } = step;
   const { term, historyId } = announce;
-  const own = ledgerPositionOf(ring).historyId;
+  const own = statePositionOf(ring).historyId;
   if (announce.isOver)
     return own === historyId && term >= ring.term ? onRingEnd(step, from) : undefined;
   const isForeign = own !== 0 && own !== historyId;
@@ -63,7 +63,7 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
   if (message.term !== ring.term) return sendStatus(step, from);
   if (from !== ring.role.leader) {
     // The leader was only slow. It must announce itself again, because this node may have
-    // given up its ledger meanwhile.
+    // given up its replicated state meanwhile.
     const isBack = message.type === "beat" && ring.role.leader === undefined;
     return isBack ? sendStatus(step, from) : undefined;
   }
@@ -88,7 +88,7 @@ export function onLeaderMessage(step: RingStep, from: string, message: LeaderMes
 }
 
 /**
- * Followers learn of the end from the last commit. A node that still has a ledger has missed
+ * Followers learn of the end from the last commit. A node that still has a replicated state has missed
  * commits, and must not start the next ring from its outdated state.
  */
 function onRingEnd(step: RingStep, leader: string): void {
@@ -96,7 +96,7 @@ function onRingEnd(step: RingStep, leader: string): void {
   const isOutdated = isLeased(ring.rule) && !ring.told.isClosing;
   // The disks of the last members have those commits, so this node waits for them.
   if (isOutdated && isKeptOnDisks(ring)) return;
-  if (isOutdated && (ring.ledger?.records.size ?? 0) > 0)
+  if (isOutdated && (ring.replicated?.records.size ?? 0) > 0)
     step.notify({ type: "ringMemoryLost", cause: "restarted", names: [leader] });
   endRing(step);
 }
@@ -117,7 +117,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
   enterTerm(ring, term);
   adoptMemory(step, memoryMs);
   stopAwaiting(ring);
-  step.cluster.crashedLedgers.delete(ring.name);
+  step.cluster.crashedStates.delete(ring.name);
   forgetAttempts(ring);
   step.relink(leader);
   step.notify({ type: "ringChanged" });
@@ -127,7 +127,7 @@ function follow(step: RingStep, leader: string, { term, memoryMs }: RingAnnounce
 function register(step: RingStep, leader: string): void {
   const { voterId, run, told: settings, floor, strangersFloor, ticks } = step.ring;
   const claims = Array.from(step.ring.claims.values(), (claim) => reportedClaimOf(step, claim));
-  const { id } = ledgerPositionOf(step.ring);
+  const { id } = statePositionOf(step.ring);
   const floors = { floor, strangersFloor };
   sendTo(step, leader, {
     type: "enrol",
@@ -144,7 +144,7 @@ function register(step: RingStep, leader: string): void {
 
 function accept(step: RingStep, from: string, { change, completesQuorum }: Publish): void {
   const { ring } = step;
-  const { id, term, version } = ledgerPositionOf(ring);
+  const { id, term, version } = statePositionOf(ring);
   if (change.position.term !== ring.term) return;
   // Without a policy, another side can have reached the same term, and a higher version.
   const isOthers = change.baseId === 0 && change.position.id !== id && from !== step.self;
@@ -154,17 +154,16 @@ function accept(step: RingStep, from: string, { change, completesQuorum }: Publi
     takeChange(step, change);
   }
   answer(step, from);
-  if (completesQuorum === true && ledgerPositionOf(ring).id === change.position.id)
-    takeCommit(step);
+  if (completesQuorum === true && statePositionOf(ring).id === change.position.id) takeCommit(step);
 }
 
 /**
  * Applies a change. The node gives up at once what the change takes, and uses what it grants only
  * after the commit.
  */
-export function takeChange(step: RingStep, change: LedgerChange): void {
+export function takeChange(step: RingStep, change: ReplicatedChange): void {
   const { ring } = step;
-  const before = ring.ledger?.members;
+  const before = ring.replicated?.members;
   noteChange(step, change);
   const { members } = storeChange(ring, change);
   extendLeaseBound(step);
@@ -172,31 +171,31 @@ export function takeChange(step: RingStep, change: LedgerChange): void {
   if (members !== before) step.notify({ type: "ringChanged" });
 }
 
-function onCommit(step: RingStep, { version, isPriorOnly }: LedgerCommit): void {
+function onCommit(step: RingStep, { version, isPriorOnly }: StateCommit): void {
   const { ring } = step;
-  const { ledger } = ring;
-  if (ledger?.position.term !== ring.term || ledger.position.version !== version) return;
+  const { replicated } = ring;
+  if (replicated?.position.term !== ring.term || replicated.position.version !== version) return;
   if (isPriorOnly) dropPrior(ring);
   else takeCommit(step);
 }
 
 export function takeCommit(step: RingStep): void {
   const { ring } = step;
-  if (ring.ledger === undefined) return;
-  const { members } = ring.ledger;
+  if (ring.replicated === undefined) return;
+  const { members } = ring.replicated;
   // Also for a repeated commit: if the node was no member when it retired, no further commit may
   // come.
   if (ring.isRetired && members.every(({ run }) => run !== ring.run)) endRetirement(ring);
   if (ring.isCommitted) return;
   // A view without voters would be a quorum of itself. Only its leader keeps it, to end the ring.
   if (members.length === 0 && ring.role.lead === undefined) {
-    // This may be the first ledger that the node has received.
+    // This may be the first replicated state that the node has received.
     markCommitted(ring, ring.committed);
     reportRecords(step);
     return endRing(step);
   }
   dropPrior(ring);
-  dropCommittedTicks(step, ring.ledger);
+  dropCommittedTicks(step, ring.replicated);
   // Rings with records have no grants.
   const hasOnlyRecords = ring.committed === members && (ring.changedRecords?.length ?? 0) > 0;
   markCommitted(ring, members);
@@ -207,21 +206,21 @@ export function takeCommit(step: RingStep): void {
 
 /** Reports the records that have changed, if they are committed. */
 export function reportRecords({ ring, notify }: RingStep): void {
-  const { ledger, changedRecords } = ring;
-  if (ledger === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
+  const { replicated, changedRecords } = ring;
+  if (replicated === undefined || !ring.isCommitted || changedRecords?.length === 0) return;
   markRecordsReported(ring);
-  const keys = [...(changedRecords ?? ledger.records.keys())];
+  const keys = [...(changedRecords ?? replicated.records.keys())];
   const records = keys
     .filter((key) => key !== CHECKPOINTS_KEY)
-    .map((key) => ({ key, value: ledger.records.get(key) }));
+    .map((key) => ({ key, value: replicated.records.get(key) }));
   const isWhole = changedRecords === undefined;
-  notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(ledger), isWhole });
+  notify({ type: "recordsChanged", records, checkpoints: checkpointsOf(replicated), isWhole });
 }
 
 function onHeartbeat(step: RingStep, from: string, heartbeat: RingHeartbeat): void {
   const { ring } = step;
   const { read } = heartbeat;
-  if (ledgerPositionOf(ring).term !== ring.term) return;
+  if (statePositionOf(ring).term !== ring.term) return;
   noteHeartbeat(step, heartbeat);
   // The leader resigns before it votes, so it needs no promise of its own.
   if (read !== undefined && from !== step.self) makePromise(step, read.holder, ring.term);
@@ -231,7 +230,7 @@ function onHeartbeat(step: RingStep, from: string, heartbeat: RingHeartbeat): vo
 
 function answer(step: RingStep, leader: string, readStamp?: number): void {
   const { lastHeartbeat, term } = step.ring;
-  const { version } = ledgerPositionOf(step.ring);
+  const { version } = statePositionOf(step.ring);
   const round = lastHeartbeat.term === term ? lastHeartbeat.round : 0;
   sendTo(step, leader, { type: "accepted", version, round, stamp: step.now, readStamp });
 }

@@ -11,7 +11,7 @@ import type { RingCase } from "../test/led-ring.ts";
 import type { Accepted, RingRegistration } from "../wire.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { advanceLeader, dropFollower, onFollowerMessage } from "./leader.ts";
-import { setRecord } from "../ledger.ts";
+import { setRecord } from "../replicated-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 
 const HEAD = { ring: "r", term: 1 };
@@ -117,7 +117,7 @@ test("a batch of writes commits its last epoch", () => {
       epoch: { id, adopts: "none" },
     });
   write(step, 3);
-  expect(step.ledger.epoch?.id).toBe(2);
+  expect(step.replicated.epoch?.id).toBe(2);
 });
 
 test("a leader that resigns fails the writes that are in flight, queued or new", () => {
@@ -149,7 +149,7 @@ test.for([
   "after the exit of %s (with disks: %s), the leader's role is %s",
   ([names, hasDisk, role]) => {
     const step = new LedRing();
-    for (const { process } of step.ledger.members) Object.assign(process!, { hasDisk });
+    for (const { process } of step.replicated.members) Object.assign(process!, { hasDisk });
     for (const name of names) step.exit(name);
     write(step);
     expect(step.ring.role.type).toBe(role);
@@ -171,7 +171,7 @@ test.for<RingCase>([
   expect(step.ring.isCommitted).toBe(lack === "nothing");
 });
 
-test("a follower that registers gets the ledger if it lacks it, and a commit only if there was one", () => {
+test("a follower that registers gets the replicated state if it lacks it, and a commit only if there was one", () => {
   const step = new LedRing();
   enrol(step, {});
   enrol(step, { id: 9 });
@@ -208,10 +208,10 @@ test("a claim keeps its place in the queue under a new leader, and its release p
   enrol(step.at(100), { claims: [{ ...claim, waitedMs: 101 }] });
   work(step);
   accept(step, "abc");
-  expect(step.ledger.grants.get("lock:x")?.run).toBe(12);
+  expect(step.replicated.grants.get("lock:x")?.run).toBe(12);
   onFollowerMessage(step, step.lead, "b", { ...HEAD, type: "release", id: 1 });
   work(step);
-  expect(step.ledger.grants.get("lock:x")?.run).toBe(13);
+  expect(step.replicated.grants.get("lock:x")?.run).toBe(13);
 });
 
 test("an answer neither undoes an earlier answer nor confirms the future", () => {
@@ -252,7 +252,7 @@ test("the leader announces itself to a member that has lost it", () => {
 test("a member without the ring open counts as silent at once", () => {
   const step = new LedRing();
   onRingMessage(step, "b", step.status("b", { rule: "" }));
-  expect(isSilent(step, step.lead, step.ledger.members[1]!)).toBe(true);
+  expect(isSilent(step, step.lead, step.replicated.members[1]!)).toBe(true);
 });
 
 test("the leader polls a dropped follower, and remembers its lease until the lease ends", () => {
@@ -316,7 +316,10 @@ test.for<RingCase>([
 test.for<RingCase>([
   ["has returned a tick", (step) => step.grant("a", "tick:x")],
   ["has a queued write", ({ lead }) => lead.writes.push({ id: 1, records: [], epoch: undefined })],
-  ["is the older of two voters", ({ ledger }) => (ledger.members = ledger.members.slice(0, 2))],
+  [
+    "is the older of two voters",
+    ({ replicated }) => (replicated.members = replicated.members.slice(0, 2)),
+  ],
 ])("a closing leader that %s publishes before it transfers leadership", ([, arrange]) => {
   const step = new LedRing();
   arrange(step);
@@ -344,7 +347,7 @@ test("a closing leader reports no quorum that the previous view has not given", 
 });
 
 test.for<RingCase>([
-  ["records", ({ ledger }) => setRecord(ledger, SAMPLE_RECORD)],
+  ["records", ({ replicated }) => setRecord(replicated, SAMPLE_RECORD)],
   ["ticks", (step) => step.grant("a", "tick:x", { isTaken: true })],
 ])("the last member of a ring with %s waits one heartbeat for a successor", ([, arrange]) => {
   const step = new LedRing("majority", "a");
@@ -352,11 +355,11 @@ test.for<RingCase>([
   step.lead.followers.delete("b");
   arrange(step);
   close(step, "a");
-  expect([step.ledger.members.length, step.lead.reviewAt, step.sentTo("b").at(-1)]).toMatchObject([
-    1,
-    500,
-    { type: "canvass" },
-  ]);
+  expect([
+    step.replicated.members.length,
+    step.lead.reviewAt,
+    step.sentTo("b").at(-1),
+  ]).toMatchObject([1, 500, { type: "canvass" }]);
   work(step.at(500));
   accept(step, "a");
   expect(step.sentTo("b")).toMatchObject([{ isOver: true, lastToken: 100 }]);
@@ -386,11 +389,11 @@ test("a try is refused once the holder has answered, and an ordinary claim keeps
   expect(step.sentTo("c")).toMatchObject([{ type: "beat" }, { type: "refusal", id: 2 }]);
 });
 
-test("a released lock leaves the ledger and the leader's index", () => {
+test("a released lock leaves the replicated state and the leader's index", () => {
   const step = new LedRing();
   step.grant("b", "lock:x");
   write(step);
-  expect([step.ledger.grants.size, step.lead.openGrants.size]).toEqual([0, 0]);
+  expect([step.replicated.grants.size, step.lead.openGrants.size]).toEqual([0, 0]);
 });
 
 test("with an arbiter, a ring ends only after the record lists no voter", () => {
@@ -403,12 +406,12 @@ test("with an arbiter, a ring ends only after the record lists no voter", () => 
   const record = { version: "v", value: JSON.stringify(arbitration.call?.leader) };
   onArbiterAnswer(step, { type: "arbitrated", ring: "r", id: 1, record, hasFailed: false });
   work(step);
-  expect(step.ring.ledger).toBeUndefined();
+  expect(step.ring.replicated).toBeUndefined();
 });
 
 test("a leader without the store transfers leadership to a member with the store", () => {
   const step = new LedRing();
-  setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
+  setRecord(step.replicated, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
   step.configure("b", { kept: "s.1" });
   step.lead.isDue = true;
   work(step);

@@ -24,7 +24,7 @@ import { nextGrants, inheritRegistration, raiseLeaderFloor } from "../grants/nex
 import { forgetHolder } from "../grants/tick-memory.ts";
 import { oldMembersTokenBound } from "../grants/token-clock.ts";
 import { refuseTries, noteTry } from "../grants/try-claims.ts";
-import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-ledgers.ts";
+import { mayBootstrapAgain, outlivesRing } from "../recovery/kept-states.ts";
 import { sendTo, sendToEach } from "../ring-state.ts";
 import type { RingStep } from "../ring-state.ts";
 import type {
@@ -47,8 +47,8 @@ import { CHECKPOINTS_KEY, nextRecords } from "../consensus/checkpoints.ts";
 import { takeCommit } from "./follower.ts";
 import { transferLeadership } from "./leadership-transfer.ts";
 import { publish, renewWitnesses, noteCommit, notePriorCommit } from "./leadership.ts";
-import { snapshotOf, viewsOf } from "../ledger.ts";
-import type { Grant, Ledger, LedgerRecord, ViewMember } from "../ledger.ts";
+import { snapshotOf, viewsOf } from "../replicated-state.ts";
+import type { Grant, ReplicatedState, ReplicatedRecord, ViewMember } from "../replicated-state.ts";
 import { nextView, viewChange, forgetWeightChanges } from "./next-view.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless, leaveRing } from "./roles.ts";
@@ -104,7 +104,8 @@ export function onOutsiderStatus(
     roster.finalPoll?.pending.delete(from);
   if (status.rule !== String(ring.rule)) {
     dropFollower(step, lead, from);
-    if (ring.ledger?.members.some(({ name }) => name === from) === true) roster.closed.add(from);
+    if (ring.replicated?.members.some(({ name }) => name === from) === true)
+      roster.closed.add(from);
   } else if (status.term <= ring.term) {
     if (status.attempt === 0 && status.leaderName === "") announceTo(step, [from]);
   } else if (status.leaderName !== "" && status.leaderName !== step.self) becomeLeaderless(step);
@@ -125,24 +126,28 @@ export function dropFollower(step: RingStep, lead: LeaderState, name: string): v
 /** Does the leader's work that the last input or the time has made possible. */
 export function advanceLeader(step: RingStep, lead: LeaderState): void {
   const { ring } = step;
-  const ledger = ring.ledger as Ledger;
+  const replicated = ring.replicated as ReplicatedState;
   if (sendHeartbeats(step, lead) === "resign")
     return becomeLeaderless(step, step.timing.heartbeatMs);
-  if (lead.isDue && hasLostQuorum(step, ledger)) return becomeLeaderless(step);
-  if (step.now >= lead.reviewAt) pollMissing(step, lead, ledger);
-  if (!ring.isCommitted) commit(step, lead, ledger);
-  if (ring.isCommitted && lead.isDue) proceed(step, lead, ledger);
+  if (lead.isDue && hasLostQuorum(step, replicated)) return becomeLeaderless(step);
+  if (step.now >= lead.reviewAt) pollMissing(step, lead, replicated);
+  if (!ring.isCommitted) commit(step, lead, replicated);
+  if (ring.isCommitted && lead.isDue) proceed(step, lead, replicated);
   if (ring.rule === "arbiter" && ring.role.lead === lead) keepLeaderRecord(step, lead);
 }
 
 /** Whether so many voters have exited that only a recovery can continue the ring. */
-function hasLostQuorum({ ring: { rule }, cluster }: RingStep, ledger: Ledger): boolean {
+function hasLostQuorum(
+  { ring: { rule }, cluster }: RingStep,
+  replicated: ReplicatedState,
+): boolean {
   if (!isLeased(rule) || rule === "arbiter") return false;
   const hasExited = (member: ViewMember): boolean => cluster.hasExited(member);
-  if (!ledger.members.some(hasExited) && ledger.prior?.some(hasExited) !== true) return false;
+  if (!replicated.members.some(hasExited) && replicated.prior?.some(hasExited) !== true)
+    return false;
   const remains = (voter: ViewMember): boolean =>
     !cluster.hasExited(voter) || voter.process?.hasDisk === true;
-  return viewsOf(ledger).some((view) => !isQuorum(rule, votersOf(view, remains)));
+  return viewsOf(replicated).some((view) => !isQuorum(rule, votersOf(view, remains)));
 }
 
 function registerFollower(
@@ -154,16 +159,16 @@ function registerFollower(
   const { ring, now } = step;
   const roster = lead as Owning<LeaderRoster>;
   const { voterId, run, settings, id, stamp } = registration;
-  const ledger = ring.ledger as Ledger;
-  const { version } = ledger.position;
-  const isLate = ledger.members.length === 0 && id !== 0;
-  if (isLate && mayBootstrapAgain(step, ledger, { name, run, settings })) return;
+  const replicated = ring.replicated as ReplicatedState;
+  const { version } = replicated.position;
+  const isLate = replicated.members.length === 0 && id !== 0;
+  if (isLate && mayBootstrapAgain(step, replicated, { name, run, settings })) return;
   const follower: Follower = {
     name,
     voterId,
     run,
     settings,
-    version: id === ledger.position.id ? version : 0,
+    version: id === replicated.position.id ? version : 0,
     round: 0,
     missedHeartbeats: 0,
     latest: { stamp, at: now },
@@ -182,7 +187,7 @@ function registerFollower(
   if (follower.version === 0) {
     const { opening } = lead;
     const isNext = opening?.baseId === id && opening.position.version === version;
-    sendTo(step, name, { type: "publish", change: isNext ? opening : snapshotOf(ledger) });
+    sendTo(step, name, { type: "publish", change: isNext ? opening : snapshotOf(replicated) });
   }
   if (ring.isCommitted) sendTo(step, name, { type: "commit", version, isPriorOnly: false });
   scheduleExtraRound(step, lead, follower);
@@ -219,22 +224,26 @@ function onAccepted(
   if (wasSilent) scheduleExtraRound(step, lead, follower);
 }
 
-function commit(step: RingStep, lead: LeaderState, ledger: Ledger): void {
+function commit(step: RingStep, lead: LeaderState, replicated: ReplicatedState): void {
   const { ring } = step;
-  const { version } = ledger.position;
-  invariant(ledger.position.term === ring.term, "a leader commits only a ledger of its own term");
+  const { version } = replicated.position;
+  invariant(
+    replicated.position.term === ring.term,
+    "a leader commits only a state of its own term",
+  );
   const hasAccepted = (follower: Follower): boolean => follower.version >= version;
-  // The leader's answer to itself proves that its disk has the ledger.
+  // The leader's answer to itself proves that its disk has the replicated state.
   if ((lead.followers.get(step.self)?.version ?? 0) < version) return;
   const isChosen =
     ring.rule === "arbiter"
       ? isWithAllListed(step, lead, hasAccepted)
-      : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, ledger, hasAccepted);
+      : hasQuorum(step, lead, hasAccepted) && !awaitsOtherHalf(step, lead, replicated, hasAccepted);
   if (!isChosen) {
     // A leaving leader may exit before the new voters answer. They could then never get the
     // votes of the previous view.
     const isLeaving = ring.told.isClosing && !lead.isPriorCommitSent && ring.rule !== "arbiter";
-    if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [ledger.prior ?? ledger.members])) return;
+    if (!isLeaving || !hasQuorum(step, lead, hasAccepted, [replicated.prior ?? replicated.members]))
+      return;
     notePriorCommit(lead);
   } else {
     noteCommit(lead, version);
@@ -256,7 +265,7 @@ function commit(step: RingStep, lead: LeaderState, ledger: Ledger): void {
 function awaitsOtherHalf(
   step: RingStep,
   lead: LeaderState,
-  { members }: Ledger,
+  { members }: ReplicatedState,
   hasAccepted: (one: Follower) => boolean,
 ): boolean {
   const voters = members.filter(({ isVoter }) => isVoter);
@@ -283,49 +292,53 @@ function isWithAllListed(
 }
 
 /**
- * The ledger is committed: releases the followers that leave, and publishes the next change, if
+ * The replicated state is committed: releases the followers that leave, and publishes the next change, if
  * there is one.
  */
-function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
+function proceed(step: RingStep, lead: LeaderState, replicated: ReplicatedState): void {
   const { ring, cluster, self } = step;
-  if (ledger.members.length === 0) return announceRingEnd(step, lead);
+  if (replicated.members.length === 0) return announceRingEnd(step, lead);
   clearDue(lead);
   for (const { name, run, voterId, settings } of lead.followers.values()) {
-    if (!settings.isClosing || name === self || ledger.members.some((member) => member.run === run))
+    if (
+      !settings.isClosing ||
+      name === self ||
+      replicated.members.some((member) => member.run === run)
+    )
       continue;
     // A process that has restarted from its disk has the vote of its predecessor, and deletes it when it leaves.
-    if (ledger.members.some((member) => member.isVoter && member.voterId === voterId)) continue;
+    if (replicated.members.some((member) => member.isVoter && member.voterId === voterId)) continue;
     sendTo(step, name, { type: "farewell" });
     dropFollower(step, lead, name);
   }
   renewWitnesses(step, lead);
-  if (transferLeadership(step, lead, ledger)) return;
-  // If only a minority accepted a change, its ledgers would be ahead of those of all electable
+  if (transferLeadership(step, lead, replicated)) return;
+  // If only a minority accepted a change, its replicated states would be ahead of those of all electable
   // members.
   if (isLeased(ring.rule) && ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) {
     if (lead.heartbeats > 1) return;
   }
-  const view = nextView(step, lead, ledger);
+  const view = nextView(step, lead, replicated);
   if (view.length > 0) (lead as Owning<LeaderRoster>).finalPoll = undefined;
-  else if (awaitsSuccessor(step, lead, ledger)) return;
+  else if (awaitsSuccessor(step, lead, replicated)) return;
   else
     for (const follower of lead.followers.values())
-      if (mayBootstrapAgain(step, ledger, follower)) dropFollower(step, lead, follower.name);
-  const { members, removed } = viewChange(ledger.members, view);
-  raiseLeaderFloor(lead, oldMembersTokenBound(step, ledger));
-  const { changes, lastToken } = nextGrants(step, lead, ledger, view);
-  refuseTries(step, lead, ledger, changes);
+      if (mayBootstrapAgain(step, replicated, follower)) dropFollower(step, lead, follower.name);
+  const { members, removed } = viewChange(replicated.members, view);
+  raiseLeaderFloor(lead, oldMembersTokenBound(step, replicated));
+  const { changes, lastToken } = nextGrants(step, lead, replicated, view);
+  refuseTries(step, lead, replicated, changes);
   const elders = cluster.oldMembers;
   const queue = lead as Owning<WriteQueue>;
   const writes = queue.writes.splice(0);
-  const written: LedgerRecord[] = [];
+  const written: ReplicatedRecord[] = [];
   for (const write of writes) for (const record of write.records) written.push(record);
-  const records = nextRecords(step, lead, ledger, view, written);
+  const records = nextRecords(step, lead, replicated, view, written);
   const isSame =
     members.length + removed.length + changes.size + writes.length + records.length === 0;
-  if (isSame && elders.join("\n") === ledger.elders.join("\n")) return;
+  if (isSame && elders.join("\n") === replicated.elders.join("\n")) return;
   forgetWeightChanges(lead, removed);
-  noteEvictions(step, lead, ledger.members, removed);
+  noteEvictions(step, lead, replicated.members, removed);
   const grants: Grant[] = [];
   const released: string[] = [];
   for (const [key, grant] of changes) {
@@ -346,7 +359,7 @@ function proceed(step: RingStep, lead: LeaderState, ledger: Ledger): void {
 }
 
 /** Asks members that have not registered whether they still have the ring open. */
-function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): void {
+function pollMissing(step: RingStep, lead: LeaderState, { members }: ReplicatedState): void {
   const { ring, cluster, now, timing } = step;
   const absent = members.filter(({ name }) => !lead.followers.has(name) && !lead.closed.has(name));
   const names = absent.map(({ name }) => name).filter((name) => cluster.participates(name));
@@ -373,7 +386,11 @@ function pollMissing(step: RingStep, lead: LeaderState, { members }: Ledger): vo
  * waits one heartbeat for them: a voter that exits without being removed would halt the ring.
  * A replica that would outlive the ring halts in any case, so it gets a lease time more to answer or catch up.
  */
-function awaitsSuccessor(step: RingStep, lead: LeaderState, { grants, records }: Ledger): boolean {
+function awaitsSuccessor(
+  step: RingStep,
+  lead: LeaderState,
+  { grants, records }: ReplicatedState,
+): boolean {
   const { cluster, now, timing } = step;
   if (records.size === 0 && ![...grants.values()].some(({ ttlMs }) => ttlMs > 0)) return false;
   const roster = lead as Owning<LeaderRoster>;

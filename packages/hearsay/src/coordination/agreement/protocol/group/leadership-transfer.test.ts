@@ -15,7 +15,7 @@ function degraded(names: string, rule: QuorumRule = "majority", members = "abc")
   return step;
 }
 
-const transfer = (step: LedRing): boolean => transferLeadership(step, step.lead, step.ledger);
+const transfer = (step: LedRing): boolean => transferLeadership(step, step.lead, step.replicated);
 
 test.for([true, false])("the successor is healthy (leader is eligible: %s)", (isEligible) => {
   const step = degraded("ac");
@@ -56,7 +56,7 @@ test("without a policy, a transfer is announced first, and a recovery cancels it
 });
 
 test("a degraded node ranks behind the healthy candidates", () => {
-  expect([degraded("a"), degraded("abc"), degraded("bc").withoutLedger()].map(rankOf)).toEqual([
+  expect([degraded("a"), degraded("abc"), degraded("bc").withoutState()].map(rankOf)).toEqual([
     2, 0, 0,
   ]);
 });
@@ -67,7 +67,7 @@ test.for([
 ] as const)("if %s is degraded, b's pre-vote leaves a %s", ([name, type]) => {
   const step = degraded(name);
   step.ring.role = { type: "candidate", election: step.election({}) };
-  const { position } = step.ledger;
+  const { position } = step.replicated;
   onVoteRequest(step, "b", {
     type: "canvass",
     ring: "r",

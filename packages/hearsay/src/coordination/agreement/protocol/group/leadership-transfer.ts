@@ -10,36 +10,45 @@ import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, TransferState } from "../leader-state.ts";
 import { pauseTransfers } from "../consensus/campaign-state.ts";
 import { lacksStore } from "../consensus/checkpoints.ts";
-import type { Ledger, ViewMember } from "../ledger.ts";
+import type { ReplicatedState, ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { votersOf } from "../consensus/vote-count.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 
-/** Transfers leadership if that is due and possible, and returns whether it did. The ledger must be committed. */
-export function transferLeadership(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+/** Transfers leadership if that is due and possible, and returns whether it did. The replicated state must be committed. */
+export function transferLeadership(
+  step: RingStep,
+  lead: LeaderState,
+  replicated: ReplicatedState,
+): boolean {
   const { told } = step.ring;
-  if (told.isEligible && !lacksStore(ledger, told)) return transferAsDegraded(step, lead, ledger);
-  return lead.writes.length === 0 && transferAsUnfit(step, lead, ledger);
+  if (told.isEligible && !lacksStore(replicated, told))
+    return transferAsDegraded(step, lead, replicated);
+  return lead.writes.length === 0 && transferAsUnfit(step, lead, replicated);
 }
 
-function transferAsUnfit(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+function transferAsUnfit(step: RingStep, lead: LeaderState, replicated: ReplicatedState): boolean {
   // First publish this node's releases. Otherwise its successor would count a returned tick as run.
-  if ([...ledger.grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
+  if ([...replicated.grants.values()].some(({ run, isTaken }) => run === step.ring.run && !isTaken))
     return false;
-  if (isLeavingPair(step, ledger.members)) return false;
-  const successors = successorsOf(step, lead, ledger);
+  if (isLeavingPair(step, replicated.members)) return false;
+  const successors = successorsOf(step, lead, replicated);
   const successor = successors.find(({ name }) => !step.cluster.isDegraded(name)) ?? successors[0];
   if (successor !== undefined) resignFor(step, successor);
   return successor !== undefined;
 }
 
 /** The node stays a member, so its grants and its lease continue under the successor. */
-function transferAsDegraded(step: RingStep, lead: LeaderState, ledger: Ledger): boolean {
+function transferAsDegraded(
+  step: RingStep,
+  lead: LeaderState,
+  replicated: ReplicatedState,
+): boolean {
   const { ring, cluster, now, timing } = step;
   const state = lead as Owning<TransferState>;
   const successor = cluster.isDegraded(step.self)
-    ? healthySuccessor(step, lead, ledger)
+    ? healthySuccessor(step, lead, replicated)
     : undefined;
   if (successor === undefined) {
     state.resignsAt = undefined;
@@ -67,23 +76,27 @@ function transferAsDegraded(step: RingStep, lead: LeaderState, ledger: Ledger): 
 function healthySuccessor(
   step: RingStep,
   lead: LeaderState,
-  ledger: Ledger,
+  replicated: ReplicatedState,
 ): ViewMember | undefined {
   if (step.ring.rule !== "arbiter" && !hasQuorum(step, lead, isAnswering)) return undefined;
-  return successorsOf(step, lead, ledger).find(
+  return successorsOf(step, lead, replicated).find(
     ({ name, isVoter }) => isVoter && !step.cluster.isDegraded(name),
   );
 }
 
 /** The members that could lead now. The youngest is first, because a rolling deployment replaces it last. */
-function successorsOf({ ring, self }: RingStep, lead: LeaderState, ledger: Ledger): ViewMember[] {
+function successorsOf(
+  { ring, self }: RingStep,
+  lead: LeaderState,
+  replicated: ReplicatedState,
+): ViewMember[] {
   const listed = ring.rule === "arbiter" ? ring.arbitration.leader?.seats : undefined;
-  return ledger.members.toReversed().filter((member) => {
+  return replicated.members.toReversed().filter((member) => {
     const follower = followerOf(lead, member);
     if (follower === undefined || listed?.includes(member.voterId) === false) return false;
     if (member.name === self || !isAnswering(follower)) return false;
-    if (ring.told.isEligible && lacksStore(ledger, follower.settings)) return false;
-    return follower.settings.isEligible && follower.version >= ledger.position.version;
+    if (ring.told.isEligible && lacksStore(replicated, follower.settings)) return false;
+    return follower.settings.isEligible && follower.version >= replicated.position.version;
   });
 }
 

@@ -9,7 +9,7 @@ import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
 import { CHECKPOINTS_KEY, checkpointsOf } from "../consensus/checkpoints.ts";
 import { publish, winElection, witnessesOf } from "./leadership.ts";
-import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "../ledger.ts";
+import { NO_POSITION, placeholderOf, setRecord, snapshotOf } from "../replicated-state.ts";
 
 const LOST = { type: "recovered", loss: { cause: "restarted", names: ["b", "c"] } } as const;
 const EPOCH = { id: 7, adopts: "all" } as const;
@@ -38,13 +38,13 @@ test("a new leader respects the longest lease that a voter reports, and its own 
 
 test("a new leader continues its predecessor's joint consensus and open ticks", () => {
   const step = new LedRing();
-  const prior = step.ledger.members.slice(1);
-  step.ledger.prior = prior;
+  const prior = step.replicated.members.slice(1);
+  step.replicated.prior = prior;
   step.grant("b", "tick:x");
   const lead = win(step, { type: "elected" });
   expect(step.ring).toMatchObject({
     isCommitted: false,
-    ledger: { prior, lastToken: 100, position: { term: 2, version: 2 } },
+    replicated: { prior, lastToken: 100, position: { term: 2, version: 2 } },
   });
   expect([areTicksRecorded(lead), [...lead.openGrants]]).toEqual([false, ["tick:x"]]);
 });
@@ -56,7 +56,7 @@ test("a published tick waits for the arbiter's record", () => {
 });
 
 test("a new ring consists of its eligible supporters, sorted by name, and has their ticks", () => {
-  const step = new LedRing().withoutLedger();
+  const step = new LedRing().withoutState();
   win(
     step,
     { type: "bootstrapped", loss: undefined },
@@ -67,10 +67,10 @@ test("a new ring consists of its eligible supporters, sorted by name, and has th
       e: { isVote: false },
     },
   );
-  expect(step.ring.ledger?.members).toMatchObject(
+  expect(step.ring.replicated?.members).toMatchObject(
     ["a", "b", "c"].map((name) => ({ name, settledWeight: 1 })),
   );
-  expect(ticksOf(step.ring.ledger)).toMatchObject([{ key: "tick:x" }]);
+  expect(ticksOf(step.ring.replicated)).toMatchObject([{ key: "tick:x" }]);
 });
 
 test.for([
@@ -79,17 +79,17 @@ test.for([
 ] as const)(
   "a ring bootstrapped with the former voter id %i adopts stored rows: %s",
   ([id, adopts]) => {
-    const step = new LedRing().withoutLedger();
+    const step = new LedRing().withoutState();
     step.ring.formerVoterId = id;
     win(step, { type: "bootstrapped", loss: undefined });
-    expect(step.ring.ledger?.epoch?.adopts).toBe(adopts);
+    expect(step.ring.replicated?.epoch?.adopts).toBe(adopts);
   },
 );
 
 test("after a recovery, absent members lose their votes, and keep their keys until all leases have ended", () => {
   const step = new LedRing();
   expect(win(step, LOST, { b: { voterId: 9 }, d: {} }).inheritedEndAt).toBe(6100);
-  expect(step.ring.ledger?.members).toMatchObject([
+  expect(step.ring.replicated?.members).toMatchObject([
     { isVoter: true },
     { voterId: 9 },
     { isVoter: false },
@@ -99,30 +99,30 @@ test("after a recovery, absent members lose their votes, and keep their keys unt
 
 test("a loss of commits is reported, and renews the epoch, the tokens and the tick memory", () => {
   const step = new LedRing();
-  step.ledger.epoch = EPOCH;
+  step.replicated.epoch = EPOCH;
   step.grant("b", "lock:x");
   expect(win(step, LOST).grantsAt).toBe(100);
   expect(step.eventsOf("ringMemoryLost")).toMatchObject([LOST.loss]);
   expect(step.ring).toMatchObject({
     memory: { since: 100 },
-    ledger: { epoch: { adopts: "none", mergedIn: 0 } },
+    replicated: { epoch: { adopts: "none", mergedIn: 0 } },
   });
-  expect(step.ring.ledger?.grants.get("lock:x")?.token).toBeGreaterThan(100 * DRAWS_PER_MS);
+  expect(step.ring.replicated?.grants.get("lock:x")?.token).toBeGreaterThan(100 * DRAWS_PER_MS);
 });
 
 test("a recovery without a loss keeps the epoch, and moves tokens to the clock", () => {
   const step = new LedRing();
-  step.ledger.epoch = EPOCH;
+  step.replicated.epoch = EPOCH;
   win(step, { ...LOST, loss: undefined });
-  expect(step.ring.ledger?.epoch).toEqual(EPOCH);
-  expect(step.ring.ledger?.lastToken).toBeGreaterThan(100 * DRAWS_PER_MS);
+  expect(step.ring.replicated?.epoch).toEqual(EPOCH);
+  expect(step.ring.replicated?.lastToken).toBeGreaterThan(100 * DRAWS_PER_MS);
 });
 
 test.for<RingCase>([
   ["the leader has no lease", ({ ring }) => (ring.leaseUntil = undefined)],
   [
     "a member has external work",
-    ({ ledger }) => Object.assign(ledger.members[2]!.process!, { hasExternalWork: true }),
+    ({ replicated }) => Object.assign(replicated.members[2]!.process!, { hasExternalWork: true }),
   ],
 ])("after a loss, grants wait for all leases if %s", ([, arrange]) => {
   const step = new LedRing();
@@ -137,9 +137,9 @@ test.for([
   "a ring of epoch 7 continues a later copy of epoch %i with its records, and adopts %s",
   ([epoch, adopts]) => {
     const step = new LedRing();
-    const prior = step.ledger.members;
-    Object.assign(step.ledger, { members: [], prior, epoch: EPOCH });
-    const position = { ...step.ledger.position, version: 8 };
+    const prior = step.replicated.members;
+    Object.assign(step.replicated, { members: [], prior, epoch: EPOCH });
+    const position = { ...step.replicated.position, version: 8 };
     win(step, {
       type: "resumed",
       predecessor: {
@@ -149,7 +149,7 @@ test.for([
         records: [SAMPLE_RECORD],
       },
     });
-    expect(snapshotOf(step.ring.ledger!)).toMatchObject({
+    expect(snapshotOf(step.ring.replicated!)).toMatchObject({
       prior,
       position: { historyId: 5, version: 9 },
       origin: { position, term: 2 },
@@ -161,26 +161,26 @@ test.for([
 
 test("a recovery merges the rows of a rival ring that has yielded", () => {
   const step = new LedRing();
-  step.ledger.epoch = EPOCH;
+  step.replicated.epoch = EPOCH;
   win(step, { ...LOST, loss: undefined }, { d: { position: NO_POSITION, formerVoterId: 9 } });
-  expect(step.ring.ledger?.epoch?.mergedIn).toBe(0);
+  expect(step.ring.replicated?.epoch?.mergedIn).toBe(0);
 });
 
 test("a recovery without the store moves the checkpoint from the records to the epoch", () => {
   const step = new LedRing();
-  setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
+  setRecord(step.replicated, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.1 ") });
   win(step, { ...LOST, loss: undefined });
-  expect([checkpointsOf(step.ring.ledger!).base, step.ring.ledger?.epoch?.checkpoint]).toEqual([
-    "",
-    "s.1",
-  ]);
+  expect([
+    checkpointsOf(step.ring.replicated!).base,
+    step.ring.replicated?.epoch?.checkpoint,
+  ]).toEqual(["", "s.1"]);
 });
 
 test("witnesses are active voters, and name no process whose vote is on a disk", () => {
   const step = new LedRing("majority", "ab");
-  Object.assign(step.ledger.members[1]!.process!, { hasDisk: true });
-  step.ledger.members = [
-    ...step.ledger.members,
+  Object.assign(step.replicated.members[1]!.process!, { hasDisk: true });
+  step.replicated.members = [
+    ...step.replicated.members,
     placeholderOf(step.register("c")),
     { ...step.register("d"), isVoter: false },
   ];

@@ -1,16 +1,16 @@
 /**
- * How a candidate becomes the leader, and how the leader publishes a ledger.
+ * How a candidate becomes the leader, and how the leader publishes a replicated state.
  * @module
  */
 import { Deadlines, invariant, later, NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { indexChange, indexLedger } from "../grants/grant-index.ts";
+import { indexChange, indexState } from "../grants/grant-index.ts";
 import { inheritAnswers, limitMemory, ticksOf } from "../grants/tick-memory.ts";
 import { lostTokenBound, renewTokens } from "../grants/token-clock.ts";
 import { MAX_GRANTS } from "../limits.ts";
 import { forgetSighting } from "../recovery/findings.ts";
 import type { ElectionResult } from "../recovery/recovery.ts";
-import { drawId, drawTimed, ledgerPositionOf, sendToEach } from "../ring-state.ts";
+import { drawId, drawTimed, statePositionOf, sendToEach } from "../ring-state.ts";
 import type { Election, RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState, Owning, PublicationState } from "../leader-state.ts";
 import { NO_WITNESSES } from "../wire.ts";
@@ -18,8 +18,14 @@ import type { StoredCopy, Witnesses } from "../wire.ts";
 import { CHECKPOINTS_KEY, checkpointsOf, lacksStore } from "../consensus/checkpoints.ts";
 import { bystandersOf, earlyCommitTest, passesLock } from "../consensus/early-commit.ts";
 import { takeChange } from "./follower.ts";
-import { emptyLedger, isPlaceholder, setRecord, snapshotOf, viewsOf } from "../ledger.ts";
-import type { LedgerChange, LedgerEpoch, ViewMember } from "../ledger.ts";
+import {
+  emptyReplicatedState,
+  isPlaceholder,
+  setRecord,
+  snapshotOf,
+  viewsOf,
+} from "../replicated-state.ts";
+import type { ReplicatedChange, StateEpoch, ViewMember } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import { becomeLeader } from "./roles.ts";
 import { wantsVoters } from "../consensus/standby-voters.ts";
@@ -27,7 +33,7 @@ import { announceTo, announceToAll } from "./status-messages.ts";
 import { supportersOf } from "../consensus/vote-count.ts";
 
 /** What a publication changes. */
-export type LedgerEdit = Omit<LedgerChange, "position" | "baseId" | "prior">;
+export type StateEdit = Omit<ReplicatedChange, "position" | "baseId" | "prior">;
 
 interface TermStart {
   /** When all leases of earlier terms have ended. */
@@ -40,9 +46,9 @@ interface TermStart {
   readonly lastToken?: number | undefined;
   /** See `LeaderState.grantsAt`. */
   readonly grantsAt?: Instant;
-  /** Whether the ledger may lack commits of earlier leaders. */
+  /** Whether the replicated state may lack commits of earlier leaders. */
   readonly mayLackCommits?: boolean;
-  /** Whether the stores of replicas may have rows that the ledger lacks. `mayLackCommits` implies it. */
+  /** Whether the stores of replicas may have rows that the replicated state lacks. `mayLackCommits` implies it. */
   readonly mayLackRows?: boolean;
   /** See `ElectionResult.predecessor`. */
   readonly predecessor?: StoredCopy | undefined;
@@ -65,12 +71,12 @@ export function winElection(step: RingStep, election: Election, result: Election
   const inherited = { leasesEndAt: later(now, leasesMs) };
   if (result.type === "elected") {
     // A supporter that has given up another ring may still be ending that ring's jobs and locks.
-    const strangers = supporters.filter(([, { position }]) => position.historyId === 0);
-    const grantsAt = later(now, Math.max(0, ...strangers.map(([, status]) => status.leasesMs)));
+    const stateless = supporters.filter(([, { position }]) => position.historyId === 0);
+    const grantsAt = later(now, Math.max(0, ...stateless.map(([, status]) => status.leasesMs)));
     return startLeadership(step, { ...inherited, grantsAt });
   }
-  const before = ring.ledger?.members ?? [];
-  // A process that has given up its ledger votes with a new voter id.
+  const before = ring.replicated?.members ?? [];
+  // A process that has given up its replicated state votes with a new voter id.
   const voterIds = new Map(supporters.map(([, { run, voterId }]) => [run, voterId]));
   const remaining = before.map((member) => {
     return {
@@ -94,7 +100,7 @@ export function winElection(step: RingStep, election: Election, result: Election
     });
   const { predecessor } = result;
   const hasRivalYielded =
-    ring.ledger !== undefined &&
+    ring.replicated !== undefined &&
     supporters.some(
       ([, { position, formerVoterId }]) => position.historyId === 0 && formerVoterId !== 0,
     );
@@ -105,7 +111,7 @@ export function winElection(step: RingStep, election: Election, result: Election
       predecessor,
       mayLackRows,
       members: newcomers,
-      prior: ring.ledger?.prior,
+      prior: ring.replicated?.prior,
     });
   const { loss } = result;
   if (loss !== undefined) {
@@ -118,9 +124,9 @@ export function winElection(step: RingStep, election: Election, result: Election
   const leasesEndAt = result.type === "recovered" ? later(now, timing.graceMs) : now;
   inheritAnswers(step, election.answers.values());
   let lastToken: number | undefined;
-  if (ring.ledger !== undefined) {
-    lastToken = lostTokenBound(step, ring.ledger);
-    if (loss !== undefined) lastToken = renewTokens(step, ring.ledger, lastToken);
+  if (ring.replicated !== undefined) {
+    lastToken = lostTokenBound(step, ring.replicated);
+    if (loss !== undefined) lastToken = renewTokens(step, ring.replicated, lastToken);
   }
   const grantsAt = loss === undefined || hasNoExternalWork(step) ? now : later(now, timing.graceMs);
   startLeadership(step, {
@@ -138,16 +144,16 @@ export function winElection(step: RingStep, election: Election, result: Election
  * Whether the lost voters can have left no work behind. A member with external work gets no grant
  * before all members know of it (`next-grants.ts`), and this node's lease proves that it is a member.
  */
-function hasNoExternalWork({ ring: { ledger, leaseUntil } }: RingStep): boolean {
-  if (ledger === undefined || leaseUntil === undefined) return false;
-  return viewsOf(ledger)
+function hasNoExternalWork({ ring: { replicated, leaseUntil } }: RingStep): boolean {
+  if (replicated === undefined || leaseUntil === undefined) return false;
+  return viewsOf(replicated)
     .flat()
     .every(({ process }) => process?.hasExternalWork === false);
 }
 
 /**
  * The first publication changes nothing, like Raft's no-op entry: only a commit in this term proves
- * that the ledger is the latest.
+ * that the replicated state is the latest.
  */
 export function startLeadership(step: RingStep, start: TermStart): void {
   const { ring, cluster, now } = step;
@@ -156,38 +162,38 @@ export function startLeadership(step: RingStep, start: TermStart): void {
   const lead = newLead(now, start, ring.floor, isLeased(ring.rule));
   const state = lead as Owning<PublicationState>;
   becomeLeader(ring, lead);
-  const ledger = ring.ledger ?? emptyLedger();
+  const replicated = ring.replicated ?? emptyReplicatedState();
   // An earlier leader may have crashed before the arbiter had its last ticks.
-  if (ticksOf(ledger).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
+  if (ticksOf(replicated).some(({ isTaken }) => !isTaken)) state.lastTickVersion = 1;
   const elders = cluster.oldMembers;
   if (members === undefined) {
-    const { lastToken, prior } = ledger;
+    const { lastToken, prior } = replicated;
     const none = { members: [], removed: [], grants: [], released: [], records: [] };
     publish(step, lead, { ...none, lastToken, elders }, prior);
   } else {
     const newHistoryId = ring.rule === "arbiter" ? ARBITRATED_HISTORY_ID : drawTimed(step);
-    const { historyId, version } = predecessor?.position ?? ledger.position;
+    const { historyId, version } = predecessor?.position ?? replicated.position;
     invariant(ring.term > (predecessor?.position.term ?? 0), "a history continues in a later term");
     const origin = predecessor
       ? { position: predecessor.position, term: ring.term }
-      : ledger.origin;
+      : replicated.origin;
     const next = { term: ring.term, version: version + 1, id: drawId(step.rng) };
     const position = { historyId: historyId === 0 ? newHistoryId : historyId, ...next };
-    for (const record of predecessor?.records ?? []) setRecord(ledger, record);
+    for (const record of predecessor?.records ?? []) setRecord(replicated, record);
     for (const tick of ring.ticks) {
-      if (ledger.grants.size < MAX_GRANTS) ledger.grants.set(tick.key, tick);
+      if (replicated.grants.size < MAX_GRANTS) replicated.grants.set(tick.key, tick);
       else limitMemory(step, now);
     }
     // The compacted records may be lost everywhere. With the checkpoint, no node could ever be
     // admitted.
-    const lacksRecords = start.prior === undefined && lacksStore(ledger, ring.told);
+    const lacksRecords = start.prior === undefined && lacksStore(replicated, ring.told);
     let epoch = epochOfTerm(step, start, position.id, lacksRecords);
     if (start.mayLackCommits === true || start.mayLackRows === true)
       epoch &&= { ...epoch, mergedIn: 0 };
-    if (lacksRecords) setRecord(ledger, { key: CHECKPOINTS_KEY, value: undefined });
-    const { prior = members, lastToken = ledger.lastToken } = start;
+    if (lacksRecords) setRecord(replicated, { key: CHECKPOINTS_KEY, value: undefined });
+    const { prior = members, lastToken = replicated.lastToken } = start;
     takeChange(step, {
-      ...snapshotOf(ledger),
+      ...snapshotOf(replicated),
       position,
       members,
       prior,
@@ -197,9 +203,9 @@ export function startLeadership(step: RingStep, start: TermStart): void {
       origin,
     });
   }
-  indexLedger(step, lead, ledger);
+  indexState(step, lead, replicated);
   state.witnesses = witnessesOf(step);
-  for (const { name } of ledger.members) near.add(name);
+  for (const { name } of replicated.members) near.add(name);
   announceTo(step, [step.self]);
   announceToAll(step, near);
 }
@@ -210,32 +216,35 @@ function epochOfTerm(
   start: TermStart,
   id: number,
   lacksRecords: boolean,
-): LedgerEpoch | undefined {
+): StateEpoch | undefined {
   if (!isLeased(ring.rule)) return undefined;
   if (start.mayLackCommits === true) return { id, adopts: "none" };
-  const { ledger, formerVoterId } = ring;
+  const { replicated, formerVoterId } = ring;
   const continued = start.predecessor?.epoch;
-  if (continued !== undefined && continued !== ledger?.epoch?.id) return { id, adopts: "none" };
+  if (continued !== undefined && continued !== replicated?.epoch?.id) return { id, adopts: "none" };
   // A node with a former voter id was part of an earlier ring.
-  if (ledger === undefined) return { id, adopts: formerVoterId === 0 ? "undecided" : "none" };
-  if (!lacksRecords) return ledger.epoch;
-  return { ...(ledger.epoch ?? { id, adopts: "all" }), checkpoint: checkpointsOf(ledger).base };
+  if (replicated === undefined) return { id, adopts: formerVoterId === 0 ? "undecided" : "none" };
+  if (!lacksRecords) return replicated.epoch;
+  return {
+    ...(replicated.epoch ?? { id, adopts: "all" }),
+    checkpoint: checkpointsOf(replicated).base,
+  };
 }
 
 export function publish(
   step: RingStep,
   lead: LeaderState,
-  edit: LedgerEdit,
+  edit: StateEdit,
   prior?: readonly ViewMember[],
 ): void {
   const { ring } = step;
   const state = lead as Owning<PublicationState>;
   invariant(ring.role.lead === lead, "only the leader publishes");
   invariant(ring.isCommitted || lead.committedVersion === 0, "one change is in flight at a time");
-  const { historyId, version, id: baseId } = ledgerPositionOf(ring);
+  const { historyId, version, id: baseId } = statePositionOf(ring);
   const position = { historyId, term: ring.term, version: version + 1, id: drawId(step.rng) };
   const change = { position, baseId, prior, ...edit };
-  const isContended = passesLock(ring.ledger, change);
+  const isContended = passesLock(ring.replicated, change);
   takeChange(step, change);
   indexChange(step, lead, change);
   state.isPriorCommitSent = false;
@@ -271,10 +280,10 @@ export function notePriorCommit(lead: LeaderState): void {
 
 /** The voters that announcements name, so that a ring with quorums is not bootstrapped twice. */
 export function witnessesOf({ ring }: RingStep): Witnesses {
-  const { rule, ledger } = ring;
-  if (rule === "all" || rule === "arbiter" || ledger === undefined) return NO_WITNESSES;
+  const { rule, replicated } = ring;
+  if (rule === "all" || rule === "arbiter" || replicated === undefined) return NO_WITNESSES;
   // Without the placeholders, so that standby voters take their places.
-  const voters = ledger.members
+  const voters = replicated.members
     .filter((one) => one.isVoter && !isPlaceholder(one))
     .slice(0, MAX_WITNESSES);
   return {

@@ -3,11 +3,11 @@ import { NEVER } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { LedRing } from "../test/led-ring.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
-import { isPlaceholder, placeholderOf, setRecord } from "../ledger.ts";
-import type { ViewMember } from "../ledger.ts";
+import { isPlaceholder, placeholderOf, setRecord } from "../replicated-state.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { nextView } from "./next-view.ts";
 
-const next = (step: LedRing) => nextView(step, step.lead, step.ledger);
+const next = (step: LedRing) => nextView(step, step.lead, step.replicated);
 
 /** `(c)` is a placeholder, and `c?` has no vote. */
 function namesOf(step: LedRing): string {
@@ -36,7 +36,7 @@ test.for([false, true])(
   (hasExternalWork) => {
     const step = new LedRing();
     step.lead.inheritedEndAt = 6000 as Instant;
-    Object.assign(step.ledger.members[2]!.process!, { hasExternalWork });
+    Object.assign(step.replicated.members[2]!.process!, { hasExternalWork });
     step.cluster.onExit("c", "c", step.now);
     expect([namesOf(step), step.lead.reviewAt]).toEqual(
       hasExternalWork ? ["a b c?", 6000] : ["a b", Infinity],
@@ -47,8 +47,8 @@ test.for([false, true])(
 test("a newcomer gets its weight when all members have accepted the view with it", () => {
   const step = new LedRing();
   step.register("d");
-  step.ledger.members = next(step);
-  Object.assign(step.ledger.position, { version: 2 });
+  step.replicated.members = next(step);
+  Object.assign(step.replicated.position, { version: 2 });
   for (const name of "abcd") {
     expect(next(step)[3]).toMatchObject({ isVoter: true, weight: 1, settledWeight: 0 });
     step.follower(name).version = 2;
@@ -61,7 +61,10 @@ test.for<[string, (step: LedRing) => unknown]>([
   ["is not eligible", (step) => step.configure("d", { isEligible: false })],
   ["has exited", (step) => step.cluster.onExit("d", "d", step.now)],
   ["has a copy of a member's disk", (step) => (step.follower("d").voterId = 2)],
-  ["lacks the checkpoint", (step) => step.ledger.records.set("", new TextEncoder().encode("1.1 "))],
+  [
+    "lacks the checkpoint",
+    (step) => step.replicated.records.set("", new TextEncoder().encode("1.1 ")),
+  ],
 ])("a follower that %s is not admitted", ([, change]) => {
   const step = new LedRing();
   step.register("d");
@@ -88,7 +91,7 @@ test.for([
     Object.assign(step.ring, { kind, told: { ...step.ring.told, isClosing } });
     step.lead.inheritedEndAt = NEVER;
     step.silence("d");
-    expect(nextView(step, step.lead, step.ledger)).toHaveLength(evicts ? 3 : 4);
+    expect(nextView(step, step.lead, step.replicated)).toHaveLength(evicts ? 3 : 4);
   },
 );
 
@@ -97,13 +100,13 @@ test.for<[string, (step: LedRing) => unknown, Partial<ViewMember>]>([
   ["weight", (step) => step.configure("c", { weight: 2 }), { weight: 2, settledWeight: 1 }],
   [
     "vote",
-    ({ ledger }) => Object.assign(ledger.members[2]!, { isVoter: false }),
+    ({ replicated }) => Object.assign(replicated.members[2]!, { isVoter: false }),
     { isVoter: true },
   ],
 ])("the view updates the %s of a member that answers", ([, arrange, expected]) => {
   const step = new LedRing();
   arrange(step);
-  expect(nextView(step, step.lead, step.ledger)[2]).toMatchObject(expected);
+  expect(nextView(step, step.lead, step.replicated)[2]).toMatchObject(expected);
 });
 
 test("an absent member does not become the only voter", () => {
@@ -112,7 +115,7 @@ test("an absent member does not become the only voter", () => {
   step.down("b");
   step.lead.followers.delete("b");
   step.configure("a", { isEligible: false });
-  expect(nextView(step, step.lead, step.ledger)).toEqual(step.ledger.members);
+  expect(nextView(step, step.lead, step.replicated)).toEqual(step.replicated.members);
 });
 
 test.for([
@@ -123,9 +126,14 @@ test.for([
   "with the base s.2, an evicted voter that has kept %s is admitted: %s",
   ([kept, isAdmitted]) => {
     const step = new LedRing();
-    step.ledger.members = [...step.ledger.members, placeholderOf(step.register("d"))];
-    setRecord(step.ledger, { key: CHECKPOINTS_KEY, value: new TextEncoder().encode("s.2 s.3") });
+    step.replicated.members = [...step.replicated.members, placeholderOf(step.register("d"))];
+    setRecord(step.replicated, {
+      key: CHECKPOINTS_KEY,
+      value: new TextEncoder().encode("s.2 s.3"),
+    });
     step.configure("d", { kept });
-    expect(nextView(step, step.lead, step.ledger).some(({ run }) => run === 14)).toBe(isAdmitted);
+    expect(nextView(step, step.lead, step.replicated).some(({ run }) => run === 14)).toBe(
+      isAdmitted,
+    );
   },
 );

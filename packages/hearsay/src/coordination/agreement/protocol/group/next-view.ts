@@ -21,8 +21,8 @@ import {
   unlistedUntil,
   followerOf,
 } from "../consensus/follower-quorums.ts";
-import { isPlaceholder } from "../ledger.ts";
-import type { Ledger, LedgerChange, ViewMember } from "../ledger.ts";
+import { isPlaceholder } from "../replicated-state.ts";
+import type { ReplicatedState, ReplicatedChange, ViewMember } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { LeaderState, Owning, ViewProgress } from "../leader-state.ts";
@@ -30,15 +30,19 @@ import { FEW_FOLLOWERS } from "../timing.ts";
 import { keepSilentVoters } from "./silent-voters.ts";
 import { reviewBy } from "../consensus/leader-schedule.ts";
 
-/** Returns `ledger.members` itself in steady state, so that locks and updates compare no views. */
-export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): readonly ViewMember[] {
-  const { members } = ledger;
+/** Returns `replicated.members` itself in steady state, so that locks and updates compare no views. */
+export function nextView(
+  step: RingStep,
+  lead: LeaderState,
+  replicated: ReplicatedState,
+): readonly ViewMember[] {
+  const { members } = replicated;
   if (members.length === lead.followers.size && members.every((one) => isSettled(step, lead, one)))
     return members;
   // Below a fixed quorum no member acts. The view then keeps its voters, because any of them can
   // restore the quorum.
   const mayShrink = meetsFixedQuorum(step, lead, isAnswering);
-  const remaining = ledger.members.filter((member) => {
+  const remaining = replicated.members.filter((member) => {
     if (isPlaceholder(member)) return false;
     const follower = followerOf(lead, member);
     if (follower !== undefined && !follower.settings.isEligible) return false;
@@ -51,20 +55,21 @@ export function nextView(step: RingStep, lead: LeaderState, ledger: Ledger): rea
     // A new leader gives members time to register. That must not bring back the vote of one that is cut off.
     const mayVote = member.isVoter || followerOf(lead, member) !== undefined;
     const isVoter = (isKept && member.isVoter) || (mayVote && !isSilent(step, lead, member));
-    const next = withVote(reweigh(step, lead, ledger, member, settledVersion), isVoter);
-    // A process that has given up its ledger votes with a new voter id.
+    const next = withVote(reweigh(step, lead, replicated, member, settledVersion), isVoter);
+    // A process that has given up its replicated state votes with a new voter id.
     const follower = followerOf(lead, member);
     if (follower === undefined) return next;
     const { voterId, settings } = follower;
     const isSame = voterId === member.voterId && settings.process?.id === member.process?.id;
     return isSame ? next : { ...next, voterId, process: settings.process };
   });
-  admit(step, lead, ledger, proposed);
+  admit(step, lead, replicated, proposed);
   const view = keepSilentVoters(step, lead, members, proposed);
   if (view.some(({ isVoter }) => isVoter)) return view;
   // Absent members may never return, and must not become the only voters. Those that leave stay until their leases have ended.
   const areAbsent = remaining.every((member) => followerOf(lead, member) === undefined);
-  if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing) return [...ledger.members];
+  if (remaining.length > 0 && areAbsent && !step.ring.told.isClosing)
+    return [...replicated.members];
   // Starts from the unchanged members, so that a vote that was removed and restored is no change.
   return remaining.map((member) => withVote(member, true));
 }
@@ -88,7 +93,7 @@ function isSettled(step: RingStep, lead: LeaderState, member: ViewMember): boole
 export function viewChange(
   before: readonly ViewMember[],
   view: readonly ViewMember[],
-): Pick<LedgerChange, "members" | "removed"> {
+): Pick<ReplicatedChange, "members" | "removed"> {
   if (view === before) return { members: [], removed: [] };
   const [known, runs] = [new Set(before), new Set(view.map(({ run }) => run))];
   return {
@@ -111,13 +116,13 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
   if (isLeased(ring.rule)) {
     // A map's ring grants nothing under a lease, and a closing leader cannot wait for a lease to end.
     const isUrgent = ring.told.isClosing && ring.kind === "map";
-    const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.living.has(name));
+    const isAbsent = !lead.followers.has(name) && (!member.isVoter || !cluster.live.has(name));
     if (!isSilent(step, lead, member)) return isUrgent && isAbsent;
     if (isUrgent) return true;
   } else {
     if (lead.followers.has(name)) return followerOf(lead, member) === undefined;
     if (cluster.hasDeparted(name) || lead.closed.has(name)) return true;
-    if (cluster.living.has(name)) return false;
+    if (cluster.live.has(name)) return false;
     endsAt = unlistedUntil(lead, timing);
   }
   if (now < endsAt) reviewBy(lead, endsAt);
@@ -128,14 +133,14 @@ function mayEvict(step: RingStep, lead: LeaderState, member: ViewMember): boolea
 function reweigh(
   step: RingStep,
   lead: LeaderState,
-  ledger: Ledger,
+  replicated: ReplicatedState,
   member: ViewMember,
   settledVersion: number,
 ): ViewMember {
   const { run, weight, settledWeight } = member;
   if (weight !== settledWeight) {
     const { reweighedIn } = lead as Owning<ViewProgress>;
-    const changedIn = reweighedIn.get(run) ?? ledger.position.version;
+    const changedIn = reweighedIn.get(run) ?? replicated.position.version;
     reweighedIn.set(run, changedIn);
     if (settledVersion < changedIn) return member;
     reweighedIn.delete(run);
@@ -151,9 +156,14 @@ export function forgetWeightChanges(lead: LeaderState, removed: readonly number[
   for (const run of removed) (lead as Owning<ViewProgress>).reweighedIn.delete(run);
 }
 
-function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMember[]): void {
+function admit(
+  step: RingStep,
+  lead: LeaderState,
+  replicated: ReplicatedState,
+  view: ViewMember[],
+): void {
   const { cluster, now, timing } = step;
-  const runs = new Set(ledger.members.map(({ run }) => run));
+  const runs = new Set(replicated.members.map(({ run }) => run));
   const before = view.length;
   for (const follower of lead.followers.values()) {
     const { name, voterId, run, settings } = follower;
@@ -162,7 +172,7 @@ function admit(step: RingStep, lead: LeaderState, ledger: Ledger, view: ViewMemb
     if (cluster.hasExited(settings)) continue;
     // A process with the voter id of a member runs on its disk, and so has its store, too.
     const hasStore = (one: ViewMember): boolean => one.voterId === voterId && !isPlaceholder(one);
-    if (!hasKeptBase(ledger, settings) && !ledger.members.some(hasStore)) continue;
+    if (!hasKeptBase(replicated, settings) && !replicated.members.some(hasStore)) continue;
     const former = view.findIndex((member) => member.voterId === voterId && member.isVoter);
     const holder = view[former];
     // Two processes with copies of one disk must not vote twice.

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { sendHeartbeats, wantReadLease } from "../grants/leases.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
-import { setRecord } from "../ledger.ts";
+import { setRecord } from "../replicated-state.ts";
 import { abandonHistory, becomeLeaderless, leaveRing } from "./roles.ts";
 import { staggerOf } from "../consensus/election-rank.ts";
 
@@ -11,7 +11,7 @@ test("a node that leaves becomes another voter without leases, and stores its to
   leaveRing(step);
   expect(step.ring).toMatchObject({
     role: { type: "leaderless" },
-    ledger: undefined,
+    replicated: undefined,
     committed: undefined,
     isCommitted: false,
     leaseUntil: undefined,
@@ -37,11 +37,11 @@ test("the loser of a split brain ends its work, stores that, and reports the los
 });
 
 test.for([false, true])(
-  "a restored ledger that yields reports its records, unless its map was lent: %s",
+  "a restored state that yields reports its records, unless its map was lent: %s",
   (isLent) => {
     const step = new LedRing().leaderless();
     step.ring.committed = undefined;
-    setRecord(step.ledger, SAMPLE_RECORD);
+    setRecord(step.replicated, SAMPLE_RECORD);
     if (isLent) step.cluster.lentRings.add("r");
     abandonHistory(step, "d");
     expect(step.eventsOf("recordsAbandoned")).toMatchObject(

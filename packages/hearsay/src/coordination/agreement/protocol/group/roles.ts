@@ -15,14 +15,14 @@ import { dropLeases } from "../grants/follower-leases.ts";
 import { endRetirement, reviewClaims } from "../grants/own-claims.ts";
 import { keepOwnTicks, limitMemory } from "../grants/tick-memory.ts";
 import { markFloorForeign, raiseTokenFloor } from "../grants/token-floor.ts";
-import { keepsLedger } from "../recovery/kept-ledgers.ts";
-import { abandonRecords } from "../recovery/later-ledger.ts";
+import { keepsState } from "../recovery/kept-states.ts";
+import { abandonRecords } from "../recovery/later-state.ts";
 import { drawId, DRAWS_PER_MS, persist } from "../ring-state.ts";
 import type { Election, RingState, RingStep, RoleState } from "../ring-state.ts";
 import type { LeaderState } from "../leader-state.ts";
-import { discardLedger, replaceVoterId } from "../consensus/acceptor.ts";
+import { discardState, replaceVoterId } from "../consensus/acceptor.ts";
 import { noteCampaign, resetBackoff, setElectionTimer } from "../consensus/campaign-state.ts";
-import { isPlaceholder, viewsOf } from "../ledger.ts";
+import { isPlaceholder, viewsOf } from "../replicated-state.ts";
 import { isLeased } from "../quorums.ts";
 import { sendStatus } from "./status-messages.ts";
 import { watchDegradedLeader } from "../consensus/unresponsive-members.ts";
@@ -88,18 +88,18 @@ export function becomeLeaderless(step: RingStep, waitMs = 0): void {
 }
 
 /**
- * Gives up the ledger, and with it the voter id: a voter that has forgotten must not count as the same
+ * Gives up the replicated state, and with it the voter id: a voter that has forgotten must not count as the same
  * one. The node keeps the ticks and the last token for the next ring.
  */
-function endLedger(step: RingStep, mayBeAwaited: boolean): void {
+function endState(step: RingStep, mayBeAwaited: boolean): void {
   const { ring } = step;
   const state: RoleState = ring;
   becomeLeaderless(step);
-  if (ring.ledger === undefined) return;
-  raiseTokenFloor(ring, ring.ledger.lastToken);
+  if (ring.replicated === undefined) return;
+  raiseTokenFloor(ring, ring.replicated.lastToken);
   keepOwnTicks(step);
   replaceVoterId(ring, drawId(step.rng), mayBeAwaited);
-  discardLedger(ring);
+  discardState(ring);
   endRetirement(ring);
   dropLeases(ring);
   state.leaderlessSince = step.now;
@@ -110,16 +110,16 @@ function endLedger(step: RingStep, mayBeAwaited: boolean): void {
 /** The node has left the ring gracefully, or the ring has ended. */
 export function leaveRing(step: RingStep): void {
   step.cluster.lentRings.delete(step.ring.name);
-  if (!keepsLedger(step.ring)) return endLedger(step, mayLackVoter(step));
+  if (!keepsState(step.ring)) return endState(step, mayLackVoter(step));
   setLeft(step.ring, true);
   becomeLeaderless(step);
 }
 
-/** Whether a voter may be away with an old ledger. An evicted voter need not be in the view, so any failure since the bootstrap counts. */
-function mayLackVoter({ ring: { ledger, disk, wallOrigin }, cluster }: RingStep): boolean {
-  if (ledger === undefined || !disk.isUsed) return false;
-  const bootstrappedAt = ledger.position.historyId / DRAWS_PER_MS - wallOrigin;
-  return viewsOf(ledger).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
+/** Whether a voter may be away with an old replicated state. An evicted voter need not be in the view, so any failure since the bootstrap counts. */
+function mayLackVoter({ ring: { replicated, disk, wallOrigin }, cluster }: RingStep): boolean {
+  if (replicated === undefined || !disk.isUsed) return false;
+  const bootstrappedAt = replicated.position.historyId / DRAWS_PER_MS - wallOrigin;
+  return viewsOf(replicated).flat().some(isPlaceholder) || cluster.hasFailureSince(bootstrappedAt);
 }
 
 /** A ring that the node has left takes no more messages, and is removed after its last write. */
@@ -137,16 +137,16 @@ export function wakeRing({ ring, now }: RingStep, waitMs: number): void {
   setElectionTimer(ring, later(now, waitMs));
 }
 
-/** Ends a split brain: gives up this ledger for that of a ring which was bootstrapped separately. */
+/** Ends a split brain: gives up this replicated state for that of a ring which was bootstrapped separately. */
 export function abandonHistory(step: RingStep, winner: string): void {
-  const { name: ring, committed, ledger, rule } = step.ring;
+  const { name: ring, committed, replicated, rule } = step.ring;
   // After a restart, only the records show that the ring has acted. The other ring has them if it began with this node's snapshot.
-  const hasRecords = (ledger?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
+  const hasRecords = (replicated?.records.size ?? 0) > 0 && !step.cluster.lentRings.has(ring);
   const hasActed = isLeased(rule) && (committed !== undefined || hasRecords);
   const followers = [...(step.ring.role.lead?.followers.keys() ?? [])];
-  if (ledger !== undefined && isLeased(rule)) limitMemory(step, step.now);
+  if (replicated !== undefined && isLeased(rule)) limitMemory(step, step.now);
   if (hasActed) abandonRecords(step);
-  endLedger(step, true);
+  endState(step, true);
   for (const name of followers) denyLeadership(step, name);
   if (hasActed) markFloorForeign(step.ring);
   reviewClaims(step);

@@ -3,12 +3,12 @@ import type { Instant } from "../../../../core/kernel/index.ts";
 import { UNLISTED_MS } from "../recovery/discovery-check.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { isPlaceholder, placeholderOf } from "../ledger.ts";
+import { isPlaceholder, placeholderOf } from "../replicated-state.ts";
 import { nextView } from "./next-view.ts";
 
 /** The names of the next voters, with placeholders in upper case. */
 function nextVoters(step: LedRing): string {
-  return nextView(step, step.lead, step.ledger)
+  return nextView(step, step.lead, step.replicated)
     .filter(({ isVoter }) => isVoter)
     .map((one) => (isPlaceholder(one) ? one.name.toUpperCase() : one.name))
     .join("");
@@ -54,7 +54,7 @@ test.for<RingCase>([
 
 test("a voter that answers again replaces its placeholder", () => {
   const step = new LedRing("majority", "ab");
-  step.ledger.members = [...step.ledger.members, placeholderOf(step.register("c"))];
+  step.replicated.members = [...step.replicated.members, placeholderOf(step.register("c"))];
   expect(nextVoters(step)).toBe("abc");
 });
 
@@ -67,7 +67,7 @@ test("below a fixed quorum, absent members keep their votes", () => {
 
 test("a member without a vote does not regain it before it registers", () => {
   const step = new LedRing();
-  Object.assign(step.ledger.members[2]!, { isVoter: false });
+  Object.assign(step.replicated.members[2]!, { isVoter: false });
   step.lead.followers.delete("c");
   expect(nextVoters(step)).toBe("ab");
 });

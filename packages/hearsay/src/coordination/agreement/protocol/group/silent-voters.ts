@@ -13,8 +13,8 @@ import { isAnswering } from "../consensus/follower-quorums.ts";
 import { isLongUnlisted } from "../recovery/discovery-check.ts";
 import type { RingStep } from "../ring-state.ts";
 import type { Follower, LeaderState } from "../leader-state.ts";
-import { placeholderOf } from "../ledger.ts";
-import type { ViewMember } from "../ledger.ts";
+import { placeholderOf } from "../replicated-state.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import { ENOUGH_VOTERS, isQuorum } from "../quorums.ts";
 
 /**

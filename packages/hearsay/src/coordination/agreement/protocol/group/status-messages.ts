@@ -5,15 +5,15 @@
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
 import { MAX_DIRECT } from "../../../../core/multicast/index.ts";
-import { NO_POSITION } from "../ledger.ts";
-import { ledgerPositionOf, sendTo } from "../ring-state.ts";
+import { NO_POSITION } from "../replicated-state.ts";
+import { statePositionOf, sendTo } from "../ring-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
 import type { ClusterState } from "../cluster-state.ts";
 import { memoryMsOf, reportedFloor, reportedMemoryMs, ticksOf } from "../grants/tick-memory.ts";
 import type { AgreementTiming } from "../timing.ts";
 import { NO_WITNESSES } from "../wire.ts";
 import type { Notice, RingStatus } from "../wire.ts";
-import { storedCopyOf } from "../recovery/kept-ledgers.ts";
+import { storedCopyOf } from "../recovery/kept-states.ts";
 import { knownWitnesses } from "../recovery/witnesses.ts";
 
 /**
@@ -31,7 +31,7 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     attempt,
     rule: String(ring.rule),
     isVote,
-    position: ledgerPositionOf(ring),
+    position: statePositionOf(ring),
     voterId,
     formerVoterId,
     run,
@@ -44,8 +44,8 @@ export function sendStatus(step: RingStep, to: string, attempt = 0, isVote = fal
     ticks: isVote || (ring.rule === "arbiter" && attempt > 0) ? ring.ticks : [],
     memoryMs: reportedMemoryMs(step),
     floor: reportedFloor(step),
-    copy: ring.successors && ring.ledger && storedCopyOf(ring.ledger, ring.successors),
-    crashed: attempt > 0 ? cluster.crashedLedgers.get(ring.name) : undefined,
+    copy: ring.successors && ring.replicated && storedCopyOf(ring.replicated, ring.successors),
+    crashed: attempt > 0 ? cluster.crashedStates.get(ring.name) : undefined,
   });
 }
 
@@ -56,7 +56,7 @@ export function askStatus(step: RingStep, names: Iterable<string>): void {
     term: 0,
     attempt: 0,
     rule: String(ring.rule),
-    position: ledgerPositionOf(ring),
+    position: statePositionOf(ring),
   };
   for (const name of names) sendTo(step, name, { type: "canvass", ...question });
 }
@@ -93,12 +93,12 @@ export function closedStatus(
 
 export function announceTo(step: RingStep, names: Iterable<string>, isOver = false): void {
   const { ring } = step;
-  const { historyId } = ledgerPositionOf(ring);
+  const { historyId } = statePositionOf(ring);
   const witnesses = ring.role.lead?.witnesses ?? NO_WITNESSES;
   const rule = String(ring.rule);
-  const lastToken = ring.ledger?.lastToken ?? 0;
+  const lastToken = ring.replicated?.lastToken ?? 0;
   const head = { type: "announce", rule, historyId, ...witnesses, isOver, lastToken } as const;
-  const ticks = isOver ? ticksOf(ring.ledger) : [];
+  const ticks = isOver ? ticksOf(ring.replicated) : [];
   const memoryMs = isOver ? memoryMsOf(step) : reportedMemoryMs(step);
   const { followers, heirs } = ring.role.lead ?? {};
   for (const name of names) {
@@ -124,7 +124,7 @@ export function noticeOf(ring: RingState, self: string, serial: number): Notice 
   const { lead } = ring.role;
   if (lead === undefined) return undefined;
   const { name, term } = ring;
-  const { historyId } = ledgerPositionOf(ring);
+  const { historyId } = statePositionOf(ring);
   const rule = String(ring.rule);
   return { ring: name, term, historyId, leaderName: self, serial, rule, ...lead.witnesses };
 }

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { HOUR_MS, NEVER } from "../../../../core/kernel/index.ts";
 import { makePromise } from "../grants/follower-leases.ts";
 import { takenTick } from "../grants/tick-memory.ts";
-import { storedLedgerOf } from "../recovery/stored-ledgers.ts";
+import { storedSummaryOf } from "../recovery/stored-states.ts";
 import { advance, onRingCommand } from "../ring-inputs.ts";
 import { DRAWS_PER_MS } from "../ring-state.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import { recordVote, storeChange } from "../consensus/acceptor.ts";
-import { applyChange, NO_POSITION, placeholderOf } from "../ledger.ts";
+import { applyChange, NO_POSITION, placeholderOf } from "../replicated-state.ts";
 import { leaveRing } from "./roles.ts";
 import { sendStatus } from "./status-messages.ts";
 import { onSaved, restoreVoter, saveVoter } from "./voter-state.ts";
@@ -25,12 +25,12 @@ const HOLDER = { run: 12, process: "b", graceMs: 1200 };
 const SUCCESSORS = { term: 3, names: ["d"] };
 
 function restart({ ring }: LedRing, rule = ring.rule): RingState {
-  const step = new LedRing(rule).withoutLedger().at(100);
+  const step = new LedRing(rule).withoutState().at(100);
   restoreVoter(step, voterFileOf(ring));
   return step.ring;
 }
 
-test("a restarted voter has its identity, term, ledger and memory", () => {
+test("a restarted voter has its identity, term, replicated state and memory", () => {
   const step = new LedRing();
   const state = {
     term: 4,
@@ -44,7 +44,7 @@ test("a restarted voter has its identity, term, ledger and memory", () => {
   };
   Object.assign(step.ring, state);
   applyChange(
-    step.ledger,
+    step.replicated,
     step.change({
       removed: [13],
       records: [SAMPLE_RECORD],
@@ -55,7 +55,7 @@ test("a restarted voter has its identity, term, ledger and memory", () => {
   );
   const ring = restart(step);
   expect(ring).toMatchObject(state);
-  expect(ring.ledger).toEqual(step.ledger);
+  expect(ring.replicated).toEqual(step.replicated);
 });
 
 test("a restarted voter assumes that it has just renewed its promise and the leases of others", () => {
@@ -84,7 +84,7 @@ test("only tokens and ticks survive a change of the policy", () => {
   const step = new LedRing();
   for (const key of ["lock:x", "tick:x"]) step.grant("b", key);
   expect(restart(step, "oldest")).toMatchObject({
-    ledger: undefined,
+    replicated: undefined,
     floor: 100,
     ticks: [{ key: "tick:x" }],
   });
@@ -98,12 +98,12 @@ test("a file that is truncated, of another format or of another ring is ignored"
     file.with(2, 99),
     voterFileOf({ ...step.ring, name: "other" }),
   ]) {
-    restoreVoter(step.withoutLedger(), bytes);
+    restoreVoter(step.withoutState(), bytes);
     expect(
       [
-        step.ring.ledger,
+        step.ring.replicated,
         storedRingOf("r", bytes),
-        storedLedgerOf("r", bytes),
+        storedSummaryOf("r", bytes),
         withSuccessors("r", bytes, SUCCESSORS),
       ].filter(Boolean),
     ).toEqual([]);
@@ -174,7 +174,7 @@ test.for([
   ["a", "abc", true],
 ] as const)("with the views %s and %s, voter a needs other voters: %s", ([names, prior, needs]) => {
   const step = new LedRing("majority", names);
-  step.ledger.prior = Array.from(prior, (name) => step.register(name));
+  step.replicated.prior = Array.from(prior, (name) => step.register(name));
   for (const [self, voterId, formerVoterId] of [
     ["a", 9, 0],
     ["x", 1, 0],
@@ -193,19 +193,22 @@ test.for([
 
 test("the file of an ended ring is obsolete an hour after its last token", () => {
   const step = new LedRing();
-  step.ledger.lastToken = 7 * DRAWS_PER_MS;
+  step.replicated.lastToken = 7 * DRAWS_PER_MS;
   leaveRing(step);
   expect(votesObsoleteAtMs("r", voterFileOf(step.ring))).toBe(7 + HOUR_MS);
   expect(
-    votesObsoleteAtMs("r", voterFileOf({ ...step.ring, ledger: step.ledger })),
+    votesObsoleteAtMs("r", voterFileOf({ ...step.ring, replicated: step.replicated })),
   ).toBeUndefined();
 });
 
 test.for<RingCase>([
   ["it has ticks", (step) => step.grant("b", "tick:x", { isTaken: true })],
   ["a member has failed", (step) => step.at(1).down("b")],
-  ["a voter is away", ({ ledger }) => (ledger.prior = ledger.members.map(placeholderOf))],
-  ["it has only a vote", (step) => step.withoutLedger()],
+  [
+    "a voter is away",
+    ({ replicated }) => (replicated.prior = replicated.members.map(placeholderOf)),
+  ],
+  ["it has only a vote", (step) => step.withoutState()],
 ])("a file is never obsolete if %s", ([, arrange]) => {
   const step = new LedRing();
   arrange(step);

@@ -6,10 +6,10 @@ import { NEVER } from "../../../../core/kernel/index.ts";
 import { extendLeaseBound, makePromise } from "../grants/follower-leases.ts";
 import { keepTicks, restoreTicks } from "../grants/tick-memory.ts";
 import { raiseTokenFloor, restoreTokenFloor } from "../grants/token-floor.ts";
-import { noteRecordTime } from "../recovery/later-ledger.ts";
+import { noteRecordTime } from "../recovery/later-state.ts";
 import { persist } from "../ring-state.ts";
 import type { RingState, RingStep } from "../ring-state.ts";
-import { discardLedger, restoreAcceptor } from "../consensus/acceptor.ts";
+import { discardState, restoreAcceptor } from "../consensus/acceptor.ts";
 import { setElectionTimer } from "../consensus/campaign-state.ts";
 import { becomeLeaderless } from "./roles.ts";
 import { voterFileOf, decodeVoterState } from "../consensus/vote-file.ts";
@@ -32,8 +32,8 @@ export function onSaved({ ring, now }: RingStep, count: number): void {
   setElectionTimer(ring, now);
 }
 
-export function setKeepsLedger({ disk }: RingState, keepsLedger: boolean): void {
-  disk.keepsLedger = keepsLedger;
+export function setKeepsState({ disk }: RingState, keepsState: boolean): void {
+  disk.keepsState = keepsState;
 }
 
 /** A vote that is not stored must not count, so the node abstains, and the other voters continue without it. */
@@ -50,7 +50,7 @@ export function onSaveFailed(step: RingStep): void {
 export function restoreLate(step: RingStep, bytes: Uint8Array): void {
   const { ring } = step;
   onSaveFailed(step);
-  discardLedger(ring);
+  discardState(ring);
   restoreVoter(step, bytes);
   persist(ring);
   onSaved(step, ring.disk.asked);
@@ -64,15 +64,15 @@ export function restoreVoter(step: RingStep, bytes: Uint8Array): void {
   restoreTokenFloor(ring, state.floor);
   restoreTicks(step, state.ticks);
   if (state.rule !== String(ring.rule)) {
-    raiseTokenFloor(ring, state.ledger?.lastToken ?? 0);
-    keepTicks(step, state.ledger?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
+    raiseTokenFloor(ring, state.replicated?.lastToken ?? 0);
+    keepTicks(step, state.replicated?.grants.filter(({ ttlMs }) => ttlMs > 0) ?? []);
     return;
   }
   restoreAcceptor(ring, state);
   noteRecordTime(ring, state.recordedAtMs);
-  if (state.ledger === undefined) return;
+  if (state.replicated === undefined) return;
   // Answered heartbeats are not stored, so assume that it has just helped to grant a lease (PaxosLease).
   extendLeaseBound(step);
   if (state.promisedTo !== undefined)
-    makePromise(step, state.promisedTo, state.ledger.position.term);
+    makePromise(step, state.promisedTo, state.replicated.position.term);
 }

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
-import { setKeepsLedger } from "../group/voter-state.ts";
+import { setKeepsState } from "../group/voter-state.ts";
 import { LedRing } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
 import type { RingStatus } from "../wire.ts";
@@ -9,7 +9,7 @@ import { explainAbsence, missingSuccessors, missingWitnesses, otherSide } from "
 const AMNESIAC = { voterId: 9 };
 
 function explain(step: LedRing, votes: Record<string, Partial<RingStatus>> = {}) {
-  return explainAbsence(step, step.election({ a: {}, ...votes }), step.ledger);
+  return explainAbsence(step, step.election({ a: {}, ...votes }), step.replicated);
 }
 
 test("a voter that is still starting has not lost its vote", () => {
@@ -17,14 +17,14 @@ test("a voter that is still starting has not lost its vote", () => {
   expect(explain(step, { b: AMNESIAC, c: { ...AMNESIAC, isStarting: true } })).toBeUndefined();
 });
 
-test("a voter that has given up its ledger is recognized under another name", () => {
+test("a voter that has given up its replicated state is recognized under another name", () => {
   expect(explain(new LedRing(), { b: AMNESIAC, d: { formerVoterId: 3 } })?.loss).toEqual({
     cause: "restarted",
     names: ["b", "c"],
   });
 });
 
-test("no commit is lost if a closed voter's ledger is not ahead", () => {
+test("no commit is lost if a closed voter's replicated state is not ahead", () => {
   expect(explain(new LedRing(), { b: AMNESIAC, c: { rule: "" } })).toMatchObject({
     loss: undefined,
   });
@@ -42,15 +42,15 @@ test("exits allow a recovery only with discovery, and count from the last exit",
 test("the ring of a map waits for an absent disk although most voters have restarted", () => {
   const step = new LedRing("majority", "abcde");
   const votes = { b: AMNESIAC, c: AMNESIAC, d: AMNESIAC };
-  setKeepsLedger(step.ring, true);
+  setKeepsState(step.ring, true);
   expect(explain(step, votes)).toBeDefined();
-  Object.assign(step.ledger.members[4]!.process!, { hasDisk: true });
+  Object.assign(step.replicated.members[4]!.process!, { hasDisk: true });
   expect(explain(step, votes)).toBeUndefined();
 });
 
 test("a recovery must account for the voters of the previous view", () => {
   const step = new LedRing();
-  step.ledger.prior = Array.from("ade", (name) => step.register(name));
+  step.replicated.prior = Array.from("ade", (name) => step.register(name));
   expect(explain(step, { b: AMNESIAC, c: AMNESIAC })).toBeUndefined();
 });
 
@@ -94,5 +94,5 @@ test("a recovery waits only for successors that are outside its view, and have n
   step.register("e");
   step.down("e", "left");
   const election = step.election({ b: { rule: "", witnesses: ["c", "d", "e", "f"] }, d: {} });
-  expect(missingSuccessors(step, election, step.ledger)).toEqual(["f"]);
+  expect(missingSuccessors(step, election, step.replicated)).toEqual(["f"]);
 });

@@ -5,8 +5,8 @@
  */
 import { OUTAGE_MS } from "../../../../core/kernel/index.ts";
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { viewsOf } from "../ledger.ts";
-import type { Ledger, ViewMember } from "../ledger.ts";
+import { viewsOf } from "../replicated-state.ts";
+import type { ReplicatedState, ViewMember } from "../replicated-state.ts";
 import { isLeased, isQuorum } from "../quorums.ts";
 import { hasObjection, supportersOf, votersOf } from "../consensus/vote-count.ts";
 import type { CandidateFacts, Election } from "../ring-state.ts";
@@ -39,7 +39,7 @@ interface Absence {
 export function explainAbsence(
   step: CandidateFacts,
   election: Election,
-  ledger: Ledger,
+  replicated: ReplicatedState,
 ): Absence | undefined {
   const { ring, cluster } = step;
   const { rule } = ring;
@@ -58,12 +58,12 @@ export function explainAbsence(
     return isBack && !isPresent(one);
   };
   const mayBringUpdates = (one: ViewMember): boolean => {
-    const hasDisk = ring.disk.keepsLedger && one.isVoter && one.process?.hasDisk === true;
+    const hasDisk = ring.disk.keepsState && one.isVoter && one.process?.hasDisk === true;
     return hasDisk && !isPresent(one) && !isRestarted(one);
   };
   const decides = (view: readonly ViewMember[], passes: (one: ViewMember) => boolean): boolean =>
     isQuorum(rule, votersOf(view, passes));
-  const views = viewsOf(ledger);
+  const views = viewsOf(replicated);
   const remaining = views.map((view) => view.filter((one) => !isDismissed(one)));
   const isByOperator = remaining.every((view) => decides(view, isPresent));
   const areBack = remaining.every((view) => {
@@ -89,7 +89,7 @@ export function explainAbsence(
   const since = Math.max(ring.leaderlessSince, ...missing.map((one) => exitOf(step, one) ?? 0));
   const isLost = (one: ViewMember): boolean =>
     isRestarted(one) || isDismissed(one) || missing.includes(one);
-  const intact = intactVoters(election, ledger);
+  const intact = intactVoters(election, replicated);
   const mayBeAhead = (one: ViewMember): boolean => !isPresent(one) && !intact.has(one.voterId);
   const lostView = views.find((view) => view.length > 0 && decides(view, mayBeAhead));
   const lost = lostView?.filter((one) => one.isVoter && mayBeAhead(one) && isLost(one)) ?? [];
@@ -104,7 +104,7 @@ export function explainAbsence(
 }
 
 /** Voters that cannot vote, but have lost no commit: their ring is not open, or they have seen it end. */
-function intactVoters({ answers }: Election, { members }: Ledger): Set<number> {
+function intactVoters({ answers }: Election, { members }: ReplicatedState): Set<number> {
   const voterIdOf = ({ rule, voterId, formerVoterId }: RingStatus): number | never[] =>
     rule === "" ? voterId : members.length === 0 ? formerVoterId : [];
   return new Set([...answers.values()].flatMap(voterIdOf));
@@ -124,32 +124,32 @@ function isAwaited(step: CandidateFacts, election: Election, name: string): bool
 /** The members whose disks this node has waited for, until an operator removed them. */
 export function dismissedDisks({ ring, cluster }: CandidateFacts): MemoryLoss | undefined {
   const names = [...ring.memory.awaited].filter((name) => cluster.isDismissed(name));
-  return ring.disk.keepsLedger && names.length > 0 ? { cause: "dismissed", names } : undefined;
+  return ring.disk.keepsState && names.length > 0 ? { cause: "dismissed", names } : undefined;
 }
 
-/** Whether a member's disk may still bring a ledger that this election has not seen. */
-export function mayShowLedger(
+/** Whether a member's disk may still bring a replicated state that this election has not seen. */
+export function mayShowState(
   { cluster }: CandidateFacts,
   { answers }: Election,
   name: string,
 ): boolean {
   const answer = answers.get(name);
   if (answer === undefined) return !cluster.isDismissed(name);
-  return answer.isStarting && !showsLedger(answer);
+  return answer.isStarting && !showsState(answer);
 }
 
-/** The successors that an operator has removed, or that have answered without a ledger. */
+/** The successors that an operator has removed, or that have answered without a replicated state. */
 export function lostSuccessors(
   { answers }: Election,
   successors: readonly string[],
 ): MemoryLoss | undefined {
-  const names = successors.filter((name) => !showsLedger(answers.get(name)));
+  const names = successors.filter((name) => !showsState(answers.get(name)));
   const cause = names.every((name) => answers.has(name)) ? "restarted" : "dismissed";
   return names.length > 0 ? { cause, names } : undefined;
 }
 
-/** In all versions, the answer for a stored ledger has its term or its voter id. */
-function showsLedger(answer: RingStatus | undefined): boolean {
+/** In all versions, the answer for a stored state has its term or its voter id. */
+function showsState(answer: RingStatus | undefined): boolean {
   if (answer === undefined) return false;
   return answer.rule === ""
     ? answer.term > 0 || answer.voterId > 0
@@ -170,8 +170,8 @@ export function otherSide(step: CandidateFacts, election: Election): string[] {
     !cluster.isGone(name) && !cluster.participates(name);
   const isPresent = (name: string): boolean =>
     name === self || !isMissing(name) || cannotAnswer(name);
-  const living = [...cluster.living.keys()].filter((name) => !cluster.isExitedMember(name));
-  const others = [...living, ...failed].filter((name) => !isExemptFromCheck(step, election, name));
+  const live = [...cluster.live.keys()].filter((name) => !cluster.isExitedMember(name));
+  const others = [...live, ...failed].filter((name) => !isExemptFromCheck(step, election, name));
   const all = [self, ...others];
   if (all.every(isPresent)) return [];
   const known = [...new Set(all)].toSorted();
@@ -184,13 +184,13 @@ export function missingWitnesses(step: CandidateFacts, election: Election): stri
   return namedWitnesses(election).filter((name) => isAwaited(step, election, name));
 }
 
-/** A ledger may be stale, and its voters may have left gracefully. Then their answers name their successors. */
+/** A replicated state may be stale, and its voters may have left gracefully. Then their answers name their successors. */
 export function missingSuccessors(
   step: CandidateFacts,
   election: Election,
-  ledger: Ledger,
+  replicated: ReplicatedState,
 ): string[] {
-  const known = new Set(viewsOf(ledger).flatMap((view) => view.map(({ name }) => name)));
+  const known = new Set(viewsOf(replicated).flatMap((view) => view.map(({ name }) => name)));
   const named = [...election.answers.values()].flatMap((status) =>
     status.rule === "" ? status.witnesses : [],
   );
@@ -199,10 +199,10 @@ export function missingSuccessors(
 
 /** Whether the answers of a few members show that a recovery may succeed, which needs those of all. */
 export function mayRecover(step: CandidateFacts, election: Election): boolean {
-  const { ledger, rule } = step.ring;
-  if (ledger === undefined || rule === "arbiter" || !isLeased(rule)) return false;
+  const { replicated, rule } = step.ring;
+  if (replicated === undefined || rule === "arbiter" || !isLeased(rule)) return false;
   if (hasObjection(step, election, supportersOf(step, election))) return false;
-  return explainAbsence(step, election, ledger) !== undefined;
+  return explainAbsence(step, election, replicated) !== undefined;
 }
 
 /** Whether the ring may continue under another policy: at a member that has answered, or at a silent leader. */

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { NO_POSITION } from "../ledger.ts";
+import { NO_POSITION } from "../replicated-state.ts";
 import type { RingAnnouncement, RingStatus, StoredCopy } from "../wire.ts";
 import { currentCopy } from "./current-copy.ts";
-import { announcedSuccessors, storedStatus } from "./stored-ledgers.ts";
-import type { StoredLedger } from "./stored-ledgers.ts";
+import { announcedSuccessors, storedStatus } from "./stored-states.ts";
+import type { StoredStateSummary } from "./stored-states.ts";
 
 const at = (term: number, version = 1, historyId = 5) => ({ historyId, term, version, id: 1 });
 
@@ -11,7 +11,7 @@ function copyOf(position = at(2), names: string[] = [], term = position.term): S
   return { position, epoch: 1, successors: { term, names } };
 }
 
-function stored(end: StoredLedger["end"]): StoredLedger {
+function stored(end: StoredStateSummary["end"]): StoredStateSummary {
   return { rule: "majority", voterId: 7, copy: copyOf(at(2), ["b"]), end };
 }
 
@@ -42,7 +42,7 @@ describe("the current copy", () => {
   });
 });
 
-describe("a ledger of a ring that is not open", () => {
+describe("a replicated state of a ring that is not open", () => {
   test.each<[string, Partial<RingAnnouncement>, string[] | undefined]>([
     ["takes new voters as its successors", {}, ["c"]],
     ["waits for no voter without a disk", { processes: ["id"] }, []],
@@ -83,7 +83,7 @@ describe("a ledger of a ring that is not open", () => {
   });
 });
 
-test("a crashed ledger is awaited only if it is ahead of the current copy", () => {
+test("a crashed state is awaited only if it is ahead of the current copy", () => {
   const own = { historyId: 5, term: 1, version: 1, id: 1 };
   const crashed = [1, 2].map((version) => ({
     name: `v${version}`,

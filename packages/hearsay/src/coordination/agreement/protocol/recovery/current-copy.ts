@@ -1,34 +1,34 @@
 /**
  * The rule for the current copy of a stored map, for elections that no quorum of a running ring decides:
  *
- *     the copy with the most advanced ledger is current, unless some copy knows of voters that have continued after it
+ *     the copy with the most advanced state is current, unless some copy knows of voters that have continued after it
  *
  * @see docs/protocols/recovery.md#the-current-copy
  * @module
  */
-import { isAhead } from "../ledger.ts";
-import type { LedgerPosition } from "../ledger.ts";
-import type { CrashedLedger, StoredCopy } from "../wire.ts";
+import { isAhead } from "../replicated-state.ts";
+import type { StatePosition } from "../replicated-state.ts";
+import type { CrashedState, StoredCopy } from "../wire.ts";
 
 interface CurrentCopy {
-  /** The copy whose history the candidate continues; `undefined` if no copy is ahead of its own ledger. */
+  /** The copy whose history the candidate continues; `undefined` if no copy is ahead of its own replicated state. */
   readonly predecessor: StoredCopy | undefined;
-  /** The members whose disks have a later ledger than any of these copies. */
+  /** The members whose disks have a later state than any of these copies. */
   readonly successors: readonly string[];
 }
 
 /**
- * @param own the position of the candidate's ledger
- * @param crashed ledgers that only their own voters can continue
+ * @param own the position of the candidate's replicated state
+ * @param crashed states that only their own voters can continue
  */
 export function currentCopy(
-  own: LedgerPosition,
+  own: StatePosition,
   copies: readonly StoredCopy[],
-  crashed: readonly CrashedLedger[] = [],
+  crashed: readonly CrashedState[] = [],
 ): CurrentCopy {
   let predecessor: StoredCopy | undefined;
   for (const copy of copies) {
-    // A ledger never changes its history id. A rival's ledger competes when its ring opens.
+    // A replicated state never changes its history id. A rival's state competes when its ring opens.
     const isRival = own.historyId !== 0 && own.historyId !== copy.position.historyId;
     if (!isRival && isAhead(copy.position, predecessor?.position ?? own)) predecessor = copy;
   }

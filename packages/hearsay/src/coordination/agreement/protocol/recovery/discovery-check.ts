@@ -4,13 +4,13 @@
  *
  * Evidence alone is not enough. The dead voters may have committed a view with new members that
  * this node never saw, and those members may still act. But discovery lists them, so they must
- * answer, and their later ledger then wins the election.
+ * answer, and their later state then wins the election.
  * @see docs/protocols/recovery.md
  * @module
  */
 import { later, SECOND_MS } from "../../../../core/kernel/index.ts";
 import type { Address, Instant } from "../../../../core/kernel/index.ts";
-import type { ViewMember } from "../ledger.ts";
+import type { ViewMember } from "../replicated-state.ts";
 import type { Election, ListObstacle, CandidateFacts } from "../ring-state.ts";
 
 /**
@@ -86,7 +86,7 @@ export function isExemptFromCheck(step: CandidateFacts, election: Election, name
 
 /** Whether the next list may end the ring's wait for members on another side. */
 export function awaitsDrop({ ring, cluster }: CandidateFacts): boolean {
-  const isWaiting = ring.ledger === undefined && ring.awaited !== undefined;
+  const isWaiting = ring.replicated === undefined && ring.awaited !== undefined;
   return isWaiting && cluster.instances.latest?.isExact === true;
 }
 

@@ -16,7 +16,7 @@ export function awaitMembers(state: RecoveryFindings, names: readonly string[]):
   state.awaited = names.length > 0 ? names : undefined;
 }
 
-/** Another member has a ledger, so this node waits for that member's ring to elect a leader. */
+/** Another member has a replicated state, so this node waits for that member's ring to elect a leader. */
 export function awaitElection(state: RecoveryFindings): void {
   state.awaited = [];
 }

@@ -11,13 +11,13 @@ import type {
   Peers,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger, MAP_RING_PREFIX, placeholderOf } from "../ledger.ts";
-import type { Ledger } from "../ledger.ts";
+import { emptyReplicatedState, MAP_RING_PREFIX, placeholderOf } from "../replicated-state.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
 import { closedStatus } from "../group/status-messages.ts";
 import { countVotes } from "../consensus/vote-count.ts";
 import { haltOf } from "../grants/halt.ts";
 import { rememberAwaited } from "../grants/tick-memory.ts";
-import { ledgerPositionOf, newRingState } from "../ring-state.ts";
+import { statePositionOf, newRingState } from "../ring-state.ts";
 import type { CandidateFacts, Election, RingState } from "../ring-state.ts";
 import { timingOf } from "../timing.ts";
 import type { RingStatus } from "../wire.ts";
@@ -42,7 +42,7 @@ const NAMES = ["a", "b", "c"];
 const [START, EXIT, NOW] = [0, 1000, 30_000] as [Instant, Instant, Instant];
 const POSITION = { historyId: 5, term: 1, version: 1, id: 1 };
 
-function ledgerOf(hasDisk: boolean): Ledger {
+function replicatedStateOf(hasDisk: boolean): ReplicatedState {
   const members = NAMES.map((name, i) => {
     const process = { id: name, hasDisk, hasExternalWork: false };
     return {
@@ -55,42 +55,44 @@ function ledgerOf(hasDisk: boolean): Ledger {
       process,
     };
   });
-  return { ...emptyLedger(), position: POSITION, members };
+  return { ...emptyReplicatedState(), position: POSITION, members };
 }
 
-const NEW = { ledger: undefined };
-const RESTARTED = { ledger: ledgerOf(true), run: 21 };
+const NEW = { replicated: undefined };
+const RESTARTED = { replicated: replicatedStateOf(true), run: 21 };
 const ENDED = {
-  ledger: { ...ledgerOf(true), members: [], prior: ledgerOf(true).members },
+  replicated: { ...replicatedStateOf(true), members: [], prior: replicatedStateOf(true).members },
   run: 21,
 };
 const EVICTED = {
   ...RESTARTED,
-  ledger: {
-    ...ledgerOf(true),
-    members: ledgerOf(true).members.map((one) => (one.name === "b" ? placeholderOf(one) : one)),
+  replicated: {
+    ...replicatedStateOf(true),
+    members: replicatedStateOf(true).members.map((one) =>
+      one.name === "b" ? placeholderOf(one) : one,
+    ),
   },
 };
 const EVICTED_SETTINGS = {
   isEligible: true,
   weight: 1,
   isClosing: false,
-  process: EVICTED.ledger.members[1]!.process,
+  process: EVICTED.replicated.members[1]!.process,
 };
 const WITNESS = { witnesses: ["c"], processes: ["c"] };
 /** A closed replica whose ring `c` has continued. */
 const OUTDATED = {
   rule: "",
-  position: emptyLedger().position,
+  position: emptyReplicatedState().position,
   copy: { position: POSITION, epoch: 1, successors: { term: 2, names: ["c"] } },
 };
-const EMPTY_DISK = { rule: "", position: emptyLedger().position, voterId: 0 };
+const EMPTY_DISK = { rule: "", position: emptyReplicatedState().position, voterId: 0 };
 const AMNESIACS = { b: { voterId: 8 }, c: { voterId: 9 } };
 
 const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
-  "later ledger": [
+  "later state": [
     {
-      ring: { laterLedger: { name: "c", position: { ...POSITION, term: 2 } } },
+      ring: { laterState: { name: "c", position: { ...POSITION, term: 2 } } },
       answers: { b: {} },
     },
   ],
@@ -132,7 +134,7 @@ const EXAMPLES: Readonly<Record<string, readonly Situation[]>> = {
     { exited: ["b"] },
     { answers: { b: AMNESIACS.b } },
     { ring: { rule: "none" }, exited: ["b", "c"] },
-    { ring: { ledger: ledgerOf(true), dropsUnlisted: true }, exited: ["b", "c"] },
+    { ring: { replicated: replicatedStateOf(true), dropsUnlisted: true }, exited: ["b", "c"] },
   ],
   "new without policy": [{ ring: { ...NEW, rule: "all" } }],
   "witness missing": [{ ring: NEW, answers: { b: WITNESS } }],
@@ -184,7 +186,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
     ...newRingState(open, START, new Sfc32(1)),
     voterId: 1,
     run: 11,
-    ledger: ledgerOf(false),
+    replicated: replicatedStateOf(false),
     ...situation.ring,
   };
   rememberAwaited(ring, situation.removed ?? []);
@@ -198,7 +200,7 @@ function electionOf(situation: Situation): [CandidateFacts, Election] {
   const status = {
     ...closedStatus(ring.name, 1, facts.cluster, facts.timing, NOW),
     rule: String(ring.rule),
-    position: ledgerPositionOf(ring),
+    position: statePositionOf(ring),
     settings: ring.told,
   };
   const answers = new Map<string, RingStatus>();

@@ -7,18 +7,18 @@
  * @module
  */
 import type { Instant } from "../../../../core/kernel/index.ts";
-import { isAhead, isPlaceholder, viewsOf } from "../ledger.ts";
-import type { Ledger } from "../ledger.ts";
+import { isAhead, isPlaceholder, viewsOf } from "../replicated-state.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
 import { isLeased, minMembers } from "../quorums.ts";
 import type { VoteCount } from "../consensus/vote-count.ts";
-import { ledgerPositionOf } from "../ring-state.ts";
+import { statePositionOf } from "../ring-state.ts";
 import type { CandidateFacts, Election, ListObstacle } from "../ring-state.ts";
 import type { RingStatus, StoredCopy } from "../wire.ts";
 import {
   dismissedDisks,
   explainAbsence,
   lostSuccessors,
-  mayShowLedger,
+  mayShowState,
   missingSuccessors,
   missingWitnesses,
   otherSide,
@@ -26,13 +26,13 @@ import {
 import type { MemoryLoss } from "./absence.ts";
 import { currentCopy } from "./current-copy.ts";
 import type { ElectionFindings } from "./findings.ts";
-import { isOnlyRestored } from "./kept-ledgers.ts";
-import { laterLedgerHolder } from "./later-ledger.ts";
+import { isOnlyRestored } from "./kept-states.ts";
+import { laterStateHolder } from "./later-state.ts";
 import { bootstrapObstacle, recoveryObstacle } from "./discovery-check.ts";
 import { namedWitnesses, witnessProcesses } from "./witnesses.ts";
 
 export type ElectionResult = {
-  /** A copy that is ahead of the candidate's ledger. The ring continues its history, with the rows of its snapshot. */
+  /** A copy that is ahead of the candidate's replicated state. The ring continues its history, with the rows of its snapshot. */
   readonly predecessor?: StoredCopy | undefined;
 } & (
   | { readonly type: "elected" }
@@ -41,7 +41,7 @@ export type ElectionResult = {
 );
 
 type Row =
-  | "later ledger"
+  | "later state"
   | "quorum"
   | "rival ring"
   | "restart"
@@ -78,43 +78,44 @@ export function decideRecovery(
   votes: VoteCount,
 ): RecoveryDecision {
   const { ring } = facts;
-  const { ledger, rule } = ring;
-  if (ledger !== undefined && votes.hasQuorum) {
-    if (laterLedgerHolder(ring) !== undefined) return { row: "later ledger" };
+  const { replicated, rule } = ring;
+  if (replicated !== undefined && votes.hasQuorum) {
+    if (laterStateHolder(ring) !== undefined) return { row: "later state" };
     // After the end of a ring, other members may have bootstrapped a new ring.
-    const hasEnded = ledger.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
-    if (!hasEnded) return continuation(facts, election, ledger, votes);
+    const hasEnded =
+      replicated.members.length === 0 && isOnlyRestored(ring) && ring.told.isEligible;
+    if (!hasEnded) return continuation(facts, election, replicated, votes);
   }
   if (!votes.isUnanimous) return { row: "not unanimous" };
-  if (ledger !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
+  if (replicated !== undefined && !isLeased(rule)) return { row: "no policy", result: ELECTED };
   if (!election.isWide) return { row: "not all asked" };
   const answers = [...election.answers.values()];
-  const ledgers = answers.flatMap(({ crashed }) => (crashed?.rule === String(rule) ? crashed : []));
+  const states = answers.flatMap(({ crashed }) => (crashed?.rule === String(rule) ? crashed : []));
   const copies = answers.flatMap(({ copy }) => copy ?? []);
-  const { predecessor, successors } = currentCopy(ledgerPositionOf(ring), copies, ledgers);
-  const awaited = successors.filter((name) => mayShowLedger(facts, election, name));
+  const { predecessor, successors } = currentCopy(statePositionOf(ring), copies, states);
+  const awaited = successors.filter((name) => mayShowState(facts, election, name));
   if (awaited.length > 0) return wait("outdated copies", awaited);
   const decision = restart(facts, election, votes, lostSuccessors(election, successors));
   return decision.result ? { ...decision, result: { ...decision.result, predecessor } } : decision;
 }
 
-/** @param lost the disks with later ledgers, which will not return */
+/** @param lost the disks with later states, which will not return */
 function restart(
   facts: CandidateFacts,
   election: Election,
   votes: VoteCount,
   lost: MemoryLoss | undefined,
 ): RecoveryDecision {
-  const { ledger } = facts.ring;
-  if (ledger === undefined) return bootstrap(facts, election, votes, lost);
+  const { replicated } = facts.ring;
+  if (replicated === undefined) return bootstrap(facts, election, votes, lost);
   return votes.hasQuorum
     ? resumption(facts, election, lost)
-    : recovery(facts, election, ledger, lost);
+    : recovery(facts, election, replicated, lost);
 }
 
-/** The answers that show a ledger of a ring that was bootstrapped separately. */
+/** The answers that show a replicated state of a ring that was bootstrapped separately. */
 export function rivalsOf({ ring }: CandidateFacts, { answers }: Election): RingStatus[] {
-  const { historyId } = ledgerPositionOf(ring);
+  const { historyId } = statePositionOf(ring);
   return [...answers.values()].filter(
     ({ position }) => position.historyId !== 0 && position.historyId !== historyId,
   );
@@ -127,10 +128,10 @@ export function rivalsOf({ ring }: CandidateFacts, { answers }: Election): RingS
 function continuation(
   facts: CandidateFacts,
   election: Election,
-  ledger: Ledger,
+  replicated: ReplicatedState,
   { supporters }: VoteCount,
 ): RecoveryDecision {
-  const members = viewsOf(ledger).flat();
+  const members = viewsOf(replicated).flat();
   const runs = new Set(members.map(({ run }) => run));
   const evicted = new Set(members.filter(isPlaceholder).map(({ process }) => process?.id));
   const hasSurvivor = [...supporters.values()].some(
@@ -141,7 +142,7 @@ function continuation(
     return { row: "quorum", result: ELECTED };
   // A younger ring yields when it is asked for its vote.
   const willYield = ({ position }: RingStatus): boolean =>
-    election.term === 0 && isAhead(ledger.position, position);
+    election.term === 0 && isAhead(replicated.position, position);
   if (!rivalsOf(facts, election).every(willYield)) return { row: "rival ring" };
   const obstacle = bootstrapObstacle(facts, election);
   return { row: "restart", findings: { obstacle }, ...(!obstacle && { result: ELECTED }) };
@@ -165,12 +166,12 @@ function resumption(
 function recovery(
   facts: CandidateFacts,
   election: Election,
-  ledger: Ledger,
+  replicated: ReplicatedState,
   lost: MemoryLoss | undefined,
 ): RecoveryDecision {
-  const successors = missingSuccessors(facts, election, ledger);
+  const successors = missingSuccessors(facts, election, replicated);
   if (successors.length > 0) return wait("successor missing", successors);
-  const absence = explainAbsence(facts, election, ledger);
+  const absence = explainAbsence(facts, election, replicated);
   if (absence === undefined) return wait("voter missing");
   const result = { type: "recovered", loss: absence.loss ?? lost } as const;
   if (absence.isByOperator) return proceed("operator", result);

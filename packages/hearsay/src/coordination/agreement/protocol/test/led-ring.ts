@@ -13,8 +13,8 @@ import type {
   Rng,
 } from "../../../../core/kernel/index.ts";
 import { ClusterState } from "../cluster-state.ts";
-import { emptyLedger } from "../ledger.ts";
-import type { Grant, Ledger, LedgerChange, ViewMember } from "../ledger.ts";
+import { emptyReplicatedState } from "../replicated-state.ts";
+import type { Grant, ReplicatedState, ReplicatedChange, ViewMember } from "../replicated-state.ts";
 import type { QuorumRule } from "../quorums.ts";
 import type { RingEvent } from "../events.ts";
 import { ClaimTable } from "../claim-table.ts";
@@ -50,7 +50,7 @@ export class LedRing implements RingStep {
     isEnabled: true,
   });
   readonly lead: Writable<LeaderParts> = newLead();
-  readonly ledger: Ledger = emptyLedger();
+  readonly replicated: ReplicatedState = emptyReplicatedState();
   readonly ring: Writable<RingState>;
   readonly events: RingEvent[] = [];
   /** The processes for whose exit the node has requested evidence. */
@@ -58,10 +58,10 @@ export class LedRing implements RingStep {
   now: Instant = START;
 
   constructor(rule: QuorumRule = "majority", names = "abc") {
-    const { ledger, lead } = this;
-    ledger.position = { historyId: 5, term: 1, version: 1, id: 1 };
-    ledger.lastToken = 100;
-    ledger.members = Array.from(names, (name) => this.register(name));
+    const { replicated, lead } = this;
+    replicated.position = { historyId: 5, term: 1, version: 1, id: 1 };
+    replicated.lastToken = 100;
+    replicated.members = Array.from(names, (name) => this.register(name));
     const command = {
       type: "open",
       ring: "r",
@@ -78,9 +78,9 @@ export class LedRing implements RingStep {
       run: 11,
       voterId: 1,
       term: 1,
-      ledger,
+      replicated,
       isCommitted: true,
-      committed: ledger.members,
+      committed: replicated.members,
       leaseUntil: 5000 as Instant,
     };
   }
@@ -147,7 +147,7 @@ export class LedRing implements RingStep {
     return claim;
   }
 
-  /** Puts a grant into the ledger, by default for the claim 1 and with the token 100. */
+  /** Puts a grant into the replicated state, by default for the claim 1 and with the token 100. */
   grant(name: string, key: string, more: Partial<Grant> = {}): Grant {
     const grant = {
       key,
@@ -159,12 +159,12 @@ export class LedRing implements RingStep {
       isTaken: false,
       ...more,
     };
-    this.ledger.grants.set(key, grant);
+    this.replicated.grants.set(key, grant);
     if (!grant.isTaken) this.lead.openGrants.add(key);
     return grant;
   }
 
-  /** The answer of a member that has the same ledger, and no leader. */
+  /** The answer of a member that has the same replicated state, and no leader. */
   status(name: string, more: Partial<RingStatus> = {}): RingStatus {
     return {
       type: "status",
@@ -173,7 +173,7 @@ export class LedRing implements RingStep {
       attempt: 1,
       rule: String(this.ring.rule),
       isVote: false,
-      position: this.ledger.position,
+      position: this.replicated.position,
       voterId: idOf(name),
       formerVoterId: 0,
       run: 10 + idOf(name),
@@ -201,9 +201,9 @@ export class LedRing implements RingStep {
   }
 
   /** Makes `a` a node that has just opened the ring. */
-  withoutLedger(): this {
+  withoutState(): this {
     Object.assign(this.ring, {
-      ledger: undefined,
+      replicated: undefined,
       committed: undefined,
       isCommitted: false,
       leaseUntil: undefined,
@@ -278,7 +278,7 @@ export class LedRing implements RingStep {
   }
 
   /** The change from version 1 to version 2. */
-  change(more: Partial<LedgerChange> = {}): LedgerChange {
+  change(more: Partial<ReplicatedChange> = {}): ReplicatedChange {
     return {
       position: { historyId: 5, term: 1, version: 2, id: 2 },
       baseId: 1,

@@ -14,13 +14,13 @@
  *     suspect b a      b's failure detector declares a dead
  *     status           prints the state of each node
  *
- * A ledger's position is printed as term/version.
+ * A replicated state's position is printed as term/version.
  * @module
  */
 import { Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeSignal, PeerId, Peers } from "../../../../core/kernel/index.ts";
 import { AgreementProtocol } from "../agreement.ts";
-import type { LedgerPosition } from "../ledger.ts";
+import type { StatePosition } from "../replicated-state.ts";
 import { decodeVoterState } from "../consensus/vote-file.ts";
 import type { AgreementCommand, AgreementEvent } from "../events.ts";
 import type { RingState } from "../ring-state.ts";
@@ -194,8 +194,9 @@ class Voters {
     if (write === undefined || voter.isStalled) return;
     voter.write = undefined;
     voter.file = write.bytes;
-    const { term, ledger } = decodeVoterState(write.bytes)!;
-    if (this.#showsTraffic) this.#output.push(`${name} stores term ${term}, ${positionOf(ledger)}`);
+    const { term, replicated } = decodeVoterState(write.bytes)!;
+    if (this.#showsTraffic)
+      this.#output.push(`${name} stores term ${term}, ${positionOf(replicated)}`);
     this.#command(voter, { type: "saved", ring: RING, count: write.count });
   }
 }
@@ -211,13 +212,15 @@ function roleOf({ protocol }: Voter): string {
 }
 
 function stateOf(voter: Voter): string {
-  const { term, ledger, isCommitted } = ringOf(voter);
-  const contents = `${isCommitted ? "committed" : "uncommitted"}, ${ledger?.records.has("key") ? "with" : "without"} the write`;
-  return `${voter.name}: ${roleOf(voter)}, term ${term}, ${positionOf(ledger)} ${contents}`;
+  const { term, replicated, isCommitted } = ringOf(voter);
+  const contents = `${isCommitted ? "committed" : "uncommitted"}, ${replicated?.records.has("key") ? "with" : "without"} the write`;
+  return `${voter.name}: ${roleOf(voter)}, term ${term}, ${positionOf(replicated)} ${contents}`;
 }
 
-function positionOf(ledger: { readonly position: LedgerPosition } | undefined): string {
-  return ledger ? `ledger ${ledger.position.term}/${ledger.position.version}` : "no ledger";
+function positionOf(replicated: { readonly position: StatePosition } | undefined): string {
+  return replicated
+    ? `state ${replicated.position.term}/${replicated.position.version}`
+    : "no state";
 }
 
 function textOf(message: AgreementMessage): string {

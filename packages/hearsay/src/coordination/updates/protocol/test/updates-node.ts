@@ -4,8 +4,8 @@ import { NO_PEER, Sfc32 } from "../../../../core/kernel/index.ts";
 import type { Instant, NodeEvent } from "../../../../core/kernel/index.ts";
 import type {
   CommittedRecords,
-  LedgerEpoch,
-  LedgerRecord,
+  StateEpoch,
+  ReplicatedRecord,
 } from "../../../agreement/protocol/index.ts";
 import type { MapMutation, MapStore } from "../../../../gossip/maps/protocol/index.ts";
 import { Scene } from "../../../../gossip/maps/protocol/test/scene.ts";
@@ -20,9 +20,9 @@ type Asked = Partial<CompareAndSwap & ValueAddition>;
 interface LowerCommand {
   type: string;
   id: number;
-  records: LedgerRecord[];
+  records: ReplicatedRecord[];
   mutation: MapMutation;
-  epoch?: LedgerEpoch;
+  epoch?: StateEpoch;
   checkpoint?: string;
   pullFrom?: string;
 }
@@ -36,8 +36,8 @@ interface Ring {
   told: { isEligible: boolean };
   wanted: { isClosing: boolean };
   disk: { isUsed: boolean };
-  ledger: {
-    epoch: LedgerEpoch | undefined;
+  replicated: {
+    epoch: StateEpoch | undefined;
     position: { id: number };
     records: Map<string, unknown>;
     recordBytes: number;
@@ -91,7 +91,7 @@ export class UpdatesNode {
       told: { isEligible: true },
       wanted: { isClosing: false },
       disk: { isUsed: false },
-      ledger: { epoch, position: { id: 7 }, records: new Map(), recordBytes: 0, members: [] },
+      replicated: { epoch, position: { id: 7 }, records: new Map(), recordBytes: 0, members: [] },
     };
     this.machine = new UpdatesProtocol({
       name: "a",
@@ -172,10 +172,10 @@ export class UpdatesNode {
   }
 
   /** Ends the oldest publication, and returns its records. */
-  commit(isCommitted = true): LedgerRecord[] {
+  commit(isCommitted = true): ReplicatedRecord[] {
     const { id, records, epoch } = this.published.shift() as LowerCommand;
     if (isCommitted) {
-      if (epoch !== undefined) this.ring.ledger.epoch = epoch;
+      if (epoch !== undefined) this.ring.replicated.epoch = epoch;
       this.receive({ records });
     }
     this.tell("recorded", { id, isCommitted });

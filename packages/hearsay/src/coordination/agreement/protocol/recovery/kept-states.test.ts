@@ -2,30 +2,30 @@ import { expect, test } from "vitest";
 import { dropPrior } from "../consensus/acceptor.ts";
 import { onAnnounce, takeChange, takeCommit } from "../group/follower.ts";
 import { leaveRing } from "../group/roles.ts";
-import { setKeepsLedger } from "../group/voter-state.ts";
+import { setKeepsState } from "../group/voter-state.ts";
 import { advance, onRingCommand } from "../ring-inputs.ts";
 import type { RingState } from "../ring-state.ts";
 import { LedRing, SAMPLE_RECORD } from "../test/led-ring.ts";
 import type { RingCase } from "../test/led-ring.ts";
-import { isOnlyRestored } from "./kept-ledgers.ts";
-import { keptLedgerOf } from "./stored-ledgers.ts";
+import { isOnlyRestored } from "./kept-states.ts";
+import { keptStateOf } from "./stored-states.ts";
 
 function onDisks(isClosing: boolean): LedRing {
   const step = new LedRing().following("b");
-  setKeepsLedger(step.ring, true);
-  for (const { process } of step.ledger.members) Object.assign(process!, { hasDisk: true });
+  setKeepsState(step.ring, true);
+  for (const { process } of step.replicated.members) Object.assign(process!, { hasDisk: true });
   step.ring.told = { ...step.ring.told, isClosing };
   return step;
 }
 
-test("a replica that leaves keeps its ledger, which names the remaining voters", () => {
+test("a replica that leaves keeps its replicated state, which names the remaining voters", () => {
   const step = onDisks(true);
   takeChange(
     step,
     step.change({ removed: [11], members: [{ ...step.register("d"), isVoter: false }] }),
   );
   leaveRing(step);
-  expect([step.ring.hasLeft, keptLedgerOf(step.ring)]).toMatchObject([
+  expect([step.ring.hasLeft, keptStateOf(step.ring)]).toMatchObject([
     true,
     { voterId: 1, copy: { successors: { term: 1, names: ["b", "c"] } } },
   ]);
@@ -33,25 +33,25 @@ test("a replica that leaves keeps its ledger, which names the remaining voters",
 
 test.for<RingCase>([
   ["its map is deleted", (step) => onRingCommand(step, { type: "discard", ring: "r" })],
-  ["a voter of either view has no disk", (step) => (step.ledger.prior = [step.register("d")])],
-])("a replica keeps no ledger if %s", ([, arrange]) => {
+  ["a voter of either view has no disk", (step) => (step.replicated.prior = [step.register("d")])],
+])("a replica keeps no replicated state if %s", ([, arrange]) => {
   const step = onDisks(true);
   arrange(step);
   leaveRing(step);
-  expect(step.ring.ledger).toBeUndefined();
+  expect(step.ring.replicated).toBeUndefined();
 });
 
-test("a replica that has missed the end of its ring keeps its ledger, and waits for the other disks", () => {
+test("a replica that has missed the end of its ring keeps its replicated state, and waits for the other disks", () => {
   const step = onDisks(false);
   onAnnounce(step, "b", step.announcement({ isOver: true }));
-  expect(step.ring.ledger).toBe(step.ledger);
+  expect(step.ring.replicated).toBe(step.replicated);
 });
 
 test("a replica that reopens its ring during the last commit keeps its records", () => {
   const step = onDisks(false);
   takeChange(step, step.change({ removed: [11, 12, 13], records: [SAMPLE_RECORD] }));
   takeCommit(step);
-  expect(step.ring.ledger?.records.size).toBe(1);
+  expect(step.ring.replicated?.records.size).toBe(1);
 });
 
 test.for<Partial<RingState>>([
@@ -63,11 +63,11 @@ test.for<Partial<RingState>>([
   expect([isOnlyRestored(ring), isOnlyRestored({ ...ring, ...more })]).toEqual([true, false]);
 });
 
-test("the ledger of an ended ring keeps its last voters", () => {
+test("the replicated state of an ended ring keeps its last voters", () => {
   const step = onDisks(true);
   takeChange(step, step.change({ removed: [11, 12, 13] }));
   dropPrior(step.ring);
-  expect(step.ledger.prior).toHaveLength(3);
+  expect(step.replicated.prior).toHaveLength(3);
 });
 
 test("a closing replica that has taken part waits for its removal", () => {

@@ -1,13 +1,13 @@
 /**
- * Waves: a message goes down a multicast tree in sessions, and an echo comes back when all below
+ * Acknowledged multicast: a message goes down a multicast tree in sessions, and an acknowledgement comes back when all below
  * have it.
  *
- *     origin ── wave ──▶ relay ── wave ──▶ leaf
- *            ◀─ echo ──        ◀─ echo ──          each with the findings of its part
+ *     origin ── multicast ──▶ relay ── multicast ──▶ leaf
+ *            ◀──── ack ─────        ◀──── ack ─────        each with the findings of its part
  *
- * A receiver whose echo is late is asked for an acknowledgement of its session. If that is late
+ * A receiver whose acknowledgement is late is probed in its session. If that answer is late
  * too, the receiver is silent: it keeps its copy, and the next member takes over its part. So a
- * paused member delays a wave by at most `SILENT_WITHIN_MS`, and later waves not at all. Receivers
+ * paused member delays a multicast by at most `SILENT_WITHIN_MS`, and later multicasts not at all. Receivers
  * must be idempotent: they can get a second copy.
  * @see Segall 1983, Distributed network protocols: propagation of information with feedback
  * @module
@@ -17,54 +17,54 @@ import type { Instant, PeerId, Peers, RouteEffects } from "../kernel/index.ts";
 import type { SessionEffects, SessionInput } from "../kernel/index.ts";
 import type { Branch, MulticastTree } from "./multicast-tree.ts";
 
-/** The wait for an echo before its sender is probed, and the wait for the probe. */
-interface WaveTiming {
+/** The wait for an acknowledgement before its sender is probed, and the wait for the probe. */
+interface MulticastTiming {
   readonly probeAfterMs: number;
   readonly probeMs: number;
 }
 
 /** A dial between continents fits. */
-const DEFAULT_TIMING: WaveTiming = { probeAfterMs: 250, probeMs: 500 };
+const DEFAULT_TIMING: MulticastTiming = { probeAfterMs: 250, probeMs: 500 };
 
-/** The longest time for which a wave waits for a paused member. */
+/** The longest time for which a multicast waits for a paused member. */
 export const SILENT_WITHIN_MS: number = DEFAULT_TIMING.probeAfterMs + DEFAULT_TIMING.probeMs;
 
 /** The ticket of the flushes that probe; a tenant's own tickets are above it. */
 export const PROBE_TICKET = 0;
 
-interface WaveContext {
+interface MulticastContext {
   readonly now: Instant;
   readonly effects: Pick<SessionEffects, "flush"> & RouteEffects;
 }
 
-/** What waves ask of their tenant. `T` is the context of an input: its effects and the time. */
-export interface WavePorts<P, F, T> {
+/** What multicasts ask of their tenant. `T` is the context of an input: its effects and the time. */
+export interface MulticastDependencies<P, F, T> {
   treeOf(payload: P): MulticastTree;
-  /** Posts a wave. With the `id` 0, no echo is wanted. */
+  /** Posts a multicast. With the `id` 0, no acknowledgement is wanted. */
   send(peer: PeerId, id: number, reach: number, payload: P, context: T): void;
-  /** Posts an echo; or, with `NO_PEER`, a wave of this node has ended. */
-  echo(peer: PeerId, id: number, findings: readonly F[], context: T): void;
-  /** What the echo says of a member that has not answered. @default nothing */
+  /** Posts an acknowledgement; or, with `NO_PEER`, a multicast of this node has ended. */
+  ack(peer: PeerId, id: number, findings: readonly F[], context: T): void;
+  /** What the acknowledgement says of a member that has not answered. @default nothing */
   passedOver?(peer: PeerId, payload: P): readonly F[];
 }
 
-/** Where a wave has come from: `NO_PEER` and any number of the tenant's, if it begins here. */
-export interface WaveSource {
+/** Where a multicast has come from: `NO_PEER` and any number of the tenant's, if it begins here. */
+export interface MulticastSource {
   readonly peer: PeerId;
   readonly id: number;
   readonly reach: number;
 }
 
-interface Wave<P, F> {
-  readonly source: WaveSource;
+interface Multicast<P, F> {
+  readonly source: MulticastSource;
   readonly payload: P;
   readonly findings: F[];
-  /** Echoes that are missing, and one for this node until `finish`. */
+  /** Acknowledgements that are missing, and one for this node until `finish`. */
   awaited: number;
 }
 
 interface Delegation {
-  readonly wave: number;
+  readonly multicast: number;
   readonly branch: Branch;
 }
 
@@ -74,56 +74,60 @@ interface Receiver {
   isSilent: boolean;
 }
 
-export class Waves<P, F, T extends WaveContext> {
+export class AckedMulticasts<P, F, T extends MulticastContext> {
   readonly #peers: Peers;
-  readonly #ports: WavePorts<P, F, T>;
-  readonly #timing: WaveTiming;
-  private readonly waves = new LazyMap<number, Wave<P, F>>();
-  /** Those that owe an echo, or are silent. */
+  readonly #dependencies: MulticastDependencies<P, F, T>;
+  readonly #timing: MulticastTiming;
+  private readonly multicasts = new LazyMap<number, Multicast<P, F>>();
+  /** Those that owe an acknowledgement, or are silent. */
   private readonly receivers = new LazyMap<PeerId, Receiver>();
   private readonly timers = new Deadlines<PeerId>();
   private count = 0;
 
-  constructor(peers: Peers, ports: WavePorts<P, F, T>, timing: WaveTiming = DEFAULT_TIMING) {
+  constructor(
+    peers: Peers,
+    dependencies: MulticastDependencies<P, F, T>,
+    timing: MulticastTiming = DEFAULT_TIMING,
+  ) {
     this.#timing = timing;
     this.#peers = peers;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
   }
 
   get deadline(): Instant {
     return this.timers.next;
   }
 
-  /** Passes a wave on. Returns its number for `finish`. */
-  begin(source: WaveSource, payload: P, context: T): number {
+  /** Passes a multicast on. Returns its number for `finish`. */
+  begin(source: MulticastSource, payload: P, context: T): number {
     const number = ++this.count;
-    const wave: Wave<P, F> = { source, payload, findings: [], awaited: 1 };
-    this.waves.set(number, wave);
+    const multicast: Multicast<P, F> = { source, payload, findings: [], awaited: 1 };
+    this.multicasts.set(number, multicast);
     if (source.reach === 0) return number;
-    for (const branch of this.#ports.treeOf(payload).branches(source.reach)) {
-      this.#delegate(number, wave, branch, context);
+    for (const branch of this.#dependencies.treeOf(payload).branches(source.reach)) {
+      this.#delegate(number, multicast, branch, context);
     }
     return number;
   }
 
-  /** This node has handled the wave itself. */
+  /** This node has handled the multicast itself. */
   finish(number: number, findings: readonly F[], context: T): void {
-    const wave = this.waves.get(number) as Wave<P, F>;
-    for (const finding of findings) wave.findings.push(finding);
-    if (--wave.awaited > 0) return;
-    this.waves.delete(number);
-    const { peer, id } = wave.source;
+    const multicast = this.multicasts.get(number) as Multicast<P, F>;
+    for (const finding of findings) multicast.findings.push(finding);
+    if (--multicast.awaited > 0) return;
+    this.multicasts.delete(number);
+    const { peer, id } = multicast.source;
     const isWanted = peer === NO_PEER || (id !== 0 && this.#peers.has(peer));
-    if (isWanted) this.#ports.echo(peer, id, wave.findings, context);
+    if (isWanted) this.#dependencies.ack(peer, id, multicast.findings, context);
   }
 
-  onEcho(peer: PeerId, id: number, findings: readonly F[], context: T): void {
+  onAck(peer: PeerId, id: number, findings: readonly F[], context: T): void {
     const receiver = this.receivers.get(peer);
     const delegation = receiver?.delegations.get(id);
     if (receiver === undefined || delegation === undefined) return;
     receiver.delegations.delete(id);
     this.#onResponse(peer, receiver, context);
-    this.finish(delegation.wave, findings, context);
+    this.finish(delegation.multicast, findings, context);
   }
 
   /** Give it every input of sessions. */
@@ -167,39 +171,51 @@ export class Waves<P, F, T extends WaveContext> {
   }
 
   /** Gives a part to its first member that is not silent. */
-  #delegate(number: number, wave: Wave<P, F>, first: Branch | undefined, context: T): void {
-    const { payload } = wave;
-    for (let branch = first; branch !== undefined; branch = this.#passOver(wave, branch)) {
+  #delegate(
+    number: number,
+    multicast: Multicast<P, F>,
+    first: Branch | undefined,
+    context: T,
+  ): void {
+    const { payload } = multicast;
+    for (let branch = first; branch !== undefined; branch = this.#passOver(multicast, branch)) {
       const { peer, reach } = branch;
       const receiver = this.#receiverOf(peer);
       if (receiver.isSilent) {
-        this.#ports.send(peer, 0, 0, payload, context);
+        this.#dependencies.send(peer, 0, 0, payload, context);
         this.#probe(peer, receiver, context);
         continue;
       }
       const id = ++this.count;
-      wave.awaited++;
-      receiver.delegations.set(id, { wave: number, branch });
+      multicast.awaited++;
+      receiver.delegations.set(id, { multicast: number, branch });
       if (this.timers.get(peer) === NEVER)
         this.timers.set(peer, later(context.now, this.#timing.probeAfterMs));
-      return this.#ports.send(peer, id, reach, payload, context);
+      return this.#dependencies.send(peer, id, reach, payload, context);
     }
   }
 
-  #passOver(wave: Wave<P, F>, branch: Branch): Branch | undefined {
-    wave.findings.push(...(this.#ports.passedOver?.(branch.peer, wave.payload) ?? []));
-    return this.#ports.treeOf(wave.payload).substitute(branch);
+  #passOver(multicast: Multicast<P, F>, branch: Branch): Branch | undefined {
+    multicast.findings.push(
+      ...(this.#dependencies.passedOver?.(branch.peer, multicast.payload) ?? []),
+    );
+    return this.#dependencies.treeOf(multicast.payload).substitute(branch);
   }
 
-  /** This receiver's echoes will not come, so its parts are delegated again. */
+  /** This receiver's acknowledgements will not come, so its parts are delegated again. */
   #withdraw(peer: PeerId, receiver: Receiver, context: T): void {
     const delegations = [...receiver.delegations.values()];
     const { isSilent } = receiver;
     receiver.delegations.clear();
     this.timers.delete(peer);
-    for (const { wave: number, branch } of delegations) {
-      const wave = this.waves.get(number) as Wave<P, F>;
-      this.#delegate(number, wave, isSilent ? this.#passOver(wave, branch) : branch, context);
+    for (const { multicast: number, branch } of delegations) {
+      const multicast = this.multicasts.get(number) as Multicast<P, F>;
+      this.#delegate(
+        number,
+        multicast,
+        isSilent ? this.#passOver(multicast, branch) : branch,
+        context,
+      );
       this.finish(number, [], context);
     }
   }
@@ -216,8 +232,8 @@ export class Waves<P, F, T extends WaveContext> {
   #probe(peer: PeerId, receiver: Receiver, { effects }: T): void {
     if (receiver.isProbed) return;
     receiver.isProbed = true;
-    // Or the wave would pass over a member behind a broken link before its session finds a relay.
-    // Before the flush: a receiver that has acknowledged the wave only waits for its own part.
+    // Or the multicast would pass over a member behind a broken link before its session finds a relay.
+    // Before the flush: a receiver that has acknowledged the multicast only waits for its own part.
     effects.hurry?.(peer);
     effects.flush(peer, PROBE_TICKET);
   }

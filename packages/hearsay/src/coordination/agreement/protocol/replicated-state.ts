@@ -1,7 +1,7 @@
 /**
  * What the members of a ring agree on: its view, its grants, and records of other protocols.
  *
- * The leader publishes one change at a time. A node has only the latest ledger that it has accepted, as in Elasticsearch's
+ * The leader publishes one change at a time. A node has only the latest replicated state that it has accepted, as in Elasticsearch's
  * cluster coordination; there is no log.
  * @module
  */
@@ -52,20 +52,20 @@ export interface Grant {
 }
 
 /** A value of another protocol; `undefined` removes it. */
-export interface LedgerRecord {
+export interface ReplicatedRecord {
   readonly key: string;
   readonly value: Uint8Array | undefined;
 }
 
 /** Each is `series.number`, or empty if there is none. It includes the lower numbers of its series. */
 export interface Checkpoints {
-  /** Records from before it have left the ledger. */
+  /** Records from before it have left the replicated state. */
   readonly base: string;
   readonly next: string;
 }
 
-/** The place of a ledger in the history of its ring. */
-export interface LedgerPosition {
+/** The place of a replicated state in the history of its ring. */
+export interface StatePosition {
   /**
    * When the ring was bootstrapped, with some random bits. If a split brain has bootstrapped a ring twice,
    * the older one continues.
@@ -84,34 +84,34 @@ export interface LedgerPosition {
  * A part of a ring's history in which no commit was lost.
  * @see docs/protocols/one-time-values.md
  */
-export interface LedgerEpoch {
+export interface StateEpoch {
   /** Random. */
   readonly id: number;
   /** Which rows of a map count as this epoch's although they do not name it. */
   readonly adopts: "none" | "undecided" | "unmarked" | "all";
-  /** A checkpoint that a recovery has removed from the ledger. A leader whose store lacks it starts a new epoch. */
+  /** A checkpoint that a recovery has removed from the replicated state. A leader whose store lacks it starts a new epoch. */
   readonly checkpoint?: string | undefined;
   /**
-   * Set if replicas may have had rows that the ledger lacked. It is 0 until a leader has merged
+   * Set if replicas may have had rows that the replicated state lacked. It is 0 until a leader has merged
    * those rows, and then that leader's term.
    */
   readonly mergedIn?: number | undefined;
 }
 
 /** Where a ring has last continued the history of a replica that did not vote. */
-export interface LedgerOrigin {
-  /** The position of that replica's ledger. */
-  readonly position: LedgerPosition;
+export interface StateOrigin {
+  /** The position of that replica's replicated state. */
+  readonly position: StatePosition;
   /** The first term after it, which is at least the time in ms since 1970. */
   readonly term: number;
 }
 
-export interface Ledger {
-  position: LedgerPosition;
+export interface ReplicatedState {
+  position: StatePosition;
   /** The oldest first. The array is replaced, never changed. */
   members: readonly ViewMember[];
   /**
-   * The previous view, until this ledger is known to be committed. Until then both need a quorum
+   * The previous view, until this replicated state is known to be committed. Until then both need a quorum
    * (joint consensus).
    */
   prior: readonly ViewMember[] | undefined;
@@ -121,17 +121,17 @@ export interface Ledger {
   /** The bytes of all values in `records`. */
   recordBytes: number;
   lastToken: number;
-  /** Living members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
+  /** Live members of hearsay 0.1 and 0.2. Followers of 0.3 need this list to stop their jobs. */
   elders: readonly string[];
-  /** Missing under the policy `all`, and in a ledger from version 0.4. */
-  epoch: LedgerEpoch | undefined;
+  /** Missing under the policy `all`, and in a replicated state from version 0.4. */
+  epoch: StateEpoch | undefined;
   /** Version 0.4 drops it. */
-  origin: LedgerOrigin | undefined;
+  origin: StateOrigin | undefined;
 }
 
-/** The difference from the ledger with the id `baseId`; a whole ledger if that is 0. */
-export interface LedgerChange {
-  readonly position: LedgerPosition;
+/** The difference from the replicated state with the id `baseId`; a whole state if that is 0. */
+export interface ReplicatedChange {
+  readonly position: StatePosition;
   readonly baseId: number;
   /** Given unless it is the view of the base. */
   readonly prior: readonly ViewMember[] | undefined;
@@ -141,13 +141,13 @@ export interface LedgerChange {
   readonly removed: readonly number[];
   readonly grants: readonly Grant[];
   readonly released: readonly string[];
-  readonly records: readonly LedgerRecord[];
+  readonly records: readonly ReplicatedRecord[];
   readonly lastToken: number;
   readonly elders: readonly string[];
   /** Given unless it is the epoch of the base. */
-  readonly epoch?: LedgerEpoch | undefined;
-  /** Only in a whole ledger. */
-  readonly origin?: LedgerOrigin | undefined;
+  readonly epoch?: StateEpoch | undefined;
+  /** Only in a whole replicated state. */
+  readonly origin?: StateOrigin | undefined;
 }
 
 /** The name of a map's ring is this prefix and the name of its store. */
@@ -161,9 +161,9 @@ export function ringKindOf(name: string): RingKind {
   return name.startsWith(MAP_RING_PREFIX) ? "map" : "program";
 }
 
-export const NO_POSITION: LedgerPosition = { historyId: 0, term: 0, version: 0, id: 0 };
+export const NO_POSITION: StatePosition = { historyId: 0, term: 0, version: 0, id: 0 };
 
-export function emptyLedger(): Ledger {
+export function emptyReplicatedState(): ReplicatedState {
   return {
     position: NO_POSITION,
     members: [],
@@ -178,38 +178,41 @@ export function emptyLedger(): Ledger {
   };
 }
 
-/** Changes a ledger in place, and returns it. */
-export function applyChange(ledger: Ledger, change: LedgerChange): Ledger {
-  ledger.prior = change.prior ?? ledger.members;
+/** Changes a replicated state in place, and returns it. */
+export function applyChange(
+  replicated: ReplicatedState,
+  change: ReplicatedChange,
+): ReplicatedState {
+  replicated.prior = change.prior ?? replicated.members;
   if (change.members.length + change.removed.length > 0) {
-    const members = new Map(ledger.members.map((member) => [member.run, member]));
+    const members = new Map(replicated.members.map((member) => [member.run, member]));
     for (const run of change.removed) members.delete(run);
     for (const member of change.members) members.set(member.run, member);
-    ledger.members = [...members.values()];
+    replicated.members = [...members.values()];
   }
-  for (const key of change.released) ledger.grants.delete(key);
-  for (const grant of change.grants) ledger.grants.set(grant.key, grant);
-  for (const record of change.records) setRecord(ledger, record);
-  ledger.position = change.position;
-  ledger.lastToken = change.lastToken;
-  ledger.elders = change.elders;
-  ledger.epoch = change.epoch ?? ledger.epoch;
-  ledger.origin = change.origin ?? ledger.origin;
-  return ledger;
+  for (const key of change.released) replicated.grants.delete(key);
+  for (const grant of change.grants) replicated.grants.set(grant.key, grant);
+  for (const record of change.records) setRecord(replicated, record);
+  replicated.position = change.position;
+  replicated.lastToken = change.lastToken;
+  replicated.elders = change.elders;
+  replicated.epoch = change.epoch ?? replicated.epoch;
+  replicated.origin = change.origin ?? replicated.origin;
+  return replicated;
 }
 
-export function setRecord(ledger: Ledger, { key, value }: LedgerRecord): void {
-  ledger.recordBytes += (value?.length ?? 0) - (ledger.records.get(key)?.length ?? 0);
-  if (value === undefined) ledger.records.delete(key);
-  else ledger.records.set(key, value);
+export function setRecord(replicated: ReplicatedState, { key, value }: ReplicatedRecord): void {
+  replicated.recordBytes += (value?.length ?? 0) - (replicated.records.get(key)?.length ?? 0);
+  if (value === undefined) replicated.records.delete(key);
+  else replicated.records.set(key, value);
 }
 
-/** A snapshot, for a node that lacks the previous ledger. */
-export function snapshotOf(ledger: Ledger): LedgerChange {
-  const { position, members, lastToken, elders, epoch, origin } = ledger;
-  const grants = [...ledger.grants.values()];
-  const records = Array.from(ledger.records, ([key, value]) => ({ key, value }));
-  const prior = ledger.prior ?? members;
+/** A snapshot, for a node that lacks the previous replicated state. */
+export function snapshotOf(replicated: ReplicatedState): ReplicatedChange {
+  const { position, members, lastToken, elders, epoch, origin } = replicated;
+  const grants = [...replicated.grants.values()];
+  const records = Array.from(replicated.records, ([key, value]) => ({ key, value }));
+  const prior = replicated.prior ?? members;
   const none = { baseId: 0, removed: [], released: [] };
   return { ...none, position, prior, members, grants, records, lastToken, elders, epoch, origin };
 }
@@ -229,17 +232,17 @@ export function isPlaceholder({ run, voterId }: ViewMember): boolean {
 }
 
 /** The views that must each give a quorum. */
-export function viewsOf({ members, prior }: Ledger): (readonly ViewMember[])[] {
+export function viewsOf({ members, prior }: ReplicatedState): (readonly ViewMember[])[] {
   return prior === undefined || prior === members ? [members] : [members, prior];
 }
 
-/** Whether a node at `one` must not lose its ledger to a node at `other`. */
-export function isAhead(one: LedgerPosition, other: LedgerPosition): boolean {
+/** Whether a node at `one` must not lose its replicated state to a node at `other`. */
+export function isAhead(one: StatePosition, other: StatePosition): boolean {
   if (one.historyId === 0 || other.historyId === 0) return one.historyId !== 0;
   if (one.historyId !== other.historyId) return one.historyId < other.historyId;
   return one.term === other.term ? one.version > other.version : one.term > other.term;
 }
 
-export function isOfLaterTerm(one: LedgerPosition, other: LedgerPosition): boolean {
+export function isOfLaterTerm(one: StatePosition, other: StatePosition): boolean {
   return one.historyId === other.historyId && one.term > other.term;
 }

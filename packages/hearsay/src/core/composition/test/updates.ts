@@ -1,13 +1,13 @@
 /** A message of any size, for tests of queues and packets. */
 import type { Message, MessageType } from "../../kernel/index.ts";
 
-export interface News extends Message {
+export interface Update extends Message {
   readonly type: "news";
   readonly label: string;
   readonly size: number;
 }
 
-export const NEWS: MessageType<News> = {
+export const UPDATE: MessageType<Update> = {
   type: "news",
   prefix: [99],
   sizeOf: ({ size }) => size,
@@ -18,8 +18,8 @@ export const NEWS: MessageType<News> = {
   decode: () => ({ type: "news", label: "decoded", size: 1 }),
 };
 
-export function news(label: string, size: number): News {
+export function update(label: string, size: number): Update {
   return { type: "news", label, size };
 }
 
-export const CODECS: ReadonlyMap<string, MessageType> = new Map([[NEWS.type, NEWS]]);
+export const CODECS: ReadonlyMap<string, MessageType> = new Map([[UPDATE.type, UPDATE]]);

@@ -24,7 +24,7 @@ interface Key<Node> {
   claim: { readonly write: number; readonly replicas: ReadonlySet<Node> } | undefined;
 }
 
-export class WriteLedger<Node extends NamedNode> {
+export class WriteHistory<Node extends NamedNode> {
   readonly #keys = new Map<string, Key<Node>>();
   readonly #read: ReadWrite<Node>;
   /** Number of comparisons. */

@@ -1,5 +1,5 @@
 /**
- * Ledgers on the disk, of rings that are not open. No election may continue without those of an earlier process.
+ * Replicated states on the disk, of rings that are not open. No election may continue without those of an earlier process.
  *
  *     the disk is not read yet  the node does not answer a candidate that could bootstrap the ring
  *     the process crashed       its votes count until the program opens the ring
@@ -9,15 +9,15 @@
  * @see docs/protocols/recovery.md
  * @module
  */
-import { keepsLedger, storedCopyOf } from "./kept-ledgers.ts";
-import { applyChange, emptyLedger, isAhead, ringKindOf } from "../ledger.ts";
-import type { LedgerPosition } from "../ledger.ts";
+import { keepsState, storedCopyOf } from "./kept-states.ts";
+import { applyChange, emptyReplicatedState, isAhead, ringKindOf } from "../replicated-state.ts";
+import type { StatePosition } from "../replicated-state.ts";
 import type { RingState } from "../ring-state.ts";
 import { CHECKPOINTS_KEY } from "../consensus/checkpoints.ts";
 import { decodeVoterState } from "../consensus/vote-file.ts";
 import type { Notice, RingStatus, RingSuccessors, StoredCopy, VoteRequest } from "../wire.ts";
 
-export interface StoredLedger {
+export interface StoredStateSummary {
   readonly rule: string;
   readonly voterId: number;
   readonly copy: StoredCopy;
@@ -26,13 +26,13 @@ export interface StoredLedger {
 }
 
 /** What the disk keeps of a ring that this process has left. */
-export function keptLedgerOf(ring: RingState): StoredLedger | undefined {
-  const { ledger, voterId, rule } = ring;
-  if (ledger === undefined || !keepsLedger(ring)) return undefined;
+export function keptStateOf(ring: RingState): StoredStateSummary | undefined {
+  const { replicated, voterId, rule } = ring;
+  if (replicated === undefined || !keepsState(ring)) return undefined;
   return {
     rule: String(rule),
     voterId,
-    copy: storedCopyOf(ledger, ring.successors),
+    copy: storedCopyOf(replicated, ring.successors),
     end: "closed",
   };
 }
@@ -46,42 +46,42 @@ export function unreadStatus(
   return position.historyId === 0 ? undefined : { ...closed, isStarting: true };
 }
 
-/** `undefined` if the file has no ledger. */
-export function storedLedgerOf(name: string, bytes: Uint8Array): StoredLedger | undefined {
+/** `undefined` if the file has no replicated state. */
+export function storedSummaryOf(name: string, bytes: Uint8Array): StoredStateSummary | undefined {
   const state = decodeVoterState(bytes);
-  if (state?.ring !== name || state.ledger === undefined) return undefined;
+  if (state?.ring !== name || state.replicated === undefined) return undefined;
   const { rule, voterId, successors } = state;
-  const ledger = applyChange(emptyLedger(), state.ledger);
-  const end = ledger.members.some((member) => member.voterId === voterId) ? "crashed" : "left";
-  return { rule, voterId, copy: storedCopyOf(ledger, successors), end };
+  const replicated = applyChange(emptyReplicatedState(), state.replicated);
+  const end = replicated.members.some((member) => member.voterId === voterId) ? "crashed" : "left";
+  return { rule, voterId, copy: storedCopyOf(replicated, successors), end };
 }
 
-/** An answer with the records of its copy, unless the vote file has lost that copy's ledger. */
+/** An answer with the records of its copy, unless the vote file has lost that copy's replicated state. */
 export function withRecords(status: RingStatus, bytes: Uint8Array | undefined): RingStatus {
   const { copy } = status;
-  const ledger = bytes && decodeVoterState(bytes)?.ledger;
-  if (copy === undefined || ledger?.position.id !== copy.position.id) return status;
-  const records = ledger.records.filter(({ key }) => key !== CHECKPOINTS_KEY);
+  const replicated = bytes && decodeVoterState(bytes)?.replicated;
+  if (copy === undefined || replicated?.position.id !== copy.position.id) return status;
+  const records = replicated.records.filter(({ key }) => key !== CHECKPOINTS_KEY);
   return { ...status, copy: { ...copy, records } };
 }
 
-/** The successors of a stored ledger that an announcement shows; `undefined` if they are the known successors. */
+/** The successors of a stored state that an announcement shows; `undefined` if they are the known successors. */
 export function announcedSuccessors(
-  { copy: { position, successors }, end }: StoredLedger,
+  { copy: { position, successors }, end }: StoredStateSummary,
   { historyId, term, witnesses, processes }: Omit<Notice, "leaderName" | "serial">,
 ): RingSuccessors | undefined {
   if (end === "crashed" || historyId !== position.historyId || term < successors.term)
     return undefined;
-  // A ring with a voter without a disk keeps no ledger for which this node could wait.
+  // A ring with a voter without a disk keeps no replicated state for which this node could wait.
   const names = processes.every((id) => id === "") ? witnesses : [];
   return names.join("\n") === successors.names.join("\n") ? undefined : { term, names };
 }
 
 /** The answer to a candidate, in place of `closed`. `undefined` if any answer would let it continue without updates that the disk has. */
 export function storedStatus(
-  { voterId, copy, end }: StoredLedger,
+  { voterId, copy, end }: StoredStateSummary,
   isLent: boolean,
-  candidate: LedgerPosition,
+  candidate: StatePosition,
   closed: RingStatus,
 ): RingStatus | undefined {
   const isLater = isAhead(copy.position, candidate);
@@ -90,7 +90,7 @@ export function storedStatus(
   // The voter id shows that this voter has accepted nothing that the candidate lacks.
   if (!isLater) return { ...closed, copy, voterId };
   if (end === "left" && !isLent) return undefined;
-  // The candidate takes a later term, so that this ledger cannot replace its successor.
+  // The candidate takes a later term, so that this replicated state cannot replace its successor.
   const status = { ...closed, copy, term: copy.position.term };
   if (end === "closed" || closed.witnesses.length > 0) return status;
   // A candidate of version 0.4 waits only for witnesses. The exit of a process does not end a vote on a disk.

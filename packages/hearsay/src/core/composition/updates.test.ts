@@ -23,9 +23,9 @@ interface Rumour extends Message {
 
 const RUMOUR = channelMessage<Rumour>("r" as Channel, 1, "rumour", {});
 
-const STRANGER = parseAddress("192.0.2.9:4711");
+const UNKNOWN_PEER = parseAddress("192.0.2.9:4711");
 
-/** Does what each command says, and notes the news that it receives. */
+/** Does what each command says, and notes the updates that it receives. */
 class Teller implements Tenant<Rumour> {
   readonly name = "teller";
   readonly wire: TenantWire<Rumour>;
@@ -53,7 +53,7 @@ class Teller implements Tenant<Rumour> {
     else if (input.command.type === "peerDown") {
       effects.signal({ type: "peerDown", peer: this.#listener, reason: "failed" });
     } else if (input.command.type === "sendTo")
-      effects.sendTo(STRANGER, { type: "rumour" }, "alone");
+      effects.sendTo(UNKNOWN_PEER, { type: "rumour" }, "alone");
     else effects.gossip(this.#listener);
   }
 }
@@ -78,7 +78,7 @@ function tellerNode(newsFor?: TenantWire["newsFor"], audience?: Audience) {
   return { command, effects };
 }
 
-test("a tenant is told when the first news waits, and when the last has gone", () => {
+test("a tenant is told when the first update waits, and when the last has gone", () => {
   const { command } = tellerNode();
   expect(command("offer")).toEqual([true]);
   expect(command("offer")).toEqual([]);
@@ -86,7 +86,7 @@ test("a tenant is told when the first news waits, and when the last has gone", (
   expect(command("gossip")).toEqual([]);
 });
 
-test("who is answered alone gets no news, and takes none away from others", () => {
+test("who is answered alone gets no updates, and takes none away from others", () => {
   const { command, effects } = tellerNode();
   command("offer");
   expect(command("sendTo")).toEqual([]);
@@ -95,12 +95,12 @@ test("who is answered alone gets no news, and takes none away from others", () =
     return effect.type === "datagram" ? [[effect.to, 1 + effect.packet.more.length]] : [];
   });
   expect(rumours).toEqual([
-    [STRANGER, 1],
+    [UNKNOWN_PEER, 1],
     ["10.0.0.2:1", 2],
   ]);
 });
 
-test("a suspect gets what is meant for it and no news; news for those who are there is given up without them", () => {
+test("a suspect gets what is meant for it and no updates; updates for present members are dropped if there are none", () => {
   const present = { alive: new Set<PeerId>(), reads: true };
   const { command, effects } = tellerNode("present", {
     hasReaders: () => present.reads,

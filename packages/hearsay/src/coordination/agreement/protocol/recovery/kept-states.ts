@@ -1,0 +1,75 @@
+/**
+ * The ring of a map keeps its replicated state on disk after a graceful leave, so that its members can restart in any order.
+ *
+ *     a member that others outlived    its state names those others, so it cannot act without a quorum of them
+ *     the last members                 their state has no members, and a quorum of its prior view resumes the ring
+ *
+ * @see docs/protocols/recovery.md
+ * @module
+ */
+import { viewsOf } from "../replicated-state.ts";
+import type { ReplicatedState } from "../replicated-state.ts";
+import type { RingState, RingStep } from "../ring-state.ts";
+import type { Follower } from "../leader-state.ts";
+import type { RingSuccessors, StoredCopy } from "../wire.ts";
+
+type RunningFollower = Pick<Follower, "name" | "run" | "settings">;
+
+/** @param announced later successors than the voters of the replicated state */
+export function storedCopyOf(
+  { position, epoch, members }: ReplicatedState,
+  announced: RingSuccessors | undefined,
+): StoredCopy {
+  const names = members.filter(({ isVoter }) => isVoter).map(({ name }) => name);
+  return { position, epoch: epoch?.id, successors: announced ?? { term: position.term, names } };
+}
+
+/** Whether a node that closes the ring keeps its replicated state. */
+export function keepsState(ring: RingState): boolean {
+  return (ring.told.isClosing || isReopenedTooLate(ring)) && isKeptOnDisks(ring);
+}
+
+/** Whether one of the last members has opened the ring again while its end was being committed. */
+function isReopenedTooLate({ wanted, hasLeft, replicated, isCommitted, run }: RingState): boolean {
+  const hasEnded = isCommitted && replicated?.members.length === 0;
+  // The decision stands while the last write is in flight.
+  const isWanted = wanted.isEligible || hasLeft;
+  return hasEnded && isWanted && replicated.prior?.some((one) => one.run === run) === true;
+}
+
+/** Whether a follower would have to wait for the disks of the last members, if the ring ended now. */
+export function outlivesRing(
+  { ring, self }: RingStep,
+  { name, settings }: RunningFollower,
+): boolean {
+  const { isClosing, process } = settings;
+  return name !== self && !isClosing && process?.hasDisk === true && isKeptOnDisks(ring);
+}
+
+/**
+ * Whether a follower that got the ring's last replicated state would discard its own, and bootstrap a second ring.
+ * With its older state, it continues the history or waits for the disks of the last members.
+ */
+export function mayBootstrapAgain(
+  step: RingStep,
+  replicated: ReplicatedState,
+  follower: RunningFollower,
+): boolean {
+  const isMember = viewsOf(replicated).some((view) => view.some(({ run }) => run === follower.run));
+  return !isMember && outlivesRing(step, follower);
+}
+
+/** Whether all voters keep the replicated state on disk. A node must not wait for voters that can never return with their votes. */
+export function isKeptOnDisks({ disk, replicated }: RingState): boolean {
+  if (!disk.keepsState || replicated === undefined) return false;
+  return viewsOf(replicated).every((view) =>
+    view.every((one) => !one.isVoter || one.process?.hasDisk === true),
+  );
+}
+
+/** Whether the replicated state comes from the disk, and this process has taken no part in the ring yet. */
+export function isOnlyRestored({ replicated, run, committed, role }: RingState): boolean {
+  if (replicated === undefined || committed !== undefined || role.leader !== undefined)
+    return false;
+  return viewsOf(replicated).every((view) => view.every((one) => one.run !== run));
+}
