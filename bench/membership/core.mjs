@@ -98,7 +98,7 @@ function proberEarly() {
 
 function gossiperIdle() {
   const none = [];
-  const gossiper = new Gossiper(config, { gossipTargets: () => none, hasNews: () => false });
+  const gossiper = new Gossiper(config, { gossipTargets: () => none, hasUpdates: () => false });
   gossiper.start(0, rng);
   let now = 0;
   return perCall(() => gossiper.handleTimeout((now += 200), rng, { gossip: NOTHING }));
