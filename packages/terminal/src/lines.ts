@@ -1,5 +1,5 @@
 /**
- * Lines of text that come in pieces, each of bounded length.
+ * Splits chunks of text into lines of bounded length.
  * @module
  */
 

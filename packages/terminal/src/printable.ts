@@ -1,5 +1,6 @@
 /**
- * Text of others on our terminal. Names and tags are whatever a peer sent; a terminal obeys control characters.
+ * Makes untrusted text safe to print. Names and tags come from peers, and a terminal interprets
+ * control characters.
  * @module
  */
 import { isPrintableAscii, lazyPattern } from "./lazy-pattern.ts";

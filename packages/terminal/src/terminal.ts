@@ -1,5 +1,5 @@
 /**
- * Where a command reads and writes, and how it ends.
+ * The input, output and exit status of a command.
  * @module
  */
 export type Environment = Readonly<Record<string, string | undefined>>;

@@ -113,8 +113,8 @@ export class Channels {
    */
   async #trackInitialMembers({ node }: ProgramNode): Promise<void> {
     await node.ready();
-    const living = node.members().filter(({ state }) => state === "alive");
-    const names = new Set(living.map(({ name }) => name));
+    const live = node.members().filter(({ state }) => state === "alive");
+    const names = new Set(live.map(({ name }) => name));
     this.#getsAll = (instance) => names.has(instance);
     await this.#channel.ready();
     this.#getsAll = () => false;

@@ -1,5 +1,5 @@
 /**
- * What this instance has changed lately, for others that have missed it.
+ * The recent changes of this instance, kept for instances that missed them.
  *
  *     set "a" ─ set "b" ─ web-2 is lost ─ set "a" ─ web-2 is back ──▶ it drops its copies of "a" and "b"
  *

@@ -17,7 +17,7 @@ import type { StorageFacts } from "./messages.ts";
 import type { IsExclusive, StoreLocks } from "./store-locks.ts";
 
 /** What all documents of an extension share. */
-export interface DocumentPorts {
+export interface DocumentDependencies {
   readonly replicas: DocumentReplicas;
   readonly locks: StoreLocks;
   readonly remoteOrigin: unknown;
@@ -46,7 +46,7 @@ export class DocumentStorage {
   /** Whether the document has changed since the first replica loaded it. */
   isEdited = false;
   readonly #load: DocumentPayload;
-  readonly #ports: DocumentPorts;
+  readonly #dependencies: DocumentDependencies;
   readonly #share: (update: Uint8Array) => void;
   /** The fingerprint of the latest state in the storage, if that is known. */
   #stored: string | undefined;
@@ -58,11 +58,15 @@ export class DocumentStorage {
   #isClosed = false;
 
   /** @param share applies edits from the storage, and sends the new ones to the replicas */
-  constructor(load: DocumentPayload, ports: DocumentPorts, share: (update: Uint8Array) => void) {
+  constructor(
+    load: DocumentPayload,
+    dependencies: DocumentDependencies,
+    share: (update: Uint8Array) => void,
+  ) {
     this.#share = share;
     this.#load = load;
-    this.#ports = ports;
-    this.#readAt = ports.replicas.changes;
+    this.#dependencies = dependencies;
+    this.#readAt = dependencies.replicas.changes;
   }
 
   get facts(): StorageFacts {
@@ -79,16 +83,16 @@ export class DocumentStorage {
   close(): boolean {
     this.#isClosed = true;
     if (!this.isEdited) return true;
-    return !this.#ports.locks.isOver && this.#stored === fingerprintOf(this.#load.document);
+    return !this.#dependencies.locks.isOver && this.#stored === fingerprintOf(this.#load.document);
   }
 
   /** Runs the hooks `onStoreDocument`, unless the storage has the present state. Resolves with whether they have run. */
   store(payload: DocumentPayload): Promise<boolean> {
     const { document } = this.#load;
     const done = this.#queue.then(() => {
-      const isSure = this.#readAt === this.#ports.replicas.changes;
+      const isSure = this.#readAt === this.#dependencies.replicas.changes;
       if (isSure && this.#stored === fingerprintOf(document)) return false;
-      return this.#ports.locks.take(document.name, (isExclusive) =>
+      return this.#dependencies.locks.take(document.name, (isExclusive) =>
         this.#storeLocked(payload, isExclusive),
       );
     });
@@ -99,7 +103,7 @@ export class DocumentStorage {
   /** Stores edits for which Hocuspocus starts no store here. It never rejects. */
   async storeOrphaned(): Promise<void> {
     const { document } = this.#load;
-    const { remoteOrigin, runHooks, failed } = this.#ports;
+    const { remoteOrigin, runHooks, failed } = this.#dependencies;
     await this.#queue;
     // A document that is loading may lack what the storage has.
     if (!this.isEdited || document.isLoading) return;
@@ -132,7 +136,7 @@ export class DocumentStorage {
   async #storeLocked(payload: DocumentPayload, isExclusive: IsExclusive): Promise<boolean> {
     const { document } = this.#load;
     const { name } = document;
-    const { replicas, locks, runHooks } = this.#ports;
+    const { replicas, locks, runHooks } = this.#dependencies;
     // A request would make the others count this instance as a replica again.
     if (this.#isClosed) return false;
     // The store before this one may have had edits that are still on their way here.
@@ -151,7 +155,7 @@ export class DocumentStorage {
   /** An instance that this one could not reach may have stored edits, and closed the document. A store must not erase them. */
   async #mergeStorage(): Promise<void> {
     const { document } = this.#load;
-    const { replicas, failed } = this.#ports;
+    const { replicas, failed } = this.#dependencies;
     const { changes } = replicas;
     try {
       const { update, writers, fingerprint } = await this.#read();
@@ -181,12 +185,16 @@ export class DocumentStorage {
     try {
       if (initial !== undefined) Y.applyUpdate(copy, initial);
       const before = fingerprintOf(copy);
-      await this.#ports.runHooks("onLoadDocument", { ...this.#load, document: copy }, (result) => {
-        if (result instanceof Uint8Array) Y.applyUpdate(copy, result);
-        else if (result instanceof Y.Doc && result !== copy) {
-          Y.applyUpdate(copy, Y.encodeStateAsUpdate(result));
-        }
-      });
+      await this.#dependencies.runHooks(
+        "onLoadDocument",
+        { ...this.#load, document: copy },
+        (result) => {
+          if (result instanceof Uint8Array) Y.applyUpdate(copy, result);
+          else if (result instanceof Y.Doc && result !== copy) {
+            Y.applyUpdate(copy, Y.encodeStateAsUpdate(result));
+          }
+        },
+      );
       const update = Y.encodeStateAsUpdate(copy);
       return { update, writers: writersOf(copy), fingerprint: fingerprintOf(copy), before };
     } finally {

@@ -12,7 +12,7 @@ import type { ProgramNode } from "../node/program-node.ts";
 import { reportTrouble, unsentReporter } from "../node/troubles.ts";
 import { requireVersion } from "../node/versions.ts";
 import { STORED_COPIES } from "./document-storage.ts";
-import type { DocumentPorts } from "./document-storage.ts";
+import type { DocumentDependencies } from "./document-storage.ts";
 import { remoteOriginOf } from "./framework.ts";
 import type { DocumentPayload, HocuspocusInstance, RunHooks } from "./framework.ts";
 import { DocumentReplicas, MAX_OPEN_DOCUMENTS } from "./replicas.ts";
@@ -30,7 +30,7 @@ export class SharedDocuments {
   readonly #documents = new Map<string, SharedDocument>();
   readonly #openings = new WeakMap<object, Promise<SharedDocument>>();
   #instance: HocuspocusInstance | undefined;
-  #ports: DocumentPorts | undefined;
+  #dependencies: DocumentDependencies | undefined;
   #isClosed = false;
 
   constructor(program: ProgramNode, key: string, options: Pick<RingOptions, "policy">) {
@@ -63,7 +63,7 @@ export class SharedDocuments {
     requireVersion("@hocuspocus/server", version, "2.15.3");
     const runHooks = instance.hooks.bind(instance);
     this.#instance = instance;
-    this.#ports = {
+    this.#dependencies = {
       replicas: this.#replicas,
       locks: this.#locks,
       remoteOrigin: remoteOriginOf(version),
@@ -107,7 +107,7 @@ export class SharedDocuments {
     const { instance, document, documentName: name } = payload;
     if (!((document as unknown) instanceof Doc)) throw twoCopiesOfYjs();
     await this.#replicas.ready();
-    if (this.#ports === undefined || instance !== this.#instance) {
+    if (this.#dependencies === undefined || instance !== this.#instance) {
       const message =
         "the extension is not set up: pass it in the option extensions of one Hocuspocus server";
       throw new HearsayError("ERR_STATE", message);
@@ -121,7 +121,7 @@ export class SharedDocuments {
       const message = `${MAX_OPEN_DOCUMENTS} documents are already open, which is the limit: add an instance`;
       throw new HearsayError("ERR_QUEUE_FULL", message);
     }
-    const shared = new SharedDocument(payload, this.#ports);
+    const shared = new SharedDocument(payload, this.#dependencies);
     const forget = (): void => {
       if (this.#documents.get(name) !== shared) return;
       this.#documents.delete(name);

@@ -5,7 +5,7 @@
 import { HearsayError } from "hearsay";
 import * as Y from "yjs";
 import { DocumentStorage } from "./document-storage.ts";
-import type { DocumentPorts } from "./document-storage.ts";
+import type { DocumentDependencies } from "./document-storage.ts";
 import type { DocumentPayload, HocuspocusDocument } from "./framework.ts";
 import { LoadOrder } from "./load-order.ts";
 import type { DocumentReplicas } from "./replicas.ts";
@@ -18,7 +18,7 @@ export class SharedDocument {
   readonly document: HocuspocusDocument;
   readonly storage: DocumentStorage;
   readonly #name: string;
-  readonly #ports: DocumentPorts;
+  readonly #dependencies: DocumentDependencies;
   readonly #replicas: DocumentReplicas;
   readonly #awareness: SharedAwareness;
   readonly #order: LoadOrder;
@@ -30,15 +30,15 @@ export class SharedDocument {
   #hasOrphanedEdits = false;
   #isClosed = false;
 
-  constructor(load: DocumentPayload, ports: DocumentPorts) {
+  constructor(load: DocumentPayload, dependencies: DocumentDependencies) {
     const { document, documentName: name } = load;
     this.document = document;
-    this.storage = new DocumentStorage(load, ports, (update) => this.#applyStored(update));
+    this.storage = new DocumentStorage(load, dependencies, (update) => this.#applyStored(update));
     this.#name = name;
-    this.#ports = ports;
-    this.#replicas = ports.replicas;
-    this.#order = new LoadOrder(ports.replicas.ownName);
-    this.#awareness = new SharedAwareness(document.awareness, ports.remoteOrigin, (update) =>
+    this.#dependencies = dependencies;
+    this.#replicas = dependencies.replicas;
+    this.#order = new LoadOrder(dependencies.replicas.ownName);
+    this.#awareness = new SharedAwareness(document.awareness, dependencies.remoteOrigin, (update) =>
       this.#sendToReplicas({ type: "awareness", name }, update),
     );
     document.on("update", (update, origin) => this.#onUpdate(update, origin));
@@ -65,7 +65,7 @@ export class SharedDocument {
       const message = `another instance stored the document ${JSON.stringify(this.#name)} while onLoadDocument was building it, which would duplicate its content: open the document again`;
       const error = new HearsayError("ERR_STATE", message);
       // Hocuspocus logs only the errors of hooks.
-      this.#ports.report(error);
+      this.#dependencies.report(error);
       throw error;
     }
     this.#unverified = undefined;
@@ -107,7 +107,7 @@ export class SharedDocument {
     switch (head.type) {
       case "update":
         this.storage.isEdited ||= head.isEdited;
-        return Y.applyUpdate(this.document, body, this.#ports.remoteOrigin);
+        return Y.applyUpdate(this.document, body, this.#dependencies.remoteOrigin);
       case "awareness":
         return this.#awareness.apply(body, member);
       case "ask":
@@ -131,7 +131,7 @@ export class SharedDocument {
   }
 
   #onUpdate(update: Uint8Array, origin: unknown): void {
-    if (origin === this.#ports.remoteOrigin && !this.#isFromStorage) return;
+    if (origin === this.#dependencies.remoteOrigin && !this.#isFromStorage) return;
     if (this.#unverified !== undefined) return void this.#unverified.push(update);
     const skipsStore = (origin as { skipStoreHooks?: unknown } | null)?.skipStoreHooks === true;
     const isEdited = !this.document.isLoading && !skipsStore;
@@ -142,7 +142,7 @@ export class SharedDocument {
   #applyStored(update: Uint8Array): void {
     this.#isFromStorage = true;
     try {
-      Y.applyUpdate(this.document, update, this.#ports.remoteOrigin);
+      Y.applyUpdate(this.document, update, this.#dependencies.remoteOrigin);
     } finally {
       this.#isFromStorage = false;
     }
@@ -166,12 +166,12 @@ export class SharedDocument {
       storage.noteStored(undefined);
       this.#storeOrphaned();
     } else if (document.isLoading) storage.noteStored(facts.stored);
-    Y.applyUpdate(document, update, this.#ports.remoteOrigin);
+    Y.applyUpdate(document, update, this.#dependencies.remoteOrigin);
   }
 
   #storeOrphaned(): void {
     if (this.document.isLoading) this.#hasOrphanedEdits = true;
-    else this.#ports.detached(() => void this.storage.storeOrphaned());
+    else this.#dependencies.detached(() => void this.storage.storeOrphaned());
   }
 
   #ask(members: readonly string[], isOpening = false): Promise<void> {

@@ -5,7 +5,7 @@ import { Instances } from "../test/instances.ts";
 const NAMES = ["ann", "bob", "cem"];
 const instances = new Instances(new URL("test/instance.mjs", import.meta.url));
 
-/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+/** An update that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
 const POLL = { timeout: 120_000, interval: 250 };
 
 const call = (action: string, at?: string) => instances.ask<string>("ann", { action, at });

@@ -25,7 +25,7 @@ export interface StreamName {
 }
 
 /** How one chunk is sent. */
-export interface ChunkPorts {
+export interface ChunkDependencies {
   /** Resolves when the channel has room. */
   send(): Promise<void>;
   /** Resolves when the reader wants more. */
@@ -52,14 +52,14 @@ export class StreamPacer {
     { type, id }: StreamName,
     seq: number,
     bytes: number,
-    ports: ChunkPorts,
+    dependencies: ChunkDependencies,
   ): Promise<void> {
     return enqueue(this.#byStream, `${type} ${id}`, async () => {
       let sent: Promise<unknown> | undefined;
       await enqueue(this.#byMember, member, async () => {
-        const room = ports.send();
+        const room = dependencies.send();
         // Synchronously, so that the request directly follows its chunk.
-        sent = Promise.all([room, isDue(seq, bytes) ? ports.ask() : undefined]);
+        sent = Promise.all([room, isDue(seq, bytes) ? dependencies.ask() : undefined]);
         sent.catch(() => {});
         await room.catch(() => {});
       });

@@ -1,8 +1,8 @@
 /**
- * Tags that any instance revalidates, at all of them.
+ * Applies the tag revalidations of any instance to all instances.
  *
  *     updateTags ──▶ this instance
- *                ──▶ map of tags ──▶ every living instance, which is waited for, so that the next page is new wherever it is read
+ *                ──▶ map of tags ──▶ every live instance, which is waited for, so that the next page is new wherever it is read
  *                                ──▶ every other one later: also one that starts tomorrow, or is cut off now
  *
  * Each instance dates a revalidation by its own clock, when it learns of it. So clocks may differ.

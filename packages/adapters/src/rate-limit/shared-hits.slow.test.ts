@@ -31,7 +31,7 @@ async function withInstances<T>(
   });
 }
 
-/** A client asks the living instances in turn, 400 times a second. Returns how many of its requests they let through. */
+/** A client asks the live instances in turn, 400 times a second. Returns how many of its requests they let through. */
 async function passed(instances: Instances, cluster: VirtualCluster, seconds: number) {
   let count = 0;
   const ask = async (hits: SharedHits | undefined): Promise<void> => {
@@ -39,8 +39,8 @@ async function passed(instances: Instances, cluster: VirtualCluster, seconds: nu
     if (answer !== undefined && answer.total <= LIMIT) count++;
   };
   for (let i = 0; i < 400 * seconds; i++) {
-    const living = cluster.nodes;
-    void ask(instances.get(living[i % living.length]?.name ?? ""));
+    const live = cluster.nodes;
+    void ask(instances.get(live[i % live.length]?.name ?? ""));
     if (i % 2 === 1) await cluster.sleep(5);
   }
   await cluster.sleep("3s");
@@ -82,10 +82,10 @@ test("clients get their limit and hardly more, whichever instance dies, stands s
       key: `client ${i}`,
       passed: 0,
     }));
-    const living = new Set(instances.keys());
+    const live = new Set(instances.keys());
     const askFor = async (seconds: number): Promise<void> => {
       for (let i = 0; i < 20 * seconds; i++) {
-        const hits = instances.get([...living][i % living.size]!)!;
+        const hits = instances.get([...live][i % live.size]!)!;
         for (const client of clients) {
           void hits.add(client.key, 600_000).then(({ total }) => {
             if (total <= limit) client.passed++;
@@ -95,16 +95,16 @@ test("clients get their limit and hardly more, whichever instance dies, stands s
       }
     };
     await askFor(4);
-    living.delete("web-0");
+    live.delete("web-0");
     await cluster.kill("web-0");
     await askFor(4);
-    living.delete("web-1");
+    live.delete("web-1");
     cluster.pause("web-1", "12s");
     await askFor(12);
-    living.add("web-1");
+    live.add("web-1");
     await askFor(4);
     await cluster.restart("web-0");
-    living.add("web-0");
+    live.add("web-0");
     await askFor(12);
     await cluster.sleep("3s");
     for (const client of clients) {

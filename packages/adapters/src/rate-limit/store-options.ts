@@ -1,5 +1,5 @@
 /**
- * What all stores of rate limits take.
+ * The options that all rate limit stores share.
  * @module
  */
 import { HearsayError } from "hearsay";

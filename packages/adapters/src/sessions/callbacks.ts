@@ -1,5 +1,5 @@
 /**
- * Promises as the callbacks that both frameworks take.
+ * Converts promises to the callbacks that both session frameworks expect.
  * @module
  */
 import { realTime } from "hearsay/node";

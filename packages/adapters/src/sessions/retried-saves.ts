@@ -73,7 +73,7 @@ export class Save {
   }
 }
 
-/** Passes the writes that this instance receives to its pending saves. It watches the map only meanwhile, to spare the decoding. */
+/** Passes the writes that this instance receives to its pending saves. It watches the map only meanwhile, to avoid the decoding. */
 export class PendingSaves {
   readonly #map: ReplicatedMap<StoredSession>;
   readonly #saves = new Map<string, Set<Save>>();

@@ -36,13 +36,13 @@ async function open(name: string): Promise<Place> {
   return { node, io, client, socket: await connected };
 }
 
-/** The events that each client gets until all living servers have sent theirs. */
+/** The events that each client gets until all live servers have sent theirs. */
 async function received(event: string, cause: () => void): Promise<unknown[][]> {
   const all: unknown[][] = places.map(() => []);
-  const living = places.filter(({ client }) => client.connected);
-  const ends = living.map(({ client }) => {
+  const live = places.filter(({ client }) => client.connected);
+  const ends = live.map(({ client }) => {
     return new Promise<void>((resolve) => {
-      let left = living.length;
+      let left = live.length;
       client.on("end", () => void (--left === 0 && resolve()));
     });
   });
@@ -50,7 +50,7 @@ async function received(event: string, cause: () => void): Promise<unknown[][]> 
     client.on(event, (...args: unknown[]) => all[i]?.push(args.length > 1 ? args : args[0]));
   }
   cause();
-  for (const { io } of living) io.emit("end");
+  for (const { io } of live) io.emit("end");
   await Promise.all(ends);
   for (const { client } of places) client.off(event).off("end");
   return all;

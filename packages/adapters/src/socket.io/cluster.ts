@@ -19,7 +19,12 @@ import { PendingRequests } from "./pending-requests.ts";
 import type { Answer, Requester } from "./pending-requests.ts";
 import type { Stamp } from "./recovery/journal.ts";
 import { Recovery } from "./recovery/recovery.ts";
-import type { Greeting, RecoveryCall, RecoveryPorts, Transport } from "./recovery/recovery.ts";
+import type {
+  Greeting,
+  RecoveryCall,
+  RecoveryDependencies,
+  Transport,
+} from "./recovery/recovery.ts";
 import { RoomChannel } from "./room-channel.ts";
 
 /**
@@ -208,7 +213,7 @@ export class Cluster {
 
   /** From now on, this server sends its events to all servers, and keeps a journal. */
   enableRecovery(): Recovery {
-    const ports: RecoveryPorts = {
+    const dependencies: RecoveryDependencies = {
       servers: () => this.#channel.servers,
       greet: (greeting, server) => this.#sendOrPublish(server, greeting),
       call: this.#callForRecovery.bind(this),
@@ -217,7 +222,7 @@ export class Cluster {
         return all.flatMap((namespace) => this.callApplication(() => namespace.release(pid)) ?? []);
       },
     };
-    return (this.#recovery ??= new Recovery(this.#program, ports, this.#hasDispatched));
+    return (this.#recovery ??= new Recovery(this.#program, dependencies, this.#hasDispatched));
   }
 
   /** This server included. */

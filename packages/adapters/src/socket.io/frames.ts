@@ -1,5 +1,5 @@
 /**
- * What a room channel puts before a message.
+ * The header that a room channel puts before a message.
  *
  *     [number f64][age in ms f64][count u32][room key u32]…[message]
  *

@@ -15,7 +15,7 @@ const MAX_HELD_BYTES: number = 64 << 20;
 /** Memory of a message beside its bytes. An estimate. */
 const ENTRY_BYTES = 128;
 
-export interface InboxPorts {
+export interface InboxDependencies {
   /** The version of this server's rooms. */
   version(): number;
   /** Returns whether the message has made a client join a room. */
@@ -31,7 +31,7 @@ interface Held {
 }
 
 export class Inbox {
-  readonly #ports: InboxPorts;
+  readonly #dependencies: InboxDependencies;
   /** By number. */
   #held: Held[] = [];
   #bytes = 0;
@@ -40,23 +40,23 @@ export class Inbox {
   /** The version after the latest join that this sender has caused. Its next message may be for that room. */
   #caused = 0;
 
-  constructor(ports: InboxPorts) {
-    this.#ports = ports;
+  constructor(dependencies: InboxDependencies) {
+    this.#dependencies = dependencies;
   }
 
   /** Whether the sender has sent all that it had withheld for the rooms of this server. */
   get isConfirmed(): boolean {
-    return this.#confirmed >= this.#ports.version();
+    return this.#confirmed >= this.#dependencies.version();
   }
 
   add(frame: Frame): void {
     // A later message came before the room had a client, so this one was emitted before, too.
     if (frame.number <= this.#delivered) return;
     const at = this.#held.findLastIndex((held) => held.frame.number < frame.number) + 1;
-    this.#held.splice(at, 0, { frame, version: this.#ports.version() });
+    this.#held.splice(at, 0, { frame, version: this.#dependencies.version() });
     this.#bytes += ENTRY_BYTES + frame.message.length;
     if (this.#bytes <= MAX_HELD_BYTES) return this.#deliver(false);
-    this.#ports.overflowed();
+    this.#dependencies.overflowed();
     this.#deliver(true);
   }
 
@@ -83,7 +83,7 @@ export class Inbox {
       count++;
       this.#delivered = frame.number;
       this.#bytes -= ENTRY_BYTES + frame.message.length;
-      if (this.#ports.deliver(frame)) this.#caused = this.#ports.version();
+      if (this.#dependencies.deliver(frame)) this.#caused = this.#dependencies.version();
     }
     this.#held = count === 0 ? held : held.slice(count);
   }

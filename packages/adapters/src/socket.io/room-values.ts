@@ -1,5 +1,5 @@
 /**
- * What a room channel sends: frames as bytes, and news of rooms as JSON.
+ * What a room channel sends: frames as bytes, and room updates as JSON.
  * @module
  */
 import type { RoomChanges } from "./own-rooms.ts";
@@ -18,11 +18,11 @@ interface Confirmation {
 }
 
 /** A server has the socket with this id, or has it no longer. */
-interface SocketNews {
+interface SocketUpdate {
   readonly type: "socket";
   readonly id: string;
   readonly isHere: boolean;
 }
 
 /** `null` means nothing. */
-export type Value = Uint8Array | Announcement | Confirmation | SocketNews | null;
+export type Value = Uint8Array | Announcement | Confirmation | SocketUpdate | null;

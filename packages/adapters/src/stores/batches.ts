@@ -1,5 +1,5 @@
 /**
- * Many writes, some at a time: a map lets only so many wait for their copies.
+ * Runs many writes in batches, because a map limits the number of writes that await replication.
  * @module
  */
 

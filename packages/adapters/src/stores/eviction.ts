@@ -1,5 +1,5 @@
 /**
- * Keeps a store within its bytes.
+ * Evicts rows to keep a store within its size limit.
  *
  *     0 ──────────── maxBytes ──────────────────────────────── a quarter more ─────────────
  *                      │ the first replica by name evicts;       │ each instance evicts
@@ -13,7 +13,7 @@ import type { Platform } from "../node/platform.ts";
 import { isSameWrite } from "./rows.ts";
 import type { Weighed, WriteOrder } from "./write-order.ts";
 
-export interface EvictionPorts {
+export interface EvictionDependencies {
   readonly platform: Platform;
   /** How many other replicas come before this one. */
   rank(): number;
@@ -35,15 +35,15 @@ const STAGGER_MS = 200;
 export class Eviction {
   readonly #order: WriteOrder;
   readonly #maxBytes: number;
-  readonly #ports: EvictionPorts;
+  readonly #dependencies: EvictionDependencies;
   #cancelTimer: (() => void) | undefined;
   #isDue = false;
   #isClosed = false;
 
-  constructor(order: WriteOrder, maxBytes: number, ports: EvictionPorts) {
+  constructor(order: WriteOrder, maxBytes: number, dependencies: EvictionDependencies) {
     this.#order = order;
     this.#maxBytes = maxBytes;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
   }
 
   /** This instance has written a row. */
@@ -68,11 +68,11 @@ export class Eviction {
 
   #check(): void {
     if (this.#isClosed || this.#order.bytes <= this.#maxBytes) return;
-    const rank = this.#ports.rank();
+    const rank = this.#dependencies.rank();
     if (rank === 0) return this.#evictTo(this.#maxBytes);
     if (this.#cancelTimer !== undefined) return;
     const oldest = this.#order.oldest();
-    this.#cancelTimer = this.#ports.platform.setTimeout(() => {
+    this.#cancelTimer = this.#dependencies.platform.setTimeout(() => {
       this.#cancelTimer = undefined;
       if (this.#order.oldest() === oldest) this.#evictTo(this.#maxBytes);
       else this.#check();
@@ -85,7 +85,7 @@ export class Eviction {
     for (let row = this.#order.oldest(); row !== undefined; row = this.#order.oldest()) {
       // The pieces of a value go together.
       if (this.#order.bytes <= bytes && !isSameWrite(row, last)) return;
-      this.#ports.evict(row);
+      this.#dependencies.evict(row);
       last = row;
     }
   }

@@ -41,9 +41,9 @@ let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), "hearsay-bad-"))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
-async function check(words: readonly string[], env: Record<string, string> = {}) {
+async function check(args: readonly string[], env: Record<string, string> = {}) {
   const terminal = new MemoryTerminal(env);
-  const status = await runCommand(["agent", "--check", ...words], terminal);
+  const status = await runCommand(["agent", "--check", ...args], terminal);
   return [status, terminal.stdout.text + terminal.stderr.text];
 }
 

@@ -28,8 +28,8 @@ async function check(line: string, config?: object, env: Record<string, string> 
     writeFileSync(join(folder, "a.json"), text, { mode: 0o600 });
   }
   const terminal = new MemoryTerminal(env);
-  const words = line.split(" ").map((word) => word.replace("DIR", folder));
-  const status = await runCommand(["agent", "--check", ...words], terminal);
+  const args = line.split(" ").map((word) => word.replace("DIR", folder));
+  const status = await runCommand(["agent", "--check", ...args], terminal);
   return { status, stdout: terminal.stdout.text, stderr: terminal.stderr.text };
 }
 
@@ -59,7 +59,7 @@ it("lists the ports of Serf's configuration, and what would differ", async () =>
     "  0.0.0.0:0           UDP          multicast DNS, questions; any free port",
   ]);
   const differences = stdout.split("Differences from serf agent:")[1];
-  for (const words of [
+  for (const args of [
     "statsd_addr",
     "is changed to 9216 bytes",
     "HTTP API",
@@ -67,7 +67,7 @@ it("lists the ports of Serf's configuration, and what would differ", async () =>
     "tag hs",
     "IPv4",
   ]) {
-    expect(differences).toContain(words);
+    expect(differences).toContain(args);
   }
   expect(stdout).not.toMatch(/sesame|ERERER|SIGTERM|Warnings/u);
   expect(stdout).toContain("The agent web-1 would start");
@@ -158,9 +158,9 @@ it.each([
   [`--database ${DATABASE}`, "HEARSAY_SECRET"],
   [`--database ${DATABASE} --database-schema a'b`, "--database-schema: expected"],
   ["--durable-map flags", "a database as well"],
-])("refuses %s without showing the password", async (line, words) => {
+])("refuses %s without showing the password", async (line, args) => {
   const { status, stdout, stderr } = await check(line, { database: DATABASE });
   expect({ status, stdout }).toEqual({ status: 2, stdout: "" });
-  expect(stderr).toContain(words);
+  expect(stderr).toContain(args);
   expect(stderr).not.toContain("hunter2");
 });

@@ -59,8 +59,8 @@ it.each<[Flags, RegExp]>([
   [{ encrypt: [KEY] }, /^encrypted$/u],
   [{ encrypt: [KEY], verifyIncoming: "false" }, /^encrypted, but also accepted without/u],
   [{ encrypt: [KEY], verifyOutgoing: "false" }, /^not encrypted by this agent/u],
-])("with %j, traffic is %s", (flags, words) => {
-  expect(credentials(flags).encryption).toMatch(words);
+])("with %j, traffic is %s", (flags, expected) => {
+  expect(credentials(flags).encryption).toMatch(expected);
 });
 
 describe("variables", () => {

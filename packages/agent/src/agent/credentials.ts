@@ -36,7 +36,7 @@ export interface Credentials extends ApiTokens {
 interface GuardedPort {
   readonly name: string;
   readonly hasKey: boolean;
-  readonly cure: string;
+  readonly remedy: string;
 }
 
 /**
@@ -109,19 +109,19 @@ function portsOf(settings: AgentSettings, hasKey: boolean, hasToken: boolean): G
   const gossip = {
     name: "the gossip port",
     hasKey: hasKey && verifyIncoming,
-    cure: hasKey
+    remedy: hasKey
       ? "remove --verify-incoming false when all members encrypt"
       : "give all members a key with --encrypt-file or HEARSAY_ENCRYPT (encrypt_key in Serf's files)",
   };
   const http = {
     name: "the HTTP API",
     hasKey: hasToken,
-    cure: "set a token with --http-token-file or HEARSAY_HTTP_TOKEN",
+    remedy: "set a token with --http-token-file or HEARSAY_HTTP_TOKEN",
   };
   const rpc = {
     name: "Serf's RPC port",
     hasKey: rpcAuth !== undefined,
-    cure: "set a key with HEARSAY_RPC_AUTH (rpc_auth in Serf's files)",
+    remedy: "set a key with HEARSAY_RPC_AUTH (rpc_auth in Serf's files)",
   };
   return rpcAddr === undefined ? [gossip, http] : [gossip, http, rpc];
 }
@@ -133,7 +133,7 @@ function unprotectedPortWarnings(ports: readonly GuardedPort[]): string[] {
   const others = `${locked.join(" and ")} ${locked.length === 1 ? "needs" : "need"} one`;
   return ports
     .filter(({ hasKey }) => !hasKey)
-    .map(({ name, cure }) => {
-      return `${name} needs no key, although ${others}: any process that reaches it can change the cluster; ${cure}`;
+    .map(({ name, remedy }) => {
+      return `${name} needs no key, although ${others}: any process that reaches it can change the cluster; ${remedy}`;
     });
 }

@@ -1,5 +1,6 @@
 /**
- * A transport that a network can be cut for: the agents of the demo have it, and take orders from it alone.
+ * A transport that can simulate a partition. The demo's agents use it, and only the demo controls
+ * it.
  *
  *     demo ── ["127.0.0.1:40002", …] ──▶ agent      from now on nothing goes to these addresses; [] heals the network
  *

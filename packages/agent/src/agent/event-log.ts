@@ -9,7 +9,7 @@
 import type { HearsayNode, Logger } from "hearsay";
 import { REPORT_INTERVAL_MS } from "hearsay/kernel";
 
-/** Time until a summary. Shorter fills the log, and longer delays the news. */
+/** Time until a summary. Shorter fills the log, and longer delays the report. */
 const PERIOD_MS = REPORT_INTERVAL_MS;
 
 /** Serf events and queries per minute that get their own line in the log. */

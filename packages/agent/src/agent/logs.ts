@@ -45,12 +45,12 @@ export function createLogger(
   };
   const options = { level: "trace", base: { node: name }, serializers: { err: errorFields } };
   let isOpened = opening === undefined;
-  function logMethod(this: Logger, words: Parameters<LogFn>, log: LogFn): void {
+  function logMethod(this: Logger, args: Parameters<LogFn>, log: LogFn): void {
     if (!isOpened) {
       isOpened = true;
       this.info(opening);
     }
-    log.apply(this, words);
+    log.apply(this, args);
   }
   return pino({ ...options, hooks: { logMethod } }, destination);
 }

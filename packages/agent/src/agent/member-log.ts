@@ -91,10 +91,10 @@ export class MemberLog {
     const { name, address } = member;
     const about = { member: name, address };
     const why = reason.type === "left" ? "" : `: ${reasonWords(reason)}`;
-    if (type === "fail") this.#logger.warn(about, `${name} died${more}${why}. ${CURE}`);
+    if (type === "fail") this.#logger.warn(about, `${name} died${more}${why}. ${REMEDY}`);
     else this.#logger.info(about, `${name} ${type === "join" ? "joined" : "left"}${more}${why}`);
   }
 }
 
-const CURE =
+const REMEDY =
   "If it should be running, restart it. If it will not return, remove it with hearsay force-leave.";

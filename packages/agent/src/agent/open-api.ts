@@ -27,10 +27,10 @@ export async function openApi(
     const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
     if (!mayMove || code !== "EADDRINUSE") throw error;
     const http = await serveHttp(api, { ...at, port: 0 });
-    const cure = "use --http to choose the port";
+    const remedy = "use --http to choose the port";
     logger.warn(
       { http: http.address },
-      `port ${at.port} is in use, so the HTTP API listens on a free port; ${cure}`,
+      `port ${at.port} is in use, so the HTTP API listens on a free port; ${remedy}`,
     );
     return http;
   }

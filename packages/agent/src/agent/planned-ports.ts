@@ -1,5 +1,5 @@
 /**
- * The ports that an agent would open, and what would keep it from that. Nothing is opened to find out.
+ * Lists the ports that an agent would open, and checks for problems without opening them.
  * @module
  */
 import { isIP } from "node:net";
@@ -86,14 +86,14 @@ export function checkPorts(
   for (const [i, { flag, at }] of listening.entries()) {
     const isAnywhere = isIP(at.host) === 0 || isWildcard(at.host) || isLoopback(at.host);
     if (!isAnywhere && !own().some((address) => isSameIp(address, at.host))) {
-      const cure = "give one of its addresses, or 0.0.0.0 for all";
-      throw new CommandError(`${flag}: this machine has no address ${at.host}; ${cure}`);
+      const remedy = "give one of its addresses, or 0.0.0.0 for all";
+      throw new CommandError(`${flag}: this machine has no address ${at.host}; ${remedy}`);
     }
     const other = listening.slice(0, i).find((one) => overlaps(one.at, at));
     if (other !== undefined) {
-      const cure = "use a different port for each";
+      const remedy = "use a different port for each";
       throw new CommandError(
-        `${flag}: ${other.flag} already uses ${formatHostPort(other.at)}; ${cure}`,
+        `${flag}: ${other.flag} already uses ${formatHostPort(other.at)}; ${remedy}`,
       );
     }
   }

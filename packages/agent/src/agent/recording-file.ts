@@ -1,5 +1,6 @@
 /**
- * Where an agent's recording goes: two files, so that there is always a whole one to run again.
+ * Writes an agent's recording to two files, so that a complete recording is always available for
+ * replay.
  *
  *     FILE        the one that is being written
  *     FILE.old    the one before it, or what an agent before this one has left

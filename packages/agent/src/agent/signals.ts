@@ -1,6 +1,6 @@
 /**
- * The signals of a running agent. The first SIGINT or SIGTERM ends it in order, the second at once.
- * SIGHUP asks for a reload, or ends an agent whose terminal closes.
+ * The signals of a running agent. The first SIGINT or SIGTERM shuts it down gracefully, and the
+ * second immediately. SIGHUP requests a reload, or shuts down an agent whose terminal closes.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";

@@ -41,8 +41,8 @@ export function savedTags(file: string, node: Tagged, logger: Pick<Logger, "erro
       try {
         write(tags);
       } catch (error) {
-        const cure = "make the file writable for the agent, or choose another with --tags-file";
-        const message = `nothing was changed: cannot write the tags to ${file} (${(error as Error).message}); ${cure}`;
+        const remedy = "make the file writable for the agent, or choose another with --tags-file";
+        const message = `nothing was changed: cannot write the tags to ${file} (${(error as Error).message}); ${remedy}`;
         throw new ApiError("ERR_TAGS_FILE", message);
       }
       try {

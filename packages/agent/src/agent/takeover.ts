@@ -1,5 +1,6 @@
 /**
- * What an agent keeps and does so that it and Serf's agent can take each other's place: snapshot, file of tags, and discovery.
+ * The features that let this agent and Serf's agent replace each other: the snapshot, the tags
+ * file, and discovery.
  * @module
  */
 import type { HearsayNode, Logger } from "hearsay";

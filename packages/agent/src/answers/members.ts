@@ -37,7 +37,7 @@ export const joinedSchema = z.object({
 
 export const goneSchema = z.object({ name: z.string(), member: memberSchema.nullable() });
 
-/** `told` is false if the time for the leave was over before its news was sent often enough. */
+/** `told` is false if the leave timed out before it was gossiped often enough. */
 export const leftSchema = z.object({ told: z.boolean() });
 
 /** The part of an explanation that commands read. Its other fields differ between versions. */

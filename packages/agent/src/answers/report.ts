@@ -73,7 +73,7 @@ export const reportSchema = z.object({
     }),
   ),
   pauses: z.array(z.object({ ms: z.number(), agoMs: z.number() })),
-  /** Living members that the agent talks to only through a third one. */
+  /** Live members that the agent talks to only through a third one. */
   brokenLinks: z.array(z.object({ member: z.string(), relay: z.string() })).optional(),
   /** Maps whose snapshots cannot be read or written at present. */
   snapshots: z

@@ -1,5 +1,5 @@
 /**
- * Requests to an agent, whatever the route: the token, time limits, and refusals as sentences.
+ * What all requests to an agent share: the token, timeouts, and readable error messages.
  * @module
  */
 import { CommandError } from "@hearsay/terminal";

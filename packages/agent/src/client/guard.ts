@@ -140,10 +140,11 @@ function poll(nextMs = POLL_MS.first): void {
   clearTimeout(pollTimer);
   if (isOver || program === undefined) return;
   if (killedAt !== Infinity) program.kill();
-  const living = program.living();
+  const liveProcesses = program.liveProcesses();
   informWatchdog();
-  if (living.length === 0 && report.status !== undefined) return finish();
-  if (living.length > 0 && machineMs() > killedAt + SURVIVOR_MS) warn(living.map(({ pid }) => pid));
+  if (liveProcesses.length === 0 && report.status !== undefined) return finish();
+  if (liveProcesses.length > 0 && machineMs() > killedAt + SURVIVOR_MS)
+    warn(liveProcesses.map(({ pid }) => pid));
   pollTimer = setTimeout(poll, nextMs, Math.min(2 * nextMs, POLL_MS.last));
 }
 

@@ -1,5 +1,5 @@
 /**
- * The events of a stream by which a command holds something.
+ * Reads the event stream that a command keeps open while it holds a resource, such as a lock.
  * @module
  */
 import type * as z from "zod";

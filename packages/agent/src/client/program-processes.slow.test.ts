@@ -31,17 +31,17 @@ describe.skipIf(["ps", "setsid", "timeout"].some((name) => lacksProgram(name)))(
     ])(
       "with %s, descendants in other groups and sessions are killed, and no other process",
       async (_, table) => {
-        const stranger = await start("echo $$; exec sleep 600", 1);
+        const unrelated = await start("echo $$; exec sleep 600", 1);
         const { pid, printed } = await start(`timeout 600 ${STEP} & setsid ${STEP} & wait`, 2);
         const program = ProgramProcesses.of(pid, table);
-        expect(program.living().map((one) => one.pid)).toEqual(
+        expect(program.liveProcesses().map((one) => one.pid)).toEqual(
           expect.arrayContaining([pid, ...printed]),
         );
-        expect(program.living()).toHaveLength(4);
+        expect(program.liveProcesses()).toHaveLength(4);
         program.kill();
-        await until(() => expect(program.living()).toEqual([]));
+        await until(() => expect(program.liveProcesses()).toEqual([]));
         expect([pid, ...printed].filter(isRunning)).toEqual([]);
-        expect(isRunning(stranger.pid)).toBe(true);
+        expect(isRunning(unrelated.pid)).toBe(true);
       },
     );
 
@@ -60,11 +60,11 @@ function entry(pid: number, parent: number, session: number, started = "1"): Pro
 test("a session whose id was reused is not taken for the program's", () => {
   let table = [entry(10, 2, 10), entry(11, 10, 11), entry(12, 10, 12), entry(20, 1, 20)];
   const program = ProgramProcesses.of(10, () => table);
-  const living = () => program.living().map(({ pid }) => pid);
-  expect(living()).toEqual([10, 11, 12]);
+  const liveProcesses = () => program.liveProcesses().map(({ pid }) => pid);
+  expect(liveProcesses()).toEqual([10, 11, 12]);
   // Session 10 has only an orphan left, session 11 has a new leader, and session 12 is empty.
   table = [entry(13, 1, 10), entry(11, 1, 11, "2"), entry(14, 11, 11, "2")];
-  expect(living()).toEqual([13]);
+  expect(liveProcesses()).toEqual([13]);
   table = [entry(15, 1, 12, "3"), { ...entry(13, 1, 10), isAlive: false }];
-  expect(living()).toEqual([]);
+  expect(liveProcesses()).toEqual([]);
 });

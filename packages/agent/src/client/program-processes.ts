@@ -13,7 +13,7 @@ import type { ProcessEntry } from "./process-table.ts";
 const FREEZE_ROUNDS = 8;
 /** In place of the start time of a leader that exists, but was not looked up. */
 const UNKNOWN = "";
-/** In place of the start time of a leader that has exited: any process with its id is a stranger. */
+/** In place of the start time of a leader that has exited: any process with its id is unrelated. */
 const EXITED = "exited";
 
 export class ProgramProcesses {
@@ -40,8 +40,8 @@ export class ProgramProcesses {
     return Array.from(this.#sessions, ([id, started]) => `${id}:${started}`);
   }
 
-  /** Searches for the program's living processes. */
-  living(): ProcessEntry[] {
+  /** Searches for the program's live processes. */
+  liveProcesses(): ProcessEntry[] {
     const table = this.#table() ?? [...this.#sessions].flatMap(leadersGroup);
     const startOf = new Map(table.map(({ pid, started }) => [pid, started]));
     for (const [id, started] of this.#sessions) {
@@ -82,7 +82,7 @@ export class ProgramProcesses {
 
   /** A process group never spans sessions, and a signal to a group also reaches a child that was forked after the search. */
   #groups(): number[] {
-    return [...new Set(this.living().map(({ group }) => group))];
+    return [...new Set(this.liveProcesses().map(({ group }) => group))];
   }
 }
 

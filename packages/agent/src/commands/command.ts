@@ -1,5 +1,5 @@
 /**
- * What every command is declared with, and what most of them need to do their work.
+ * Helpers that declare commands, and utilities that most commands share.
  *
  *     hearsay topics ──▶ index.ts declares all commands ──▶ the action of one runs ──▶ it loads the HTTP client, tables, …
  *

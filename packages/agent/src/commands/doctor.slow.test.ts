@@ -87,7 +87,7 @@ describe("hearsay doctor", () => {
     expect(stdout).toContain("could not join 10.9.9.9:7946 (timedOut)");
   });
 
-  it("says what is wrong with the cure, and ends with 3", async () => {
+  it("prints the problem and its remedy, and exits with 3", async () => {
     const packets = { sent: 10, answered: 0 };
     const path = { ...WELL, packets, largePackets: packets, rttMs: undefined, heard: false };
     node.report = { ...node.report, paths: [path] };
@@ -108,8 +108,8 @@ describe("hearsay doctor", () => {
     const member = (name: string, state: "alive" | "dead", agoMs: number) => {
       return { name, address: `10.0.0.2:${name.charCodeAt(0)}` as Path["address"], state, agoMs };
     };
-    const living = ["a", "b", "d"].map((name) => member(name, "alive", 1));
-    node.report = { ...node.report, members: [...living, member("c", "dead", 2 * 3_600_000)] };
+    const live = ["a", "b", "d"].map((name) => member(name, "alive", 1));
+    node.report = { ...node.report, members: [...live, member("c", "dead", 2 * 3_600_000)] };
     const { status, stdout } = await doctor();
     expect(status).toBe(0);
     expect(stdout).toMatch(/^note, member-dead: c at 10\.0\.0\.2:99 has been dead for 2 hours/u);

@@ -102,8 +102,8 @@ describe("two encrypted agents", () => {
         await until(async () => expect(await packetsReceived(agent)).toBeGreaterThan(before + 2));
       }
       for (const agent of [a, b]) await agree(agent);
-      const stranger = await startAgent("c", OLD);
-      const joining = new Command(["join", a.address, "--http", stranger.http]);
+      const outsider = await startAgent("c", OLD);
+      const joining = new Command(["join", a.address, "--http", outsider.http]);
       expect((await joining.ended).status).toBe(1);
 
       for (const monitor of watched) {
@@ -115,7 +115,7 @@ describe("two encrypted agents", () => {
       }
       expect(JSON.parse(readFileSync(keyring, "utf8"))).toEqual([NEW]);
       expect(statSync(keyring).mode & 0o777).toBe(0o600);
-      for (const { process } of [a, b, stranger]) {
+      for (const { process } of [a, b, outsider]) {
         for (const key of [OLD, NEW]) expect(process.stdout + process.stderr).not.toContain(key);
       }
     },

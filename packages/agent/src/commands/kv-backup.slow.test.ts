@@ -42,9 +42,9 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function kv(words: string[], ...input: (string | Uint8Array)[]) {
+async function kv(args: string[], ...input: (string | Uint8Array)[]) {
   const terminal = new MemoryTerminal({ HEARSAY_HTTP: server.address }, input);
-  const status = await runCommand(["kv", ...words], terminal);
+  const status = await runCommand(["kv", ...args], terminal);
   return { status, stdout: terminal.stdout.text, stderr: terminal.stderr.text };
 }
 

@@ -21,14 +21,14 @@ export const addOverlay: AddCommand = (program, context) => {
       const links = overlay.neighbours.map(({ name, address, push }) => {
         return [printable(name), address, push];
       });
-      const spares = overlay.passive.map(({ name, address }) => {
+      const passivePeers = overlay.passive.map(({ name, address }) => {
         return [printable(name), address, "passive"];
       });
       await context.showTable(
         flags,
         overlay,
         ["NEIGHBOUR", "ADDRESS", "PUSH"],
-        [...links, ...spares],
+        [...links, ...passivePeers],
       );
       if (links.length > 0 || flags["json"] === true) return;
       context.print(`\n${overlay.overlay}: no link yet`);

@@ -22,7 +22,7 @@ export const addSet: AddCommand = (program, context) => {
       reportRest(context, flags, result.next);
     });
 
-  for (const [verb, words, done] of [
+  for (const [verb, description, done] of [
     ["add", "add elements to a set", "is added"],
     [
       "delete",
@@ -30,7 +30,7 @@ export const addSet: AddCommand = (program, context) => {
       "is removed",
     ],
   ] as const) {
-    const command = clientCommand(set, verb, words)
+    const command = clientCommand(set, verb, description)
       .argument("<set>", "name of the set")
       .argument("<element...>")
       .option(...COPIES);

@@ -17,8 +17,8 @@ export function valueOf(text: string): unknown {
   }
   const number = typeof value === "object" ? inexactNumber(text) : undefined;
   if (number === undefined) return value;
-  const cure = `put it in double quotes: "${number}"`;
-  throw new UsageError(`value: ${number} has more digits than a JSON number keeps; ${cure}`);
+  const remedy = `put it in double quotes: "${number}"`;
+  throw new UsageError(`value: ${number} has more digits than a JSON number keeps; ${remedy}`);
 }
 
 function parsed(text: string): unknown {

@@ -3,7 +3,7 @@
  *
  *     hearsay kv set --copies |      the place `kv set`, the value of `--copies`
  *
- * Each shell's script has this table in its own words, and walks the line in the same way: from place to place by the names of
+ * Each shell's script has this table in its own syntax, and walks the line in the same way: from place to place by the names of
  * commands, past the value of each option that takes one.
  * @module
  */

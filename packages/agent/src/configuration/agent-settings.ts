@@ -358,7 +358,7 @@ export function optionMessage(error: unknown, sources: OptionSources): UsageErro
   const key = error.option?.split(/[.[]/u)[0] ?? "";
   const own = OWN_KEYS[key] ?? key;
   const option = AGENT_OPTIONS.find((spec) => spec.key === own);
-  // The message about a secret has the cure, and never the secret. Too many tags may come from their file.
+  // The message about a secret has the remedy, and never the secret. Too many tags may come from their file.
   const isComplete = own === "secret" || error.code === "ERR_META_TOO_LARGE";
   if (option === undefined || isComplete) return new UsageError(error.message);
   // The library names the bytes that are left of a packet, which no user has given.

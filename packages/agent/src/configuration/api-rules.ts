@@ -1,5 +1,5 @@
 /**
- * Where an HTTP API is.
+ * Parses the address of an HTTP API.
  * @module
  */
 import type { HostPort } from "./host-port.ts";

@@ -15,7 +15,7 @@ import type { ConfigFile } from "./option-sources.ts";
 import type { OptionSpec } from "./options.ts";
 import { isSerfField } from "./serf-fields.ts";
 
-const SERF_CURE = "pass it with --serf-config instead of --config";
+const SERF_REMEDY = "pass it with --serf-config instead of --config";
 
 /** The reader for a file that is not JSON by its name. Most agents never load one. */
 export async function readerOf(path: string): Promise<TextReader | undefined> {
@@ -58,8 +58,8 @@ function configOf(
     const option = options.find((spec) => spec.key === key);
     if (option === undefined) {
       const isSerfs = places === undefined && keys.every(isSerfField);
-      const cure = isSerfs ? ` This looks like a file of Serf's agent: ${SERF_CURE}` : "";
-      throw new UsageError(`${at(key)}: ${unknownKey(key, options, isSerfs)}${cure}`);
+      const remedy = isSerfs ? ` This looks like a file of Serf's agent: ${SERF_REMEDY}` : "";
+      throw new UsageError(`${at(key)}: ${unknownKey(key, options, isSerfs)}${remedy}`);
     }
     if (option.isRecord === true && headers?.has(key) === true) {
       warnings.push(...misplacedOptions(key, Object(value), options, at));
@@ -79,8 +79,8 @@ function read(path: string) {
     if (content !== undefined) return content;
   } catch (error) {
     if (!isFolder(path)) throw error;
-    const cure = `If it contains the files of Serf's agent, ${SERF_CURE}`;
-    throw new UsageError(`--config: expected a file, got the directory ${path}. ${cure}`);
+    const remedy = `If it contains the files of Serf's agent, ${SERF_REMEDY}`;
+    throw new UsageError(`--config: expected a file, got the directory ${path}. ${remedy}`);
   }
   throw new UsageError(`--config: ${path} does not exist`);
 }
@@ -102,8 +102,8 @@ function structureOf(path: string, text: string, reader: TextReader | undefined)
     if (reader !== undefined) return reader(path, text);
     const first = text.split("\n").find((line) => !/^\s*(?:#|---|$)/u.test(line)) ?? "";
     if (!/^\w+ *[:=]/u.test(first)) throw error;
-    const cure = "For YAML or TOML, the name of the file must end with .yaml, .yml or .toml";
-    throw new UsageError(`${error.message}. ${cure}`);
+    const remedy = "For YAML or TOML, the name of the file must end with .yaml, .yml or .toml";
+    throw new UsageError(`${error.message}. ${remedy}`);
   }
 }
 

@@ -104,10 +104,10 @@ it("refuses what would fill the stack or the memory", async () => {
 });
 
 it("says which flag a file of the other agent needs", async () => {
-  const cure = "pass it with --serf-config instead of --config";
-  expect(await refusal("a.json", '{"bind":"a:1","Node_Name":"a"}')).toContain(cure);
+  const remedy = "pass it with --serf-config instead of --config";
+  expect(await refusal("a.json", '{"bind":"a:1","Node_Name":"a"}')).toContain(remedy);
   expect(await refusal("a.json", '{"log_level":"warn"}')).toMatch(/logLevel\?.*--serf-config/u);
   expect(await refusal("a.json", '{"name":"a","log_level":"warn"}')).not.toContain("Serf");
-  expect(() => agentConfig({ config: folder }, {})).toThrow(cure);
+  expect(() => agentConfig({ config: folder }, {})).toThrow(remedy);
   expect(await refusal("a.json", '{"name":"a"}', "serfConfig")).toContain("pass it with --config");
 });

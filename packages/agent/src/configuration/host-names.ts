@@ -44,8 +44,8 @@ async function addressOf(flag: string, name: string, lookup: HostLookup): Promis
   } catch (error) {
     why = (error as NodeJS.ErrnoException).code ?? String(error);
   }
-  const cure = "check the name and this machine's DNS settings, or give an IP address";
-  throw new CommandError(`${flag}: the name ${name} did not resolve (${why}); ${cure}`);
+  const remedy = "check the name and this machine's DNS settings, or give an IP address";
+  throw new CommandError(`${flag}: the name ${name} did not resolve (${why}); ${remedy}`);
 }
 
 async function systemLookup(name: string): Promise<readonly string[]> {

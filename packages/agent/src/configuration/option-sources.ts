@@ -1,5 +1,5 @@
 /**
- * Where options come from, and how they are called there.
+ * The sources of options, and the name of an option in each source.
  *
  *     --log-level warn          ┐
  *     HEARSAY_LOG_LEVEL=warn    ├─▶ the first that there is ─▶ one field ──▶ settings

@@ -91,8 +91,8 @@ export function readSerfConfig(
     notices.push(`rejoin_after_leave of ${place("rejoin_after_leave")} needs snapshot_path`);
   }
   if (isOpen(fields)) {
-    const cure = "set rpc_auth, or a loopback address";
-    notices.push(`rpc_addr of ${place("rpc_addr")} accepts anyone who can reach it: ${cure}`);
+    const remedy = "set rpc_auth, or a loopback address";
+    notices.push(`rpc_addr of ${place("rpc_addr")} accepts anyone who can reach it: ${remedy}`);
   }
   for (const { file, fields: given } of [...contents, { file: FLAGS, fields: ofFlags }]) {
     const empty = KEY_FIELDS.filter((key) => given[key] === "" && !fields[key]);

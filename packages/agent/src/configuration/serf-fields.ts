@@ -105,10 +105,10 @@ export function parseSerfFields(file: string, json: unknown): SerfFields {
   if (result.success) return result.data;
   const { path = [], message = "", code } = result.error.issues[0] ?? {};
   const isOurs = Object.keys(json).every((key) => AGENT_OPTIONS.some((one) => one.key === key));
-  const cure = isOurs
+  const remedy = isOurs
     ? ". This looks like a hearsay configuration file: pass it with --config"
     : "";
   const rule =
-    code === "unrecognized_keys" ? `${message}; Serf has no such option${cure}` : message;
+    code === "unrecognized_keys" ? `${message}; Serf has no such option${remedy}` : message;
   throw new UsageError(`${file}: ${[...path, rule].join(": ")}`);
 }

@@ -1,5 +1,5 @@
 /**
- * What packets are encrypted and labelled with.
+ * Parses the options for the encryption and the label of packets.
  * @module
  */
 import { MAX_LABEL_BYTES } from "hearsay/codec";

@@ -16,7 +16,7 @@ export function maxLineChars(maxBytes: number): number {
   return 4 * maxBytes + 1024;
 }
 
-/** The fault of a line, in words. */
+/** Describes what is wrong with a line. */
 export class HexError extends Error {
   override readonly name = "HexError";
 }
@@ -31,10 +31,10 @@ export function parseHexLine(line: string, maxBytes: number): Uint8Array | undef
   const text = (comment < 0 ? line : line.slice(0, comment)).trim();
   if (text === "") return undefined;
   const digits = text.replace(/^0x/iu, "").replaceAll(/[\s:]+/gu, "");
-  const stranger = digits.search(/[^0-9a-f]/iu);
-  if (stranger >= 0) {
-    const shown = JSON.stringify(String.fromCodePoint(digits.codePointAt(stranger) as number));
-    throw new HexError(`expected hex digits, got ${shown} as digit ${stranger + 1}`);
+  const invalidAt = digits.search(/[^0-9a-f]/iu);
+  if (invalidAt >= 0) {
+    const shown = JSON.stringify(String.fromCodePoint(digits.codePointAt(invalidAt) as number));
+    throw new HexError(`expected hex digits, got ${shown} as digit ${invalidAt + 1}`);
   }
   if (digits.length % 2 === 1) {
     throw new HexError(`expected two hex digits per byte, got ${digits.length} digits`);

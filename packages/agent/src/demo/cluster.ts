@@ -1,5 +1,6 @@
 /**
- * A cluster of real agents on this machine: starts, breaks and ends them, and keeps the model true.
+ * A cluster of real agents on this machine. Starts and stops them, injects faults, and keeps the
+ * model up to date.
  *
  * Every child is ended by its own pid: by `end`, by `endNow` when there is no time for more, and by the
  * reaper when we are gone ourselves.

@@ -1,5 +1,5 @@
 /**
- * Lines of tinted pieces, and how they become text: symbols, colours, and the terminal's width.
+ * Renders lines of coloured segments as text that fits the terminal's width.
  * @module
  */
 import picocolors from "picocolors";

@@ -73,7 +73,7 @@ describe("the model", () => {
     expect(model.node("n1")?.beliefs.get("n3")?.state).toBe("dead");
   });
 
-  it("forgets the dead that are listed no more, and not the living", () => {
+  it("forgets dead members that are no longer listed, and keeps live members", () => {
     model.observe("n1", member("n3", "dead", 4000));
     model.observeAll("n1", [member("n1")]);
     const beliefs = model.node("n1")?.beliefs;
@@ -86,7 +86,7 @@ describe("the model", () => {
     expect(model.verdict()).toEqual({ type: "differ", about: ["me"] });
   });
 
-  it("does not count what a node thinks of itself as news", () => {
+  it("does not count what a node thinks of itself as an update", () => {
     model.observe("n1", member("n1", "left", 10));
     expect(told).toEqual([]);
   });

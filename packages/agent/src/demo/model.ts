@@ -46,7 +46,7 @@ export interface Change {
   readonly state: Belief;
   /** In the order in which they saw it. */
   readonly observers: string[];
-  /** In the words of the first observer. */
+  /** As described by the first observer. */
   readonly reason: string;
 }
 
@@ -136,7 +136,7 @@ export class DemoModel {
     const since = Date.parse(member.since);
     const before = beliefs?.get(member.name);
     if (beliefs === undefined) return;
-    // Two connections bring the news; an answer may be older than an event that came before it.
+    // Updates arrive on two connections; an answer may be older than an event that came before it.
     if (before !== undefined && since < before.since - SINCE_SLACK_MS) return;
     beliefs.set(member.name, { state: member.state, since });
     if (before?.state === member.state || observer === member.name) return;
@@ -155,7 +155,7 @@ export class DemoModel {
     const names = new Set(members.map(({ name }) => name));
     const beliefs = this.node(observer)?.beliefs ?? new Map<string, { state: Belief }>();
     for (const [name, { state }] of beliefs) {
-      // Only the gone are forgotten; a living one that is missing is news that has overtaken this list.
+      // Only departed members are forgotten. A missing live member comes from an update that is newer than this list.
       if (!names.has(name) && (state === "dead" || state === "left")) beliefs.delete(name);
     }
   }

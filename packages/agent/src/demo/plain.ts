@@ -37,11 +37,11 @@ const RELOAD_MS = 8000;
 
 /** @throws CommandError that says what did not happen */
 export async function runPlain(nodes: number, terminal: PlainTerminal): Promise<number> {
-  const story = new Story(terminal);
-  return story.play(nodes);
+  const transcript = new Transcript(terminal);
+  return transcript.play(nodes);
 }
 
-class Story {
+class Transcript {
   readonly #stdout: Output;
   readonly #model: DemoModel;
   readonly #cluster: Cluster;

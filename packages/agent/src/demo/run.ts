@@ -1,5 +1,5 @@
 /**
- * `hearsay demo`: live at a terminal, a story in lines elsewhere.
+ * `hearsay demo`: a live view at a terminal, and a plain transcript elsewhere.
  * @module
  */
 import type { DemoSettings } from "../configuration/settings.ts";

@@ -58,7 +58,7 @@ export class SharedMap {
   }
 
   /** `n1=1 n4=2` */
-  get words(): string {
+  get description(): string {
     return [...this.#acknowledged].map(([key, value]) => `${key}=${value}`).join(" ");
   }
 }
@@ -68,5 +68,5 @@ export function mapText(map: SharedMap, observers: readonly string[]): string {
   const behind = map.behind(observers);
   const where =
     behind.length === 0 ? `the same at all ${observers.length}` : `not yet at ${behind.join(", ")}`;
-  return `map ${DEMO_MAP}: ${map.words}, ${where}`;
+  return `map ${DEMO_MAP}: ${map.description}, ${where}`;
 }

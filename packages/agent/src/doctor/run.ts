@@ -1,5 +1,5 @@
 /**
- * `hearsay doctor`: collects the reports of agents, and prints the problems with their cures.
+ * `hearsay doctor`: collects the reports of agents, and prints the problems with their remedies.
  *
  *     --http a --http b ─▶ awake? ─▶ examination ─▶ reports ─┐
  *                            └─ no answer ─▶ silent ─────────┴─▶ diagnose ─▶ sentences, or JSON

@@ -20,12 +20,12 @@ export function parsePasted<T>(file: string, text: string, parse: (text: string)
     return parse(text);
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    const isCured = (changed: string): boolean => errorOf(parse, changed) !== gistOf(error);
+    const isFixed = (changed: string): boolean => errorOf(parse, changed) !== gistOf(error);
     const fence = FENCE.exec(text);
-    if (fence !== null && isCured(text.replaceAll(new RegExp(FENCE, "gmu"), ""))) {
+    if (fence !== null && isFixed(text.replaceAll(new RegExp(FENCE, "gmu"), ""))) {
       throw fenceError(file, text, fence.index);
     }
-    const at = invisibleCause(text, isCured);
+    const at = invisibleCause(text, isFixed);
     if (at === undefined) throw error;
     const advice = invisibleAdvice(text.slice(at));
     throw new UsageError(`${error.message}. ${file}:${placeOf(text, at)} has ${advice}`);
@@ -45,11 +45,11 @@ function fenceError(file: string, text: string, offset: number): UsageError {
 }
 
 /** The offset of a character that causes the error. A binary search passes over harmless ones, such as those in comments. */
-function invisibleCause(text: string, isCured: (changed: string) => boolean): number | undefined {
+function invisibleCause(text: string, isFixed: (changed: string) => boolean): number | undefined {
   const offsets = Array.from(text.matchAll(INVISIBLE), ({ index }) => index);
   const cures = (count: number): boolean => {
     const end = offsets[count] ?? text.length;
-    return isCured(withoutInvisible(text.slice(0, end)) + text.slice(end));
+    return isFixed(withoutInvisible(text.slice(0, end)) + text.slice(end));
   };
   let [tooFew, enough] = [0, offsets.length];
   if (enough === 0 || !cures(enough)) return undefined;

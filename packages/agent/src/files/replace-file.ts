@@ -1,5 +1,5 @@
 /**
- * Files that change as a whole: a reader, or a crash at any moment, finds the old text or the new one.
+ * Replaces a file atomically: it has either the old or the new content, even after a crash.
  *
  * A file that is mounted by itself, or lies in a folder that cannot be changed, has to be written in place, as Serf does with all.
  * @module

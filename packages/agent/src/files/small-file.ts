@@ -46,8 +46,8 @@ export function readSmallFile(option: string, file: string): SmallFile | undefin
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === "ENOENT") return undefined;
     if (code === undefined) throw error;
-    const cure = code === "EACCES" ? `. The agent runs as user ${userId()}: chown the file` : "";
-    throw new UsageError(`${option}: cannot read ${file}: ${message}${cure}`);
+    const remedy = code === "EACCES" ? `. The agent runs as user ${userId()}: chown the file` : "";
+    throw new UsageError(`${option}: cannot read ${file}: ${message}${remedy}`);
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }

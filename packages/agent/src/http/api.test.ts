@@ -58,7 +58,7 @@ describe("reading", () => {
     });
   });
 
-  it("lists members by name, with reasons in words", async () => {
+  it("lists members by name, with readable reasons", async () => {
     const { node, ask } = setUp();
     node.others.push(
       memberView("c"),
@@ -94,7 +94,7 @@ describe("reading", () => {
     expect(await failure(ask("GET", "/v1/members/nobody"))).toEqual([404, "ERR_NOT_FOUND"]);
   });
 
-  it("explains a member, in facts and in words", async () => {
+  it("explains a member, in facts and in sentences", async () => {
     const { node, ask } = setUp();
     node.others.push(memberView("b", { state: "suspect" }));
     const answer = await ask("GET", "/v1/members/b/explain");

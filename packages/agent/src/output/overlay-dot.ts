@@ -10,12 +10,16 @@ export function overlayDot({ node, overlay, neighbours, passive }: OverlayJson):
   const links = neighbours.map(({ name, push }) => {
     return `  ${own} -- ${quoted(name)} [style=${push === "eager" ? "solid" : "dashed"}, label=${push}];`;
   });
-  const spares = passive.map(
+  const passivePeers = passive.map(
     ({ name }) => `  ${own} -- ${quoted(name)} [style=dotted, color=gray];`,
   );
-  return [`graph ${quoted(overlay)} {`, `  ${own} [shape=box];`, ...links, ...spares, "}"].join(
-    "\n",
-  );
+  return [
+    `graph ${quoted(overlay)} {`,
+    `  ${own} [shape=box];`,
+    ...links,
+    ...passivePeers,
+    "}",
+  ].join("\n");
 }
 
 function quoted(text: string): string {

@@ -1,5 +1,5 @@
 /**
- * The text that gives a cluster its key, as programs have it.
+ * The secret from which a cluster derives its key, in the same form that programs use.
  * @module
  */
 import { UsageError } from "@hearsay/terminal";

@@ -68,15 +68,15 @@ export function discover(
   let quiet: NodeJS.Timeout | undefined;
   const joinFound = async (): Promise<void> => {
     const known = new Set<string>(node.members().map(({ address }) => address));
-    const strangers = [...found].filter((address) => !known.has(address));
+    const unknownPeers = [...found].filter((address) => !known.has(address));
     found.clear();
-    if (strangers.length === 0) return;
+    if (unknownPeers.length === 0) return;
     try {
-      const { contacted } = await node.join(strangers);
+      const { contacted } = await node.join(unknownPeers);
       logger.info({ addresses: contacted }, "joined agents that --discover has found");
     } catch (error) {
       logger.warn(
-        { err: error, addresses: strangers },
+        { err: error, addresses: unknownPeers },
         "agents found by --discover refused the join",
       );
     }

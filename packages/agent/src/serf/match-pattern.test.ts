@@ -40,8 +40,8 @@ test.each([
   ["\\pL".repeat(9), "8 Unicode classes, got 9"],
   ["(?i)[b-\\x{1e900}]", "case-insensitive ranges"],
   ["(?si:[a-bc-\u{1e900}])", "case-insensitive ranges"],
-])("the expression number %# is refused before it is compiled", (pattern, words) => {
-  expect(() => checkPatterns([pattern])).toThrow(words);
+])("the expression number %# is refused before it is compiled", (pattern, expected) => {
+  expect(() => checkPatterns([pattern])).toThrow(expected);
   expect(matchPattern(pattern, "a")).toBeUndefined();
 });
 

@@ -90,10 +90,10 @@ export async function compileInSteps(pattern: string): Promise<Matcher> {
 /** @throws HearsayError `ERR_OPTION` for an expression that is invalid or too costly */
 export function compilePattern(pattern: string): Matcher {
   checkPatterns([pattern]);
-  const [, start, words, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/u.exec(pattern) ?? [];
-  if (words !== undefined) {
-    if (start) return (text) => (end ? text === words : text.startsWith(words));
-    return (text) => (end ? text.endsWith(words) : text.includes(words));
+  const [, start, literal, end] = /^(\^?)([^\\^$.|?*+()[\]{}]*)(\$?)$/u.exec(pattern) ?? [];
+  if (literal !== undefined) {
+    if (start) return (text) => (end ? text === literal : text.startsWith(literal));
+    return (text) => (end ? text.endsWith(literal) : text.includes(literal));
   }
   const expression = compile(pattern);
   const size = expression.programSize();

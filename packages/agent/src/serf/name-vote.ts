@@ -1,5 +1,5 @@
 /**
- * Two agents with one name: the members vote for one of them, and the other one ends.
+ * Resolves a name conflict between two agents: the members vote, and the loser shuts down.
  *
  *     another agent claims our name ──▶ all members are asked where it is ──▶ most say: elsewhere ──▶ we end
  *

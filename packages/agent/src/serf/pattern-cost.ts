@@ -33,7 +33,7 @@ const IGNORES_CASE = /\(\?[a-zA-Z]*i/u;
 /** A range that ends beyond ASCII. Its start is left open, because it may be the end of the range before. */
 const WIDE_RANGE = /(?<=(\\x\{[\da-f]+\}|.))-(\\x\{[\da-f]+\}|\\?\P{ASCII})/gisu;
 
-/** The limit that these expressions exceed together, in words; `undefined` if there is none. */
+/** Describes the limit that these expressions exceed together; `undefined` if there is none. */
 export function excessOf(patterns: readonly string[]): string | undefined {
   const measures = [
     [MAX_PATTERN_TEXT_BYTES, "bytes", (pattern: string) => Buffer.byteLength(pattern)],

@@ -1,5 +1,5 @@
 /**
- * What a command of Serf's command line protocol is, and what it works with.
+ * The definition and the context of a command of Serf's command line protocol.
  * @module
  */
 import type { HearsayNode, Logger, NodeOptions } from "hearsay";

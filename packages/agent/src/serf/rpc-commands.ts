@@ -48,7 +48,7 @@ const commands = {
         Buffer.byteLength(Name) + Payload.length > limit
           ? `user event exceeds configured limit of ${limit} bytes before encoding`
           : `encoded user event exceeds configured limit of ${limit} bytes after encoding`;
-      await inWords(tooLarge, host.node.serf.event(Name, Payload, { coalesce: Coalesce }));
+      await withSerfError(tooLarge, host.node.serf.event(Name, Payload, { coalesce: Coalesce }));
       return undefined;
     },
   ),
@@ -65,7 +65,7 @@ const commands = {
         const isOver = error instanceof HearsayError && error.code === "ERR_TIMEOUT";
         throw isOver ? new RpcError("No pending queries matching ID") : error;
       });
-      await inWords(`response exceeds ${queryLimit(host)}`, answer);
+      await withSerfError(`response exceeds ${queryLimit(host)}`, answer);
       asked.isAnswered = true;
       return undefined;
     },
@@ -87,7 +87,7 @@ const commands = {
       const tooLarge = "Encoded length of tags exceeds limit of 512 bytes";
       // Each takes two bytes at least. Thousands would take long to be sorted and saved, only to be refused.
       if (Tags.size > 256) throw new RpcError(tooLarge);
-      await inWords(
+      await withSerfError(
         tooLarge,
         (host.tagged ?? host.node).setTags(Object.fromEntries([...kept, ...Tags])),
       );
@@ -211,7 +211,7 @@ function askedOf(client: RpcClient): AskedQueries {
   return known;
 }
 
-async function inWords<T>(tooLarge: string, work: Promise<T>): Promise<T> {
+async function withSerfError<T>(tooLarge: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {

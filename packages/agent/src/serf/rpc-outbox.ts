@@ -1,5 +1,5 @@
 /**
- * What the agent has for a client of Serf's command line protocol, until the client reads it.
+ * Buffers the output for a client of Serf's command line protocol until the client reads it.
  *
  *     send ──▶ queue ──a batch in a step──▶ msgpack ──▶ socket, one write at a time
  *

@@ -106,14 +106,14 @@ test.each([
 test.each([
   ["nothing", []],
   ["only who they are", GREETING],
-])("hundreds of clients that say %s do not keep others out", async (_, words) => {
+])("hundreds of clients that say %s do not keep others out", async (_, requests) => {
   const follower = client();
   follower.send(...GREETING, { Command: "monitor", Seq: 3 }, { LogLevel: "INFO" });
   for (let i = 0; i < 3; i++) await follower.next();
   for (let i = 0; i < 300; i++) {
     const { socket, send } = client();
     socket.on("error", () => {});
-    send(...words);
+    send(...requests);
   }
   await isStillServed();
   logs.push(logLine("still here"));
@@ -219,11 +219,11 @@ test.each([
   ["no msgpack", Buffer.of(0xc1), "expected a value"],
 ])(
   "%s is refused with a sentence, and with the body that the client waits for",
-  async (_, body, words) => {
+  async (_, body, requests) => {
     const { socket, send, next } = await trusted();
     send({ Command: "members-filtered", Seq: 3 });
     socket.write(body);
-    expect(await next()).toEqual({ Seq: 3, Error: expect.stringContaining(words) });
+    expect(await next()).toEqual({ Seq: 3, Error: expect.stringContaining(requests) });
     expect([await next(), await next()]).toEqual([{ Members: [] }, undefined]);
   },
 );

@@ -31,7 +31,7 @@ export class SerfSnapshot {
   readonly #file: string;
   readonly #logger: Pick<Logger, "info" | "warn">;
   readonly #members: Map<string, string>;
-  /** The last times that were used, by the words of their lines. */
+  /** The last times that were used, by the keywords of their lines. */
   readonly #clocks: Map<string, number>;
   #offs: readonly (() => void)[] = [];
   #bytes: number;
@@ -54,10 +54,10 @@ export class SerfSnapshot {
     const text = readSnapshot(file);
     const { members, clocks, hasLeft } = contentOf(text, rejoins);
     if (hasLeft) {
-      const cure = "use --rejoin to join them, or --join to name another member";
+      const remedy = "use --rejoin to join them, or --join to name another member";
       logger.info(
         { file },
-        `this node left the cluster, so it does not join the members of the snapshot; ${cure}`,
+        `this node left the cluster, so it does not join the members of the snapshot; ${remedy}`,
       );
     }
     this.#members = members;
@@ -124,8 +124,8 @@ export class SerfSnapshot {
       }
     }
     if (previous.length === 0 || this.#isClosed) return;
-    const cure = "name a running member with --join";
-    this.#logger.warn({ tried: previous.length }, `no member of the snapshot answers; ${cure}`);
+    const remedy = "name a running member with --join";
+    this.#logger.warn({ tried: previous.length }, `no member of the snapshot answers; ${remedy}`);
   }
 
   #noteClocks({ serf }: SnapshotNode): void {

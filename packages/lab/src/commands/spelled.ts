@@ -1,5 +1,5 @@
 /**
- * A command line, put together again.
+ * Reconstructs a command line.
  * @module
  */
 import type { Command } from "@hearsay/terminal/program";

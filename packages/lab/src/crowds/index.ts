@@ -3,7 +3,7 @@
  * @module
  */
 export type { CrowdLink, CrowdMessage, CrowdView, NodeState } from "./crowd-protocol.ts";
-export { CrowdStory, isCrowdScenario, runCrowdScenario } from "./crowd-story.ts";
-export type { CrowdMoment, CrowdProtocolName } from "./crowd-story.ts";
+export { CrowdScenario, isCrowdScenario, runCrowdScenario } from "./crowd-scenario.ts";
+export type { CrowdMoment, CrowdProtocolName } from "./crowd-scenario.ts";
 export { treeLayout } from "../figures/tree-layout.ts";
 export type { TreePlace } from "../figures/tree-layout.ts";

@@ -24,7 +24,7 @@ export class ReplicaCrowd implements CrowdProtocol {
   readonly traffic = new CrowdTraffic((node) => this.crowd.tenant(node, 0));
   readonly #replicas: Replicas;
   /** Each publication is a key of its own. */
-  #news = 0;
+  #updates = 0;
 
   /** @throws HearsayError `ERR_OPTION` */
   constructor({ size, seed, loss, settings }: CrowdSetup) {
@@ -47,7 +47,7 @@ export class ReplicaCrowd implements CrowdProtocol {
   }
 
   publish(node: PeerId): void {
-    this.#replicas.mutate(node, { type: "set", key: `news-${++this.#news}`, value: "v" });
+    this.#replicas.mutate(node, { type: "set", key: `news-${++this.#updates}`, value: "v" });
   }
 
   round(): void {
@@ -68,6 +68,6 @@ export class ReplicaCrowd implements CrowdProtocol {
   }
 
   #has(node: PeerId): boolean {
-    return this.#replicas.store(node).get(`news-${this.#news}`) !== undefined;
+    return this.#replicas.store(node).get(`news-${this.#updates}`) !== undefined;
   }
 }

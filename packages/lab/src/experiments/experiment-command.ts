@@ -62,7 +62,7 @@ export async function runExperimentCommand(
 function addExperiment(command: Command, experiment: Experiment): Command {
   const measures = Object.entries(experiment.measures).map(([name, text]) => [`  ${name}`, text]);
   command
-    .description(experiment.story)
+    .description(experiment.description)
     .addHelpText("after", `\nMeasures:\n${columns([], measures)}${SWEEP_HELP}`)
     .addOption(
       new Option("--runs <number>", "number of runs, each with its own seed")

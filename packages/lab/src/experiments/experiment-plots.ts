@@ -143,7 +143,7 @@ function sweepPlots(measures: readonly [string, string][], cells: readonly Measu
     return cellName({ swept: others });
   };
   const lines = [...new Set(cells.map(rest))].slice(0, COLOURS);
-  // Words have no order that a line could show.
+  // Strings have no order that a line could show.
   const bars = lines.length === 1 && typeof cells[0]?.swept[axis] !== "number";
   const plots = measures.map(([name, meaning]): Plot => ({
     title: meaning,

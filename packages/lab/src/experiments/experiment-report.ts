@@ -35,7 +35,7 @@ const BAR = 32;
 export function titleOf({ protocol, experiment, cells, seed }: ExperimentReport): string {
   const [{ runs = 0 } = {}] = cells;
   const each = cells.length > 1 ? " of each" : "";
-  return `${protocol} ${experiment.name}: ${experiment.story}; ${runs} ${runs === 1 ? "run" : "runs"}${each} from seed ${seed} on`;
+  return `${protocol} ${experiment.name}: ${experiment.description}; ${runs} ${runs === 1 ? "run" : "runs"}${each} from seed ${seed} on`;
 }
 
 export function reportText(report: ExperimentReport): string {

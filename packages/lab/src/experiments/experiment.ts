@@ -12,7 +12,7 @@
  *     export const RUMOR_SPREAD = experiment(
  *       { n: whole(1000, "nodes"), k: whole(2, "…"), ...NETWORK_OPTIONS },          its options, one table
  *       {
- *         name: "spread", story: "…",
+ *         name: "spread", description: "…",
  *         measures: { residue: "share of nodes that …", hop: "…", reached: "…" },    what is measured
  *         plots: [{ kind: "curve", title: "infection", x: "hop", y: "reached", theory }],
  *         run: (parameters, seed) => {
@@ -37,14 +37,14 @@ export type Sample = Readonly<Record<string, readonly number[]>>;
 export interface Experiment<P extends object = object> {
   readonly name: string;
   /** What happens in a run, in one sentence. */
-  readonly story: string;
+  readonly description: string;
   /** What the pictures show, in some sentences. */
   readonly lesson?: string;
   /** The meaning of each measure, with its unit, in the order in which they are shown. */
   readonly measures: Readonly<Record<string, string>>;
   /** Every parameter with its default. The defaults show the effect in a short run. */
   readonly defaults: Readonly<P>;
-  /** The allowed values of parameters that are words. */
+  /** The allowed values of string parameters. */
   readonly choices?: Readonly<Partial<Record<keyof P & string, readonly string[]>>>;
   /** The meaning of each parameter that is no option of membership, if there are no `options`. */
   readonly docs?: Readonly<Partial<Record<keyof P & string, string>>>;

@@ -47,7 +47,7 @@ test.each([
   },
 );
 
-test("a quarter of all packets may be lost: SWIM calls the living dead, we do not, and a crash is known in 15 s all the same", async () => {
+test("a quarter of all packets may be lost: SWIM declares live members dead, we do not, and a crash is known in 15 s all the same", async () => {
   const parameters = { n: 32, loss: 0.25, crashes: 4, together: 2, seconds: 30, news: 1, joins: 1 };
   const life = async (name: keyof typeof CONFIGURATIONS, seed: number): Promise<Sample> =>
     run("life", { ...parameters, membership: CONFIGURATIONS[name].membership }, seed);

@@ -46,7 +46,7 @@ export const CLUSTER_DOCS = {
  * Longest time for a cluster to form on a good network. Only a bound, so that a broken run ends.
  */
 const MAX_FORMING_MS = 300_000;
-/** Time until the news of the joins is no longer sent. Many times what gossip needs. */
+/** Time until the joins are no longer gossiped. Many times what gossip needs. */
 const SETTLING_MS = 30_000;
 
 export interface LabOptions extends ClusterParameters {

@@ -71,7 +71,7 @@ test("tables have a row for each size and loss and a column for each configurati
   expect(asMarkdown(first!)).toContain("| n, loss | SWIM | hearsay |\n| --- | ---: | ---: |\n");
 });
 
-test("other detectors are asked the same as SWIM, and have no news and no joins", async () => {
+test("other detectors are asked the same as SWIM, and have no updates and no joins", async () => {
   const given = ["--detector", "swim,phi,heartbeat,gems", "--n", "8", "--loss", "0,10"];
   const few = ["--of", "8", "--trouble", "cut,slow", "--troubled", "1", "--seeds", "1"];
   const rest = ["--crashes", "1", "--seconds", "10", "--workers", "1", "--json"];

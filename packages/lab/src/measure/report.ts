@@ -1,7 +1,7 @@
 /**
  * The data of `hearsay sim measure`: cells, their measured values, and the machine.
  *
- *     life      configurations × sizes × loss       one cluster for all: detection, news, joins, traffic
+ *     life      configurations × sizes × loss       one cluster for all: detection, updates, joins, traffic
  *     trouble   configurations × kinds × how many   false positives while some nodes are in trouble
  *
  * @module

@@ -81,7 +81,7 @@ export function caseCosts(
     for (const key of keys) pending.delete(key);
     const runs = durations.length;
     // Cases run one after the other, so a case with few runs leaves threads idle.
-    const waves = Math.ceil(runs / options.workers);
-    return { runs, seconds: runs === 0 ? 0 : (sum(durations) / runs) * waves };
+    const batches = Math.ceil(runs / options.workers);
+    return { runs, seconds: runs === 0 ? 0 : (sum(durations) / runs) * batches };
   });
 }

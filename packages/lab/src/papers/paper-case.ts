@@ -156,7 +156,7 @@ export interface CaseOutcome {
   readonly results: Results;
   /** Of each set of parameters. */
   readonly runs: number;
-  /** The number of runs in words, and what `--quick` has reduced. */
+  /** Describes the number of runs, and what `--quick` has reduced. */
   readonly size: string;
   readonly verdicts: readonly Verdict[];
 }

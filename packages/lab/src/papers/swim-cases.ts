@@ -11,11 +11,11 @@ const SWIM = CONFIGURATIONS.swim.membership;
 /** Options under which only packet loss decides, with no messages but SWIM's. */
 const LONG_SUSPICION = { ...SWIM, suspicionMult: 64 };
 /**
- * News only travels on pings and acks, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n.
+ * Updates only travel on pings and acks, and often enough for λ = 2: 8, 9 and 10 times for 2 ln n.
  */
 const INFECTION = { ...SWIM, gossipNodes: 0 };
 /**
- * k = 1, T' = 2 s, a suspicion of 15 periods, news sent 14 times; no state exchanges and no
+ * k = 1, T' = 2 s, a suspicion of 15 periods, updates sent 14 times; no state exchanges and no
  * healing.
  */
 const FIGURE_4: MembershipOptions = {

@@ -24,7 +24,7 @@ export function formatTime(ms: number): string {
   return `${Math.round(ms)}ms`.padStart(TIME_CHARS);
 }
 
-/** `undefined` for an event that is no news. */
+/** `undefined` for an event that is not worth reporting. */
 export function describeEvent(node: string, event: NodeEvent, nameOf: NameOf): string | undefined {
   const description =
     describeOwnEvent(event) ?? sentence({ node, event, at: 0 as Instant }, nameOf);

@@ -1,5 +1,5 @@
 /**
- * The questions at a stop of a replay, one a line.
+ * The interactive prompt at a breakpoint of a replay. It reads one command per line.
  * @module
  */
 import { explainInWords } from "hearsay";

@@ -70,7 +70,7 @@ export async function runCampaignCommand(
   const results = await withProgress(terminal, "seeds", work, flags.progress);
   const report = campaignReport(results, watch.read(queue === undefined));
   const status = printReport(report, () => campaignText(report, nodes, flags.with), json, terminal);
-  if (out !== undefined) writeStories(out, report.failures);
+  if (out !== undefined) writeScenarios(out, report.failures);
   return status;
 }
 
@@ -123,7 +123,7 @@ export function nodesOf(text: string): readonly [least: number, most: number] {
 }
 
 /** Writes each failure as a file for `hearsay sim run`. */
-export function writeStories(folder: string, failures: readonly SeedResult[]): void {
+export function writeScenarios(folder: string, failures: readonly SeedResult[]): void {
   inFolder(folder, () => {
     mkdirSync(folder, { recursive: true });
     for (const { seed, scenario, shrunk, violation } of failures) {

@@ -3,7 +3,7 @@ import { runScenario, runScenarioWith, ScenarioRunner } from "hearsay/sim";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
 import { ScenarioProgress } from "./scenario-progress.ts";
 
-const STORY = `cluster a b c d seed=7
+const SCENARIO = `cluster a b c d seed=7
 run 10s
 kill b
 run 90s
@@ -12,8 +12,10 @@ members a
 `;
 
 it("runs a scenario in parts with the same results", () => {
-  const progress = new ScenarioProgress(STORY, false, new MemoryTerminal());
-  const told = progress.first(() => runScenarioWith(STORY, progress.runner(new ScenarioRunner())));
-  expect(progress.second(() => runScenario(STORY))).toBe(told);
+  const progress = new ScenarioProgress(SCENARIO, false, new MemoryTerminal());
+  const told = progress.first(() =>
+    runScenarioWith(SCENARIO, progress.runner(new ScenarioRunner())),
+  );
+  expect(progress.second(() => runScenario(SCENARIO))).toBe(told);
   expect(told).toMatch(/b.*dead/u);
 });

@@ -5,7 +5,7 @@ import { checkStory } from "hearsay/sim";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runCommand } from "../index.ts";
 import { MemoryTerminal } from "@hearsay/terminal/test/memory-terminal";
-import { writeStories } from "./campaign-command.ts";
+import { writeScenarios } from "./campaign-command.ts";
 import { campaignReport, campaignText } from "./campaign-report.ts";
 import type { CampaignReport } from "./campaign-report.ts";
 import runSeed, { attempt } from "./seed-work.ts";
@@ -30,23 +30,23 @@ function file(text: string): string {
 }
 
 describe("hearsay sim run", () => {
-  const story = "cluster a b c preset=local seed=7\n\nkill b\nrun 10s\n";
+  const scenario = "cluster a b c preset=local seed=7\n\nkill b\nrun 10s\n";
 
-  test("tells what happens in a story that expects nothing", async () => {
-    const { status, out } = await hearsay("sim", "run", file(story));
+  test("prints the transcript of a scenario that expects nothing", async () => {
+    const { status, out } = await hearsay("sim", "run", file(scenario));
     expect(status).toBe(0);
     expect(out).toMatch(/suspects b: no ack/u);
   });
 
   test("writes it into the file, and is content from then on", async () => {
-    const path = file(story);
+    const path = file(scenario);
     expect((await hearsay("sim", "run", path, "--update")).out).toBe(`${path}: rewritten\n`);
     expect(readFileSync(path, "utf8")).toContain("declares b dead");
     expect((await hearsay("sim", "run", path)).status).toBe(0);
   });
 
   test("reads a file as other editors save it", async () => {
-    const path = file(story);
+    const path = file(scenario);
     await hearsay("sim", "run", path, "--update");
     const text = readFileSync(path, "utf8");
     const saved = [
@@ -62,14 +62,14 @@ describe("hearsay sim run", () => {
   });
 
   test("refuses a trace that would overwrite the scenario", async () => {
-    const path = file(story);
+    const path = file(scenario);
     const { status } = await hearsay("sim", "run", path, "--trace", `${folder}/./story.scenario`);
-    expect([status, readFileSync(path, "utf8")]).toEqual([2, story]);
+    expect([status, readFileSync(path, "utf8")]).toEqual([2, scenario]);
   });
 
   test("writes a trace that can be printed, node by node", async () => {
     const trace = join(folder, "story.trace");
-    expect((await hearsay("sim", "run", file(story), "--trace", trace)).status).toBe(0);
+    expect((await hearsay("sim", "run", file(scenario), "--trace", trace)).status).toBe(0);
     const all = (await hearsay("replay", trace)).out;
     expect(all).toMatch(/^ +\d+ms {2}a {2}declares b dead after \d+ms$/mu);
     const own = (await hearsay("replay", trace, "--node", "c", "--verbose")).out;
@@ -78,7 +78,7 @@ describe("hearsay sim run", () => {
   });
 
   test("shows the difference, and ends with 1", async () => {
-    const path = file(story);
+    const path = file(scenario);
     await hearsay("sim", "run", path, "--update");
     writeFileSync(path, readFileSync(path, "utf8").replace("declares b dead", "declares b well"));
     const { status, out } = await hearsay("sim", "run", path);
@@ -87,7 +87,7 @@ describe("hearsay sim run", () => {
     expect(out).toMatch(/^\+ .*declares b dead/mu);
   });
 
-  test("says file, line and what was expected of an impossible story", async () => {
+  test("says file, line and what was expected of an impossible scenario", async () => {
     const path = file("cluster a b seed=7\nloss -5%\n");
     const { status, err } = await hearsay("sim", "run", path);
     expect(status).toBe(2);
@@ -110,17 +110,17 @@ describe("hearsay sim run", () => {
   });
 
   test("tells the same in every wire mode", async () => {
-    const bytes = await hearsay("sim", "run", file(story), "--wire", "bytes");
+    const bytes = await hearsay("sim", "run", file(scenario), "--wire", "bytes");
     expect(bytes.out).toContain("declares b dead");
-    expect(await hearsay("sim", "run", file(story), "--wire", "objects")).toEqual(bytes);
+    expect(await hearsay("sim", "run", file(scenario), "--wire", "objects")).toEqual(bytes);
     // The round trip of the handshake shifts the times.
     const untimed = ({ out, ...rest }: typeof bytes) => ({
       ...rest,
       out: out.replaceAll(/^ +\d+ms/gmu, ""),
     });
-    const sealed = await hearsay("sim", "run", file(story), "--wire", "sealed");
+    const sealed = await hearsay("sim", "run", file(scenario), "--wire", "sealed");
     expect(untimed(sealed)).toEqual(untimed(bytes));
-    const wrong = await hearsay("sim", "run", file(story), "--wire", "paper");
+    const wrong = await hearsay("sim", "run", file(scenario), "--wire", "paper");
     expect(wrong.status).toBe(2);
     expect(wrong.err).toContain("--wire: expected objects, bytes or sealed");
   });
@@ -169,19 +169,19 @@ describe("hearsay sim campaign", () => {
     expect(await stepsOf("--with", "maps,state")).toBeGreaterThan(2 * nothing);
   });
 
-  test("writes failing stories as files that fail again, and says where it cannot", () => {
-    const stories = join(folder, "failures");
+  test("writes failing scenarios as files that fail again, and says where it cannot", () => {
+    const scenarios = join(folder, "failures");
     const never = "cluster n1..n3 preset=local seed=7\nkill n1\nrun until agreed max 10ms\n";
     const { violation, ...report } = checkStory(never);
     const about = { seed: 7, nodes: 3, faults: ["crash"], wire: "objects", scenario: "" } as const;
     const failing: SeedResult = { ...report, ...about, violation, shrunk: never } as SeedResult;
-    writeStories(stories, [failing]);
-    const path = join(stories, "seed-7.scenario");
+    writeScenarios(scenarios, [failing]);
+    const path = join(scenarios, "seed-7.scenario");
     expect(readFileSync(path, "utf8")).toMatch(/^# Seed 7, liveness: .*\ncluster n1\.\.n3 /u);
     return hearsay("sim", "run", path).then(({ status, err }) => {
       expect(status).toBe(1);
       expect(err).toContain("no agreement within 10ms");
-      expect(() => writeStories(join(path, "in-a-file"), [failing])).toThrow(
+      expect(() => writeScenarios(join(path, "in-a-file"), [failing])).toThrow(
         /--out: cannot write/u,
       );
     });
@@ -229,7 +229,7 @@ describe("hearsay sim campaign", () => {
     expect(campaignReport([], { seconds: 1 }).agreement).toEqual({ p50: 0, p99: 0, most: 0 });
   });
 
-  test("counts a seed that breaks as that seed's failure, with its story", () => {
+  test("counts a seed that breaks as that seed's failure, with its scenario", () => {
     const job = { seed: 8, nodes: [2, 4], shrinks: true } as const;
     const broken = attempt(job, () => {
       throw new Error("BUG: planted");
@@ -240,7 +240,7 @@ describe("hearsay sim campaign", () => {
     expect(broken.scenario).toBe(well.scenario);
   });
 
-  test("tells of a failure how to see it again, and its small story", () => {
+  test("prints how to reproduce a failure, and its shrunk scenario", () => {
     const result: SeedResult = {
       seed: 7,
       nodes: 3,

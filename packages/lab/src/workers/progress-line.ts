@@ -28,7 +28,7 @@ export class ProgressLine {
 
   /**
    * So much of the task is done.
-   * @param more words at the end of the line
+   * @param more text at the end of the line
    */
   reach(done: number, more = ""): void {
     const now = performance.now();

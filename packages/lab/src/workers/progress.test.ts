@@ -10,8 +10,8 @@ it.each([
   [0.25, 1, 10_000, ", about 30 s left"],
   [1, 100, 10_000, ", about 17 min left"],
   [1, 1000, 60_000, ", about 17 h left"],
-])("after %i of %i runs and %i ms says %j", (done, all, passedMs, words) => {
-  expect(timeLeft(done, all, passedMs)).toBe(words);
+])("after %i of %i runs and %i ms says %j", (done, all, passedMs, expected) => {
+  expect(timeLeft(done, all, passedMs)).toBe(expected);
 });
 
 it("logs a line every ten seconds, and weights the time left by the cost of the jobs", async () => {
@@ -48,6 +48,6 @@ it.each([
   [{ ms: 1340, rounds: 0, leastLeftMs: 0 }, ", 1.3 s simulated"],
   [{ ms: 0, rounds: 12.25, leastLeftMs: 0 }, ", 12.3 rounds simulated"],
   [{ ms: 90_000, rounds: 0, leastLeftMs: 20_000 }, ", 90 s simulated, at least 20 s left"],
-])("a run whose end is not known tells what is over: %j", (simulated, words) => {
-  expect(simulatedText(simulated, true)).toBe(words);
+])("a run whose end is not known tells what is over: %j", (simulated, expected) => {
+  expect(simulatedText(simulated, true)).toBe(expected);
 });

@@ -1,5 +1,5 @@
 /**
- * `hearsay sim compare`: runs one story on loopback sockets and in the simulator.
+ * `hearsay sim compare`: runs one scenario on loopback sockets and in the simulator.
  * @module
  */
 import { EXIT } from "@hearsay/terminal";
@@ -12,7 +12,7 @@ import { figure } from "../figures/statistics.ts";
 import { compare } from "./compare.ts";
 import type { Comparison, ComparisonRow } from "./compare.ts";
 import { runOnSockets } from "./real.ts";
-import { storyOf } from "./story.ts";
+import { scenarioOf } from "./scenario.ts";
 import { runSimulated } from "./virtual.ts";
 
 export interface CompareFlags {
@@ -26,13 +26,13 @@ export interface CompareFlags {
 
 export async function runCompareCommand(flags: CompareFlags, terminal: Terminal): Promise<number> {
   const { n, seconds, runs, seed, json, markdown } = flags;
-  const story = storyOf(n, seconds);
-  const simulated = Array.from({ length: runs }, (_, i) => runSimulated(story, seed + i));
+  const scenario = scenarioOf(n, seconds);
+  const simulated = Array.from({ length: runs }, (_, i) => runSimulated(scenario, seed + i));
   const real = await withProgress(terminal, "seconds", async ({ signal, step, expect }) => {
     expect(Math.ceil(seconds));
     const timer = setInterval(step, 1000);
     try {
-      return await runOnSockets(story, signal);
+      return await runOnSockets(scenario, signal);
     } finally {
       clearInterval(timer);
     }
@@ -43,7 +43,7 @@ export async function runCompareCommand(flags: CompareFlags, terminal: Terminal)
     );
     return EXIT.failed;
   }
-  const comparison = compare(story, real, simulated);
+  const comparison = compare(scenario, real, simulated);
   const table = tableOf(comparison);
   const text =
     json === true

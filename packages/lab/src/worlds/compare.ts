@@ -4,7 +4,7 @@
  */
 import { summary } from "../figures/statistics.ts";
 import type { SocketRunCounts } from "./real.ts";
-import type { Story, RunCounts } from "./story.ts";
+import type { Scenario, RunCounts } from "./scenario.ts";
 
 export interface Comparison {
   readonly n: number;
@@ -29,11 +29,11 @@ export interface ComparisonRow {
 const TYPES = ["ping", "ack", "indirectPing", "nack", "suspect", "alive", "dead"];
 
 export function compare(
-  story: Story,
+  scenario: Scenario,
   real: SocketRunCounts,
   simulated: readonly RunCounts[],
 ): Comparison {
-  const { n, seconds } = story;
+  const { n, seconds } = scenario;
   const row = (
     what: string,
     kind: ComparisonRow["kind"],

@@ -1,5 +1,5 @@
 /**
- * The story on sockets of this machine: nodes of `createNode` in one process, on loopback.
+ * The scenario on sockets of this machine: nodes of `createNode` in one process, on loopback.
  * @module
  */
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
@@ -16,8 +16,8 @@ import type {
   TransportStream,
 } from "hearsay/runtime";
 import { Meter } from "../experiments/meter.ts";
-import { DetectionTimes } from "./story.ts";
-import type { Step, Story, RunCounts } from "./story.ts";
+import { DetectionTimes } from "./scenario.ts";
+import type { Step, Scenario, RunCounts } from "./scenario.ts";
 
 const BIND = "127.0.0.1:0";
 /** Ms between two measurements of the event loop's lateness. It adds little load. */
@@ -33,7 +33,7 @@ export interface SocketRunCounts extends RunCounts {
 }
 
 export async function runOnSockets(
-  story: Story,
+  scenario: Scenario,
   signal: AbortSignal,
 ): Promise<SocketRunCounts | undefined> {
   const lateness = monitorEventLoopDelay({ resolution: LATENESS_RESOLUTION_MS });
@@ -65,16 +65,16 @@ export async function runOnSockets(
     const first = nodes.get("n0");
     if (step.act === "join" && first !== undefined) await node.join(first.address);
   };
-  /** Operations that the story does not wait for. */
+  /** Operations that the scenario does not wait for. */
   const begun: Promise<void>[] = [];
   try {
-    for (const step of story.steps) {
+    for (const step of scenario.steps) {
       await sleep(Math.max(0, step.atMs - now()), undefined, { signal });
       const done = act(step);
       begun.push(done);
       if (step.act === "start") await done;
     }
-    await sleep(Math.max(0, story.seconds * 1000 - now()), undefined, { signal });
+    await sleep(Math.max(0, scenario.seconds * 1000 - now()), undefined, { signal });
   } catch (error) {
     if (!signal.aborted) throw error;
   }

@@ -1,18 +1,18 @@
 /**
- * The story in the simulator.
+ * The scenario in the simulator.
  * @module
  */
 import type { MembershipEvent } from "hearsay/membership";
 import { Messaging } from "hearsay/messaging";
 import { Cluster } from "hearsay/sim";
 import { Meter } from "../experiments/meter.ts";
-import { DetectionTimes } from "./story.ts";
-import type { Story, RunCounts } from "./story.ts";
+import { DetectionTimes } from "./scenario.ts";
+import type { Scenario, RunCounts } from "./scenario.ts";
 
 /** Latency between two sockets of one machine. Our estimate. */
 const LOOPBACK_MS = [0.05, 0.5] as const;
 
-export function runSimulated(story: Story, seed: number): RunCounts {
+export function runSimulated(scenario: Scenario, seed: number): RunCounts {
   const meter = new Meter();
   const detections = new DetectionTimes();
   const cluster = new Cluster({
@@ -32,7 +32,7 @@ export function runSimulated(story: Story, seed: number): RunCounts {
     },
   });
   const { world } = cluster;
-  for (const step of story.steps) {
+  for (const step of scenario.steps) {
     world.run(Math.max(0, step.atMs - world.now));
     const { act, node } = step;
     detections.begin(step, world.now);
@@ -41,7 +41,7 @@ export function runSimulated(story: Story, seed: number): RunCounts {
     if (act === "crash") world.crash(node);
     if (act === "leave") cluster.leave(node);
   }
-  world.run(Math.max(0, story.seconds * 1000 - world.now));
+  world.run(Math.max(0, scenario.seconds * 1000 - world.now));
   const { packets, packetBytes, streamBytes, messages } = meter;
   const counts = { messages: Object.fromEntries(messages), packets, packetBytes, streamBytes };
   return { ...counts, ...detections.times };

@@ -11,7 +11,7 @@ import { DayStrip } from "./day-strip.tsx";
 import { NodeButtons } from "./demo-controls.tsx";
 import type { Demo } from "./demo-controls.tsx";
 import { latestEntries } from "./latest-events.ts";
-import { MemberStory } from "./member-story.tsx";
+import { MemberDetails } from "./member-details.tsx";
 import { Members } from "./members.tsx";
 import { OtherViews } from "./other-views.tsx";
 import type { Examination } from "./use-examination.ts";
@@ -66,7 +66,7 @@ export function MembersPart(props: MembersPartProps) {
       />
       <aside>
         {open !== undefined && (
-          <MemberStory name={open} member={cluster.members.get(open)} now={now} onClose={close}>
+          <MemberDetails name={open} member={cluster.members.get(open)} now={now} onClose={close}>
             {demo && <NodeButtons demo={demo} name={open} />}
             {!demo && cluster.members.get(open)?.state === "alive" && open !== observer && (
               <p>
@@ -75,7 +75,7 @@ export function MembersPart(props: MembersPartProps) {
                 </button>
               </p>
             )}
-          </MemberStory>
+          </MemberDetails>
         )}
         <Warnings examination={examination} trouble={trouble} />
         <OtherViews observer={observer} members={members} trouble={trouble} />

@@ -12,7 +12,7 @@ import { findMembers, groupBy, groupingTags, tagsOf } from "./grouping.ts";
 import type { Group } from "./grouping.ts";
 import { PagedTable } from "./paged-table.tsx";
 
-/** Characters of tags in a row. The story of a member has all. Chosen by eye. */
+/** Characters of tags in a row. The details of a member show all tags. Chosen by eye. */
 const TAG_CHARACTERS = 26;
 
 const DEGRADED_LABELS = { network: "degraded: network", eventLoop: "degraded: event loop" };
@@ -153,7 +153,7 @@ function tagLabel(member: MemberJson, first: string | undefined): string {
   return shown.length === 0 ? counted(more, "tag") : `${shown.join(" ")} +${more}`;
 }
 
-/** The worst state in the group, and words such as `1 of 3 dead, 1 suspect`. */
+/** The worst state in the group, and a summary such as `1 of 3 dead, 1 suspect`. */
 function groupLabel({ members }: Group, isOtherView: boolean): [state: string, label: string] {
   const all = figure(members.length);
   const parts = (["dead", "suspect"] as const)

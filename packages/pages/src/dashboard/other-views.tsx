@@ -22,7 +22,7 @@ const SLOW_MS = 500;
 /** Further ones are folded. Chosen by eye. */
 const MAX_SENTENCES = 2;
 /**
- * The page waits this long before it compares, because news needs a moment to reach all nodes. Many
+ * The page waits this long before it compares, because an update needs a moment to reach all nodes. Many
  * rounds of gossip.
  */
 const SETTLE_MS = 5000;

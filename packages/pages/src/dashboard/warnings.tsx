@@ -16,11 +16,11 @@ export function Warnings({ examination, trouble }: { examination: Examination; t
   return (
     <section class="advice" aria-busy={isAsking}>
       <h2>What to do</h2>
-      {findings.slice(0, 1).map(cureOf)}
+      {findings.slice(0, 1).map(remedyOf)}
       {findings.length > 1 && (
         <details>
           <summary>{counted(findings.length - 1, "more finding")}</summary>
-          {findings.slice(1).map(cureOf)}
+          {findings.slice(1).map(remedyOf)}
         </details>
       )}
       <p class="soft" role="status">
@@ -44,7 +44,7 @@ function headlineFirst(findings: readonly Finding[], trouble: string): Finding[]
   return findings.toSorted((a, b) => rank(a) - rank(b));
 }
 
-function cureOf(finding: Finding) {
+function remedyOf(finding: Finding) {
   const { code, about, cure } = finding;
   return (
     <div class="cure" key={`${code} ${about.join(" ")}`}>

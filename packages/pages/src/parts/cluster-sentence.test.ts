@@ -45,6 +45,6 @@ it.each([
     told(...many(5, "alive"), ...many(20, "dead")),
     `20 of 25 members are dead | ${LONG}0 and 19 more died, the last 1 min ago.`,
   ],
-])("%s", (words, expected) => {
-  expect(words).toBe(expected);
+])("%s", (actual, expected) => {
+  expect(actual).toBe(expected);
 });

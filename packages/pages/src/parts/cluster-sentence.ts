@@ -1,5 +1,5 @@
 /**
- * The state of a cluster in words: a headline without names, which fits one line, and a detail below it.
+ * Describes the state of a cluster: a headline without names, which fits one line, and a detail below it.
  * @module
  */
 import { figure, nameList } from "./amounts.ts";
@@ -64,7 +64,7 @@ export function viewSentence(members: readonly Tagged[]): ClusterSentence {
   return { tone: "dead", main, detail };
 }
 
-/** A tag that all of `some` have, and few living members: less than half as many, and not all. */
+/** A tag that all of `some` have, and few live members: less than half as many, and not all. */
 export function sharedTag(
   some: readonly Tagged[],
   all: readonly Tagged[],
@@ -75,8 +75,8 @@ export function sharedTag(
   let best: readonly [string, string] | undefined;
   for (const [key, value] of Object.entries(some[0]?.tags ?? {})) {
     const hasIt = ({ tags }: Tagged): boolean => tags[key] === value;
-    const living = some.every(hasIt) ? alive.filter(hasIt).length : Infinity;
-    if (living < fewest) [fewest, best] = [living, [key, value]];
+    const liveCount = some.every(hasIt) ? alive.filter(hasIt).length : Infinity;
+    if (liveCount < fewest) [fewest, best] = [liveCount, [key, value]];
   }
   return best;
 }

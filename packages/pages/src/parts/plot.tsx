@@ -18,7 +18,7 @@ export interface PlotLine {
   readonly shape?: "line" | "steps" | "bars";
   /** Lines with a scale of their own do not count for the axis. */
   readonly hasOwnScale?: boolean;
-  /** The value in words, for the pointer. */
+  /** The formatted value, for the pointer. */
   text(value: number): string;
 }
 
@@ -37,7 +37,7 @@ export interface PlotProps {
   readonly hasTimes?: boolean;
   /** Vertical lines in the colour `dead`. */
   readonly marks?: readonly number[];
-  /** A vertical line for the present time of a story. */
+  /** A vertical line for the present time of a scenario. */
   readonly now?: number;
   xText(x: number): string;
   /** Called with the place that the pointer has selected. */

@@ -1,5 +1,5 @@
 /**
- * A chapter of the guided tour: a story, and frames, moments of it that each show one fact.
+ * A chapter of the guided tour: a scenario, and frames, moments of it that each show one fact.
  *
  * Each frame finds its moment in the run itself, so that its text fits the picture.
  * @module
@@ -13,18 +13,18 @@ export interface Frame {
   readonly text: string;
 }
 
-/** A story of a chapter. Some chapters compare several. */
+/** A scenario of a chapter. Some chapters compare several. */
 export interface Choice {
   readonly name: string;
-  readonly story: string;
+  readonly scenario: string;
 }
 
 export interface Chapter {
   readonly id: string;
   readonly name: string;
-  /** The stories of the chapter. It opens with the first one. */
+  /** The scenarios of the chapter. It opens with the first one. */
   readonly choices: readonly Choice[];
   frames(run: Run): readonly Frame[];
-  /** The result of a story in a few words, to compare several. */
+  /** The result of a scenario in a few words, to compare several. */
   outcome(run: Run): string;
 }

@@ -1,10 +1,10 @@
 /**
- * The stories that a chapter compares, each with its result.
+ * The scenarios that a chapter compares, each with its result.
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
 import type { Chapter } from "./chapter.ts";
-import { runText } from "./story-worker.ts";
+import { runText } from "./scenario-worker.ts";
 
 export interface ChoicesProps {
   readonly chapter: Chapter;
@@ -19,8 +19,8 @@ export function Choices({ chapter, choice, onChoice }: ChoicesProps) {
     let isOpen = true;
     setOutcomes([]);
     const compare = async (): Promise<void> => {
-      for (const { story } of choices) {
-        const run = await runText(story);
+      for (const { scenario } of choices) {
+        const run = await runText(scenario);
         if (!isOpen) return;
         setOutcomes((before) => [...before, outcome(run)]);
       }

@@ -3,13 +3,13 @@
  * @module
  */
 import type { Chapter, Frame } from "./chapter.ts";
-import type { StoryRun, StoryView } from "./run-story.ts";
+import type { ClusterRun, ScenarioView } from "./run-cluster.ts";
 
 interface ClusterChapter {
   readonly id: string;
   readonly name: string;
-  readonly story: string;
-  frames(run: StoryRun): readonly Frame[];
+  readonly scenario: string;
+  frames(run: ClusterRun): readonly Frame[];
 }
 
 const VICTIM = "n4";
@@ -18,11 +18,11 @@ const DOWN_AT = 2000;
 
 /** Reports by other nodes that a node has this state, from a time on. */
 function reportsOf(
-  run: StoryRun,
-  state: StoryView["state"],
+  run: ClusterRun,
+  state: ScenarioView["state"],
   about = VICTIM,
   from = DOWN_AT,
-): StoryView[] {
+): ScenarioView[] {
   return run.views.filter(
     (view) =>
       view.state === state && view.about === about && view.node !== about && view.at >= from,
@@ -41,7 +41,7 @@ function seconds(ms: number): string {
 const crash: ClusterChapter = {
   id: "crash",
   name: "A crash",
-  story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
+  scenario: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
 run 2s
 kill ${VICTIM}
 run 10s`,
@@ -94,7 +94,7 @@ run 10s`,
 const pause: ClusterChapter = {
   id: "pause",
   name: "A pause",
-  story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
+  scenario: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
 run 2s
 pause ${VICTIM}
 run 3500ms
@@ -119,7 +119,7 @@ run 6s`,
         text: "From outside, a paused node looks the same as a dead node.",
       },
       {
-        // The news has not reached the others yet.
+        // The update has not reached the others yet.
         at: (refuted?.at ?? 5500) + 5,
         title: `${VICTIM} resumes, receives the suspicion, and refutes it.`,
         text: "The node raises its incarnation number. Only the node itself may do that, so the other nodes can tell that this update is newer than the suspicion.",
@@ -136,7 +136,7 @@ run 6s`,
 const cut: ClusterChapter = {
   id: "cut",
   name: "A partition",
-  story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
+  scenario: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms
 run 2s
 partition n1..n3 | n4 n5
 run 15s
@@ -175,7 +175,7 @@ run 1s`,
 const flap: ClusterChapter = {
   id: "flap",
   name: "A flapping member",
-  story: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms degradation=on
+  scenario: `cluster n1..n5 preset=local indirectChecks=3 seed=7 latency=20ms degradation=on
 run 2s
 flap ${VICTIM} for 10s every 20s
 run 58s
@@ -216,10 +216,10 @@ run 3m`,
 };
 
 export const CLUSTER_CHAPTERS: readonly Chapter[] = [crash, pause, cut, flap].map(
-  ({ id, name, story, frames }) => ({
+  ({ id, name, scenario, frames }) => ({
     id,
     name,
-    choices: [{ name, story }],
+    choices: [{ name, scenario }],
     frames: (run) => (run.type === "cluster" ? frames(run) : []),
     outcome: () => "",
   }),

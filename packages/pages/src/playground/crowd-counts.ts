@@ -1,5 +1,5 @@
 /**
- * Numbers of a crowd in one round, for its pictures and for the words of the tour.
+ * Numbers of a crowd in one round, for its pictures and for the captions of the tour.
  * @module
  */
 import type { CrowdMoment, NodeState } from "@hearsay/lab/crowds";
@@ -8,7 +8,7 @@ export function countOf({ states }: CrowdMoment, ...wanted: readonly NodeState[]
   return states.filter((state) => wanted.includes(state)).length;
 }
 
-/** The estimates of the average at all living nodes. */
+/** The estimates of the average at all live nodes. */
 function valuesOf({ values = [], states }: CrowdMoment): readonly number[] {
   return values.filter((_, node) => states[node] !== "dead");
 }

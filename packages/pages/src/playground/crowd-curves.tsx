@@ -9,9 +9,9 @@ import { Chart } from "./chart.tsx";
 import { countOf, meanOf, rangeOf } from "./crowd-counts.ts";
 import type { CrowdRun } from "./run-crowd.ts";
 import { bytesText } from "./traffic-plot.tsx";
-import type { StoryPlotProps } from "./traffic-plot.tsx";
+import type { ScenarioPlotProps } from "./traffic-plot.tsx";
 
-export function CrowdCurves({ run, at, onTime }: StoryPlotProps<CrowdRun>) {
+export function CrowdCurves({ run, at, onTime }: ScenarioPlotProps<CrowdRun>) {
   const { moments, endsAt } = run;
   const { states, traffic, mostStates, mostMessages } = useMemo(() => {
     const [about, sent] = [stateLines(moments), trafficLines(moments)];

@@ -35,7 +35,7 @@ interface Change {
   readonly to: NodeState;
 }
 
-/** The node's states until a round, since it last had no news. */
+/** The node's states until a round, since it last lacked the update. */
 function changesOf(moments: readonly CrowdMoment[], until: number, node: number): Change[] {
   let changes: Change[] = [];
   for (const { round, states } of moments.slice(0, until + 1)) {

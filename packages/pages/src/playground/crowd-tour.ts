@@ -15,7 +15,7 @@ interface CrowdChapter {
   outcome(run: CrowdRun): string;
 }
 
-/** Number of nodes that have the news. */
+/** Number of nodes that have the update. */
 function reached(moment: CrowdMoment): number {
   return countOf(moment, "infective", "removed");
 }
@@ -56,7 +56,7 @@ const rumor: CrowdChapter = {
   name: "A rumor",
   choices: [1, 2, 3, 4, 5].map((k) => ({
     name: `loses interest after ${k} useless ${k === 1 ? "contact" : "contacts"}`,
-    story: `crowd 400 rumor k=${k} seed=7\npublish n1\nrun until over max 100 rounds`,
+    scenario: `crowd 400 rumor k=${k} seed=7\npublish n1\nrun until over max 100 rounds`,
   })),
   frames: (run) => {
     const half = firstRound(run, (moment) => reached(moment) >= moment.states.length / 2);
@@ -94,7 +94,7 @@ const compare: CrowdChapter = {
   name: "Push and pull",
   choices: DIRECTIONS.map(([direction, name]) => ({
     name,
-    story: `crowd 400 anti-entropy direction=${direction} seed=7\npublish n1\nrun until over max 100 rounds`,
+    scenario: `crowd 400 anti-entropy direction=${direction} seed=7\npublish n1\nrun until over max 100 rounds`,
   })),
   frames: (run) => {
     const size = last(run).states.length;
@@ -130,7 +130,7 @@ const tree: CrowdChapter = {
   choices: [
     {
       name: "Plumtree",
-      story: [
+      scenario: [
         `crowd ${TREE_NODES} plumtree seed=7`,
         "publish n1",
         "run until over max 30 rounds",
@@ -202,10 +202,10 @@ const average: CrowdChapter = {
   id: "average",
   name: "An average",
   choices: [
-    { name: "no message is lost", story: "crowd 400 average seed=7\nrun 20 rounds" },
+    { name: "no message is lost", scenario: "crowd 400 average seed=7\nrun 20 rounds" },
     {
       name: "20 % of messages are lost",
-      story: "crowd 400 average loss=20% seed=7\nrun 20 rounds",
+      scenario: "crowd 400 average loss=20% seed=7\nrun 20 rounds",
     },
   ],
   frames: (run) => {

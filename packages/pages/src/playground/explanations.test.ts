@@ -1,7 +1,7 @@
 import { explainInWords } from "hearsay/membership";
 import { ScenarioRunner } from "hearsay/sim";
 import { expect, it } from "vitest";
-import { runStory } from "./run-story.ts";
+import { runCluster } from "./run-cluster.ts";
 
 /** Only a node itself knows these. */
 const OWN = /^This node (?:may be slow|still tries)/u;
@@ -32,7 +32,7 @@ it("explains what the node itself would, at any time", () => {
     "join n4 via n1",
     "run 2s",
   ];
-  const [run, explain] = runStory(commands.join("\n"));
+  const [run, explain] = runCluster(commands.join("\n"));
   const runner = new ScenarioRunner({ wire: "objects" });
   for (const [i, text] of commands.entries()) {
     runner.run({ number: i + 1, text });

@@ -1,5 +1,5 @@
 /**
- * What each node could explain at any time of a story, without running it again.
+ * What each node could explain at any time of a scenario, without running it again.
  *
  *     events of the nodes ──▶ the history of a member
  *     steps of the nodes  ──▶ its running suspicion, with the confirmations so far

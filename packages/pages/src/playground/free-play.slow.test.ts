@@ -5,7 +5,7 @@ import { expect, it } from "vitest";
 import { actionsOf } from "./actions.tsx";
 import { runText } from "./run.ts";
 import { STARTS } from "./starts.ts";
-import { editTime, withCommand } from "./story-edit.ts";
+import { editTime, withCommand } from "./scenario-edit.ts";
 
 const ACTIONS = 8;
 /** The pages are checked without Node's types, so they cannot import `scripts/gate.mjs`. */
@@ -13,29 +13,29 @@ declare const process: { readonly env: Readonly<Record<string, string | undefine
 const CROWD = process.env["HEARSAY_NIGHTLY"] ? 400 : 60;
 
 it.each(STARTS)(
-  "saves a story with actions at any time, which hearsay sim runs to the same trace: %s",
+  "saves a scenario with actions at any time, which hearsay sim runs to the same trace: %s",
   (_, start) => {
     const rng = new Sfc32(7);
     const pick = (below: number): number => rng.below(below);
-    let story = start.replace("crowd 400", `crowd ${CROWD}`);
+    let scenario = start.replace("crowd 400", `crowd ${CROWD}`);
     for (let i = 0; i < ACTIONS; i++) {
-      const run = runText(story);
+      const run = runText(scenario);
       const at = editTime(run, rng.unit() * run.endsAt);
       const actions = actionsOf(run, at, `n${1 + pick(5)}`);
       // A dead node of a crowd stays dead.
       if (actions.length === 0) continue;
       const [, command = ""] = actions[pick(actions.length)] ?? [];
-      const changed = withCommand(story, run, at, command);
+      const changed = withCommand(scenario, run, at, command);
       try {
         runText(changed);
       } catch {
-        // The page shows why this is not possible, and keeps the story.
+        // The page shows why this is not possible, and keeps the scenario.
         continue;
       }
-      story = changed;
+      scenario = changed;
     }
-    expect(story.split("\n").length).toBeGreaterThan(start.split("\n").length + 3);
-    const run = runText(story);
+    expect(scenario.split("\n").length).toBeGreaterThan(start.split("\n").length + 3);
+    const run = runText(scenario);
     const runFile = run.type === "crowd" ? runCrowdScenario : runScenario;
     expect(runFile(run.file)).toBe(run.file);
     expect(runText(run.file)).toEqual({ ...run, spans: expect.anything() });

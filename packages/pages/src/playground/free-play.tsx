@@ -1,5 +1,5 @@
 /**
- * A story that the user makes: with settings, with buttons for the present time, or as text.
+ * A scenario that the user makes: with settings, with buttons for the present time, or as text.
  * @module
  */
 import type { ComponentChildren } from "preact";
@@ -7,33 +7,33 @@ import { useEffect, useState } from "preact/hooks";
 import { Actions } from "./actions.tsx";
 import type { Run } from "./run.ts";
 import { Settings } from "./settings.tsx";
-import { runText } from "./story-worker.ts";
+import { runText } from "./scenario-worker.ts";
 import { protocolOf, STARTS } from "./starts.ts";
-import { editTime, withCommand } from "./story-edit.ts";
+import { editTime, withCommand } from "./scenario-edit.ts";
 
 export interface FreePlayProps {
-  readonly story: string;
+  readonly scenario: string;
   /** `undefined` before it has run. */
   readonly run: Run | undefined;
   readonly at: number;
   readonly chosen: string;
   onChoose(node: string): void;
-  /** Runs a story, and plays it from this time. */
-  onRun(story: string, at: number): void;
-  /** Shown above the text of the story. */
+  /** Runs a scenario, and plays it from this time. */
+  onRun(scenario: string, at: number): void;
+  /** Shown above the text of the scenario. */
   readonly children?: ComponentChildren;
 }
 
 export function FreePlay(props: FreePlayProps) {
-  const { story, run, at, chosen, onChoose, onRun, children } = props;
-  const [text, setText] = useState(story);
+  const { scenario, run, at, chosen, onChoose, onRun, children } = props;
+  const [text, setText] = useState(scenario);
   const [complaint, setComplaint] = useState("");
   const [isRunning, setRunning] = useState(false);
   useEffect(() => {
-    setText(story);
+    setText(scenario);
     setComplaint("");
-  }, [story]);
-  /** The picture stays until the changed story has run. If it cannot run, the old one goes on. */
+  }, [scenario]);
+  /** The picture stays until the changed scenario has run. If it cannot run, the old one goes on. */
   const change = (changed: string, time = 0): void => {
     setRunning(true);
     runText(changed)
@@ -43,7 +43,7 @@ export function FreePlay(props: FreePlayProps) {
       )
       .finally(() => setRunning(false));
   };
-  const protocol = protocolOf(story);
+  const protocol = protocolOf(scenario);
   return (
     <div class="free">
       <h1>Try it yourself.</h1>
@@ -64,13 +64,13 @@ export function FreePlay(props: FreePlayProps) {
           </button>
         ))}
       </div>
-      <Settings story={story} protocol={protocol} onStory={change} />
+      <Settings scenario={scenario} protocol={protocol} onScenario={change} />
       {run && (
         <Actions
           {...{ run, at, chosen, onChoose }}
           onCommand={(command) => {
             const time = editTime(run, at);
-            change(withCommand(story, run, time, command), time);
+            change(withCommand(scenario, run, time, command), time);
           }}
         />
       )}

@@ -3,8 +3,8 @@
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
-import type { Load } from "./run-story.ts";
-import { openWorker } from "./story-worker.ts";
+import type { Load } from "./run-cluster.ts";
+import { openWorker } from "./scenario-worker.ts";
 
 /** Round sizes up to the limit of the page. */
 const SIZES = [5, 10, 20, 50, 100, 200, 500];

@@ -4,7 +4,7 @@
  * @module
  */
 import type { MemberState } from "../parts/cluster-sentence.ts";
-import type { StoryPacket, StoryRun, StoryView } from "./run-story.ts";
+import type { ScenarioPacket, ClusterRun, ScenarioView } from "./run-cluster.ts";
 
 /**
  * So that the eye can follow, a packet is drawn for this time, much longer than it
@@ -16,18 +16,18 @@ export interface Moment {
   readonly down: ReadonlySet<string>;
   readonly paused: ReadonlySet<string>;
   readonly degraded: ReadonlySet<string>;
-  readonly packets: readonly StoryPacket[];
+  readonly packets: readonly ScenarioPacket[];
   /** Datagrams and bytes since the beginning. */
   readonly sent: number;
   readonly bytes: number;
   /** The latest reports of nodes, newest first. */
-  readonly reports: readonly StoryView[];
+  readonly reports: readonly ScenarioView[];
 }
 
 /** So many reports fit below the plot. */
 const MAX_REPORTS = 6;
 
-export function momentOf(run: StoryRun, at: number): Moment {
+export function momentOf(run: ClusterRun, at: number): Moment {
   const { packets, views, marks } = run;
   const mark = marks.findLast((one) => one.at <= at);
   const sent = countUntil(packets, at);
@@ -45,7 +45,7 @@ export function momentOf(run: StoryRun, at: number): Moment {
 
 /** The state that each node sees of `about`. Nodes that do not know it are left out. */
 export function viewsOf(
-  run: StoryRun,
+  run: ClusterRun,
   about: string,
   at: number,
 ): ReadonlyMap<string, MemberState> {
@@ -78,8 +78,8 @@ function countUntil(entries: readonly { readonly at: number }[], at: number): nu
   return from;
 }
 
-function reportsBefore(views: readonly StoryView[], end: number): StoryView[] {
-  const reports: StoryView[] = [];
+function reportsBefore(views: readonly ScenarioView[], end: number): ScenarioView[] {
+  const reports: ScenarioView[] = [];
   for (let i = end - 1; i >= 0 && reports.length < MAX_REPORTS; i--) {
     const view = views[i];
     if (view !== undefined && view.text !== "") reports.push(view);
@@ -88,8 +88,8 @@ function reportsBefore(views: readonly StoryView[], end: number): StoryView[] {
 }
 
 /** Computes something once for each run: a picture is drawn 60 times a second. */
-function oncePerRun<T>(compute: (run: StoryRun) => T): (run: StoryRun) => T {
-  const known = new WeakMap<StoryRun, { readonly value: T }>();
+function oncePerRun<T>(compute: (run: ClusterRun) => T): (run: ClusterRun) => T {
+  const known = new WeakMap<ClusterRun, { readonly value: T }>();
   return (run) => {
     const found = known.get(run) ?? { value: compute(run) };
     known.set(run, found);
@@ -105,7 +105,7 @@ const bytesOf = oncePerRun(({ packets }) => {
 });
 
 const viewsByMember = oncePerRun(({ views }) => {
-  const lists = new Map<string, StoryView[]>();
+  const lists = new Map<string, ScenarioView[]>();
   for (const view of views) {
     const list = lists.get(view.about);
     if (list === undefined) lists.set(view.about, [view]);

@@ -1,18 +1,18 @@
 /**
- * Reads and writes the address of the page: a frame of the tour, or a whole story and its time.
+ * Reads and writes the address of the page: a frame of the tour, or a whole scenario and its time.
  *
  *     #crash/3                          the third frame
- *     #rumor/3/2                        of the chapter's second story
+ *     #rumor/3/2                        of the chapter's second scenario
  *     #at=2600&story=cluster+a+b+…
  *
- * The story is in the part of the address that browsers do not send to servers.
+ * The scenario is in the part of the address that browsers do not send to servers.
  * @module
  */
 
 export type Place =
   /** Frame and choice are counted from 0 here, and from 1 in the address. */
   | { readonly chapter: string; readonly frame: number; readonly choice: number }
-  | { readonly story: string; readonly at: number };
+  | { readonly scenario: string; readonly at: number };
 
 export function placeOf(hash: string): Place | undefined {
   const text = hash.replace(/^#/u, "");
@@ -23,14 +23,16 @@ export function placeOf(hash: string): Place | undefined {
     return { chapter, frame: index(frame), choice: index(choice) };
   }
   const values = new URLSearchParams(text);
-  const story = values.get("story");
+  const scenario = values.get("story");
   const at = Number(values.get("at"));
-  return story === null ? undefined : { story, at: Number.isFinite(at) ? Math.max(0, at) : 0 };
+  return scenario === null
+    ? undefined
+    : { scenario, at: Number.isFinite(at) ? Math.max(0, at) : 0 };
 }
 
 export function hashOf(place: Place): string {
-  if ("story" in place) {
-    return `#${new URLSearchParams({ at: String(Math.round(place.at)), story: place.story })}`;
+  if ("scenario" in place) {
+    return `#${new URLSearchParams({ at: String(Math.round(place.at)), story: place.scenario })}`;
   }
   const { chapter, frame, choice } = place;
   return `#${chapter}/${frame + 1}${choice === 0 ? "" : `/${choice + 1}`}`;

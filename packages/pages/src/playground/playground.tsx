@@ -1,5 +1,5 @@
 /**
- * The playground: a guided tour through stories of the simulator, and stories that the user writes.
+ * The playground: a guided tour through scenarios of the simulator, and scenarios that the user writes.
  * @module
  */
 import { useEffect, useRef, useState } from "preact/hooks";
@@ -12,8 +12,8 @@ import { momentOf, viewsOf } from "./moment.ts";
 import { hashOf, placeOf } from "./place.ts";
 import type { Run } from "./run.ts";
 import { Stage } from "./stage.tsx";
-import { FIRST_STORY } from "./starts.ts";
-import { runText } from "./story-worker.ts";
+import { FIRST_SCENARIO } from "./starts.ts";
+import { runText } from "./scenario-worker.ts";
 import { TimeBar } from "./time-bar.tsx";
 import { CHAPTERS, CONTENTS, FREE, LOAD } from "./tour.ts";
 import { useTravel } from "./use-travel.ts";
@@ -22,11 +22,11 @@ import { MAX_ROWS, Views } from "./views.tsx";
 
 /**
  * Slow enough to follow a packet: the duration of the step to the next frame, whatever
- * time passes in the story.
+ * time passes in the scenario.
  */
 const STEP_MS = 1800;
 /**
- * The speed while a story plays: half of real time for a cluster, 2.5 rounds per second for a
+ * The speed while a scenario plays: half of real time for a cluster, 2.5 rounds per second for a
  * crowd.
  */
 const SPEED = { cluster: 0.5, crowd: 0.0025 };
@@ -42,20 +42,20 @@ export function Playground() {
   const [chapterId, setChapter] = useState(startsInTour ? start.chapter : FREE);
   const [choice, setChoice] = useState(startsInTour ? start.choice : 0);
   const [frame, setFrame] = useState(startsInTour ? start.frame : 0);
-  const [ownStory, setOwnStory] = useState(startsInTour ? FIRST_STORY : start.story);
+  const [ownScenario, setOwnScenario] = useState(startsInTour ? FIRST_SCENARIO : start.scenario);
   const [at, setAt] = useState(startsInTour ? 0 : start.at);
-  const [done, setDone] = useState<{ readonly story: string; readonly run: Run }>();
+  const [done, setDone] = useState<{ readonly scenario: string; readonly run: Run }>();
   const [failure, setFailure] = useState("");
   const [travel, setTravel] = useState<Travel>();
-  // A story that the user started plays after its run. One from a link stays at the time in the link.
+  // A scenario that the user started plays after its run. One from a link stays at the time in the link.
   const plays = useRef(false);
   /** The node that the buttons of free play are about. */
   const [chosen, setChosen] = useState("n1");
   const chapter = CHAPTERS.find(({ id }) => id === chapterId);
   const isFree = chapter === undefined && chapterId !== LOAD;
   const compared = chapter?.choices[choice] ?? chapter?.choices[0];
-  const story = compared?.story ?? (isFree ? ownStory : "");
-  const run = done?.story === story ? done.run : undefined;
+  const scenario = compared?.scenario ?? (isFree ? ownScenario : "");
+  const run = done?.scenario === scenario ? done.run : undefined;
   const marked = isFree ? chosen : undefined;
   const frames = (run && chapter?.frames(run)) ?? [];
   const shown = Math.min(frame, frames.length - 1);
@@ -63,13 +63,13 @@ export function Playground() {
   const play = (of: Run): void => setTravel({ to: of.endsAt, speed: SPEED[of.type] });
 
   useEffect(() => {
-    if (story === "") return undefined;
+    if (scenario === "") return undefined;
     let isCurrent = true;
     setFailure("");
-    runText(story).then(
+    runText(scenario).then(
       (ended) => {
         if (!isCurrent) return;
-        setDone({ story, run: ended });
+        setDone({ scenario, run: ended });
         const endedFrames = chapter?.frames(ended) ?? [];
         const frameAt = endedFrames[Math.min(frame, endedFrames.length - 1)]?.at;
         setAt((before) => Math.min(frameAt ?? before, ended.endsAt));
@@ -81,12 +81,12 @@ export function Playground() {
     return () => {
       isCurrent = false;
     };
-  }, [story]);
+  }, [scenario]);
 
   useTravel(travel, at, setAt, () => setTravel(undefined));
 
   useEffect(() => {
-    const place = isFree ? { story, at } : { chapter: chapterId, frame, choice };
+    const place = isFree ? { scenario, at } : { chapter: chapterId, frame, choice };
     if (travel === undefined) history.replaceState(null, "", hashOf(place));
     document.title = [frames[shown]?.title, "Playground", "hearsay"].filter(Boolean).join(" · ");
   });
@@ -118,7 +118,13 @@ export function Playground() {
   };
   const next = CONTENTS[CONTENTS.findIndex(([id]) => id === chapterId) + 1]?.[0] ?? FREE;
   const views = run?.type === "cluster" && (
-    <Views run={run} at={at} story={story} about={marked} onAsk={() => setTravel(undefined)} />
+    <Views
+      run={run}
+      at={at}
+      scenario={scenario}
+      about={marked}
+      onAsk={() => setTravel(undefined)}
+    />
   );
   const time = run && (
     <TimeBar
@@ -151,7 +157,7 @@ export function Playground() {
         ))}
       </nav>
       {chapterId === LOAD && <LoadChapter onNextChapter={() => open(next)} />}
-      {story !== "" && run === undefined && (
+      {scenario !== "" && run === undefined && (
         <div class="stage running" role="status">
           <span class="soft">{failure === "" && "Running the scenario …"}</span>
         </div>
@@ -204,15 +210,15 @@ export function Playground() {
           {isFree && (
             <FreePlay
               {...{ run, at, chosen }}
-              story={ownStory}
+              scenario={ownScenario}
               onChoose={setChosen}
               onRun={(text, from) => {
                 setTravel(undefined);
                 setAt(from);
-                // This story has already run, so it plays at once.
-                if (text === ownStory && run) play(run);
+                // This scenario has already run, so it plays at once.
+                if (text === ownScenario && run) play(run);
                 else plays.current = true;
-                setOwnStory(text);
+                setOwnScenario(text);
               }}
             >
               {views}

@@ -3,22 +3,22 @@
  * @module
  */
 import { useEffect, useState } from "preact/hooks";
-import { explainAt } from "./story-worker.ts";
+import { explainAt } from "./scenario-worker.ts";
 
 export interface ReasonsProps {
   readonly observer: string;
   readonly about: string;
   readonly at: number;
-  readonly story: string;
+  readonly scenario: string;
 }
 
 /** Explains the state at the current time, once the time has stood still for a moment. */
-export function Reasons({ observer, about, at, story }: ReasonsProps) {
+export function Reasons({ observer, about, at, scenario }: ReasonsProps) {
   const [lines, setLines] = useState<readonly string[]>([]);
   useEffect(() => {
     let isCurrent = true;
     const timer = setTimeout(() => {
-      explainAt(story, at, observer, about).then(
+      explainAt(scenario, at, observer, about).then(
         (answer) => isCurrent && setLines(answer),
         (error: Error) => isCurrent && setLines([error.message]),
       );
@@ -27,7 +27,7 @@ export function Reasons({ observer, about, at, story }: ReasonsProps) {
       isCurrent = false;
       clearTimeout(timer);
     };
-  }, [observer, about, at, story]);
+  }, [observer, about, at, scenario]);
   return (
     <div class="reasons" aria-live="polite">
       <h2>

@@ -2,7 +2,7 @@
  * Runs the scenario of a crowd and keeps what its pictures need: the state of each node after each round.
  * @module
  */
-import { CrowdStory } from "@hearsay/lab/crowds";
+import { CrowdScenario } from "@hearsay/lab/crowds";
 import type { CrowdMoment } from "@hearsay/lab/crowds";
 import { runScenarioWith } from "hearsay/sim";
 import { tooMuch } from "./scenario-lines.ts";
@@ -38,7 +38,7 @@ export function runCrowd(text: string): CrowdRun {
   const moments: CrowdMoment[] = [];
   const marks: CrowdMark[] = [];
   const spans: RunSpan[] = [];
-  const story = new CrowdStory((moment) => {
+  const scenario = new CrowdScenario((moment) => {
     if (moment.states.length > MAX_NODES) throw tooMuch(`${MAX_NODES} nodes in a crowd`);
     if (moment.round > MAX_ROUNDS) throw tooMuch(`${MAX_ROUNDS} rounds`);
     moments[moment.round] = moment;
@@ -46,7 +46,7 @@ export function runCrowd(text: string): CrowdRun {
   const file = runScenarioWith(text, {
     run: (line) => {
       const from = moments.length - 1;
-      const output = story.run(line);
+      const output = scenario.run(line);
       const to = moments.length - 1;
       const commandText = line.text.trim();
       if (commandText.startsWith("run")) spans.push({ line: line.number, from, to });

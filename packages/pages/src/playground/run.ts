@@ -5,11 +5,11 @@
 import { isCrowdScenario } from "@hearsay/lab/crowds";
 import { runCrowd } from "./run-crowd.ts";
 import type { CrowdRun } from "./run-crowd.ts";
-import { runStory } from "./run-story.ts";
-import type { StoryRun } from "./run-story.ts";
+import { runCluster } from "./run-cluster.ts";
+import type { ClusterRun } from "./run-cluster.ts";
 
-export type Run = StoryRun | CrowdRun;
+export type Run = ClusterRun | CrowdRun;
 
 export function runText(text: string): Run {
-  return isCrowdScenario(text) ? runCrowd(text) : runStory(text)[0];
+  return isCrowdScenario(text) ? runCrowd(text) : runCluster(text)[0];
 }

@@ -14,7 +14,7 @@ export interface RunSpan {
 }
 
 /** With comments and empty lines. */
-export function storyLines(text: string): ScenarioLine[] {
+export function scenarioLines(text: string): ScenarioLine[] {
   const lines: ScenarioLine[] = [];
   let isOutput = false;
   for (const [i, line] of text.trimEnd().split("\n").entries()) {
@@ -27,7 +27,7 @@ export function storyLines(text: string): ScenarioLine[] {
 }
 
 export function commandLines(text: string): ScenarioLine[] {
-  return storyLines(text)
+  return scenarioLines(text)
     .map(({ number, text: line }) => ({ number, text: line.trim() }))
     .filter(({ text: line }) => line !== "" && !line.startsWith("#"));
 }

@@ -1,9 +1,9 @@
 /**
- * Fields for the options of a story's first command. A change runs the story again.
+ * Fields for the options of a scenario's first command. A change runs the scenario again.
  * @module
  */
 import { useState } from "preact/hooks";
-import { optionOf, sizeOf, withOption, withSize } from "./story-edit.ts";
+import { optionOf, sizeOf, withOption, withSize } from "./scenario-edit.ts";
 
 interface NumberField {
   readonly name: string;
@@ -12,7 +12,7 @@ interface NumberField {
   readonly most: number;
   /** Written behind the number, such as `ms`. */
   readonly unit?: string;
-  /** The value if the story has none. */
+  /** The value if the scenario has none. */
   readonly usual: number;
 }
 
@@ -39,14 +39,14 @@ const FIELDS: Readonly<Record<string, readonly NumberField[]>> = {
 const DIRECTIONS = ["push", "pull", "pushPull"];
 
 export interface SettingsProps {
-  readonly story: string;
+  readonly scenario: string;
   readonly protocol: string;
-  onStory(story: string): void;
+  onScenario(scenario: string): void;
 }
 
-export function Settings({ story, protocol, onStory }: SettingsProps) {
-  const size = sizeOf(story);
-  const direction = optionOf(story, "direction");
+export function Settings({ scenario, protocol, onScenario }: SettingsProps) {
+  const size = sizeOf(scenario);
+  const direction = optionOf(scenario, "direction");
   return (
     <div class="settings" role="group" aria-label="Settings">
       {size !== undefined && (
@@ -55,7 +55,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
           least={protocol === "Plumtree" ? 10 : 2}
           most={protocol === "Membership" ? 500 : 1000}
           value={size}
-          onValue={(value) => onStory(withSize(story, value))}
+          onValue={(value) => onScenario(withSize(scenario, value))}
         />
       )}
       {protocol === "Anti-entropy" && (
@@ -64,7 +64,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
           <select
             value={direction ?? "pushPull"}
             onChange={({ currentTarget }) =>
-              onStory(withOption(story, "direction", currentTarget.value))
+              onScenario(withOption(scenario, "direction", currentTarget.value))
             }
           >
             {DIRECTIONS.map((name) => (
@@ -74,7 +74,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
         </label>
       )}
       {(FIELDS[protocol] ?? []).map(({ name, label, least, most, unit = "", usual }) => {
-        const written = optionOf(story, name) ?? `${usual}${unit}`;
+        const written = optionOf(scenario, name) ?? `${usual}${unit}`;
         const value = written.endsWith(unit)
           ? Number(written.slice(0, -unit.length || undefined))
           : NaN;
@@ -84,7 +84,7 @@ export function Settings({ story, protocol, onStory }: SettingsProps) {
           <Field
             key={name}
             {...{ label, least, most, value }}
-            onValue={(chosen) => onStory(withOption(story, name, `${chosen}${unit}`))}
+            onValue={(chosen) => onScenario(withOption(scenario, name, `${chosen}${unit}`))}
           />
         );
       })}
@@ -101,7 +101,7 @@ interface FieldProps {
 }
 
 function Field({ label, least, most, value, onValue }: FieldProps) {
-  // While a story plays, the page is drawn all the time, and must leave what the user types.
+  // While a scenario plays, the page is drawn all the time, and must leave what the user types.
   const [typed, type] = useState<string>();
   return (
     <label>

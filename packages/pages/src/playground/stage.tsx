@@ -7,7 +7,7 @@ import type { MemberState } from "../parts/cluster-sentence.ts";
 import type { Moment } from "./moment.ts";
 import { FLIGHT_MS } from "./moment.ts";
 import { ringPlaces } from "./ring-places.ts";
-import type { StoryPacket } from "./run-story.ts";
+import type { ScenarioPacket } from "./run-cluster.ts";
 
 // Sizes are px of the picture.
 const [WIDTH, HEIGHT] = [600, 470];
@@ -20,7 +20,7 @@ const MAX_PACKETS = 1000;
 /** With more packets than this, each is drawn smaller. Chosen by eye. */
 const MAX_LARGE = 100;
 
-/** Messages that only occur in indirect probes. News travels in all packets. */
+/** Messages that only occur in indirect probes. Updates travel in all packets. */
 const ASKS = new Set(["indirectPing", "nack"]);
 
 /** The kinds of packets that the picture distinguishes. */
@@ -127,7 +127,7 @@ function Packets({ moment: { packets, down }, at, places }: PacketsProps) {
   );
 }
 
-function typeOf({ to, kind, lost }: StoryPacket, down: ReadonlySet<string>): LineType {
+function typeOf({ to, kind, lost }: ScenarioPacket, down: ReadonlySet<string>): LineType {
   // A packet to a node that is down cannot arrive.
   if (lost || down.has(to)) return "lost";
   return ASKS.has(kind) ? "ask" : "packet";

@@ -1,12 +1,12 @@
 /**
- * Stories to begin with, one for each protocol.
+ * Scenarios to begin with, one for each protocol.
  * @module
  */
 
-export const FIRST_STORY = "cluster n1..n6 preset=local seed=7 latency=20ms\nrun 20s";
+export const FIRST_SCENARIO = "cluster n1..n6 preset=local seed=7 latency=20ms\nrun 20s";
 
-export const STARTS: readonly (readonly [protocol: string, story: string])[] = [
-  ["Membership", FIRST_STORY],
+export const STARTS: readonly (readonly [protocol: string, scenario: string])[] = [
+  ["Membership", FIRST_SCENARIO],
   ["Rumor", "crowd 400 rumor k=3 seed=7\npublish n1\nrun until over max 100 rounds"],
   [
     "Anti-entropy",
@@ -19,9 +19,9 @@ export const STARTS: readonly (readonly [protocol: string, story: string])[] = [
   ["Average", "crowd 400 average seed=7\nrun 20 rounds"],
 ];
 
-/** The name of the protocol that a story shows. */
-export function protocolOf(story: string): string {
-  const first = story.split("\n").find((line) => /^\s*[^#\s]/u.test(line)) ?? "";
+/** The name of the protocol that a scenario shows. */
+export function protocolOf(scenario: string): string {
+  const first = scenario.split("\n").find((line) => /^\s*[^#\s]/u.test(line)) ?? "";
   const [, name = ""] = /^\s*crowd \d+ ([\w-]+)/u.exec(first) ?? [];
   const found = STARTS.find(([, start]) => name !== "" && start.includes(` ${name} `));
   return found?.[0] ?? "Membership";

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import type { CrowdRun } from "./run-crowd.ts";
-import type { StoryRun } from "./run-story.ts";
+import type { ClusterRun } from "./run-cluster.ts";
 import { stepFrom } from "./steps.ts";
 
 const view = (at: number, text: string) =>
   ({ at, node: "a", about: "b", state: "dead", text }) as const;
-const CLUSTER: StoryRun = {
+const CLUSTER: ClusterRun = {
   type: "cluster",
   names: ["a", "b"],
   packets: [],

@@ -6,7 +6,7 @@ import { useState } from "preact/hooks";
 import { CrowdCurves } from "./crowd-curves.tsx";
 import { momentOf } from "./moment.ts";
 import type { Run } from "./run.ts";
-import type { StoryRun } from "./run-story.ts";
+import type { ClusterRun } from "./run-cluster.ts";
 import { stepFrom } from "./steps.ts";
 import { bytesText, TrafficPlot } from "./traffic-plot.tsx";
 
@@ -90,7 +90,7 @@ function Traffic({ run, at }: { run: Run; at: number }) {
   );
 }
 
-function Reports({ run, at }: { run: StoryRun; at: number }) {
+function Reports({ run, at }: { run: ClusterRun; at: number }) {
   return (
     <ol class="reports">
       {momentOf(run, at).reports.map(({ at: time, node, text }, i) => (
@@ -102,7 +102,7 @@ function Reports({ run, at }: { run: StoryRun; at: number }) {
   );
 }
 
-/** Copies the address of the page, which contains the whole story. */
+/** Copies the address of the page, which contains the whole scenario. */
 function CopyLink() {
   const [isCopied, setCopied] = useState(false);
   const copy = (): void => {

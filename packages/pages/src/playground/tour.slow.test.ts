@@ -2,14 +2,14 @@ import { runCrowdScenario } from "@hearsay/lab/crowds";
 import { runScenario } from "hearsay/sim";
 import { describe, expect, it } from "vitest";
 import { momentOf, viewsOf } from "./moment.ts";
-import { runStory } from "./run-story.ts";
+import { runCluster } from "./run-cluster.ts";
 import { runText } from "./run.ts";
 import { STARTS } from "./starts.ts";
 import { CHAPTERS } from "./tour.ts";
 
 describe.each(CHAPTERS)("the chapter $name", ({ choices, frames, outcome }) => {
-  it.each(choices)("has frames in order of time and whole words: $name", ({ story }) => {
-    const run = runText(story);
+  it.each(choices)("has frames in order of time and complete captions: $name", ({ scenario }) => {
+    const run = runText(scenario);
     const told = frames(run);
     expect(told.map(({ at }) => at)).toEqual(told.map(({ at }) => at).toSorted((a, b) => a - b));
     for (const { at, title, text } of told) {
@@ -18,13 +18,13 @@ describe.each(CHAPTERS)("the chapter $name", ({ choices, frames, outcome }) => {
       expect(`${title} ${text} ${outcome(run)}`).not.toMatch(/NaN|Infinity| -\d|undefined /u);
     }
     const runFile = run.type === "crowd" ? runCrowdScenario : runScenario;
-    if (story === choices[0]?.story) expect(runFile(run.file)).toBe(run.file);
+    if (scenario === choices[0]?.scenario) expect(runFile(run.file)).toBe(run.file);
   });
 });
 
 it("shows the flapping member as dead, degraded and recovered", () => {
   const { choices, frames } = CHAPTERS.find(({ id }) => id === "flap")!;
-  const [run] = runStory(choices[0]!.story);
+  const [run] = runCluster(choices[0]!.scenario);
   const times = frames(run).map(({ at }) => at);
   expect(times.map((at) => [...momentOf(run, at).degraded].join())).toEqual([
     "",
@@ -40,6 +40,6 @@ it("shows the flapping member as dead, degraded and recovered", () => {
   expect(run.file).toMatch(/^n4 +alive .* degraded/mu);
 });
 
-it.each(STARTS)("has a story to begin with that runs: %s", (_, story) => {
-  expect(runText(story).endsAt).toBeGreaterThan(0);
+it.each(STARTS)("has a scenario to begin with that runs: %s", (_, scenario) => {
+  expect(runText(scenario).endsAt).toBeGreaterThan(0);
 });

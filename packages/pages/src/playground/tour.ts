@@ -6,7 +6,7 @@ import type { Chapter } from "./chapter.ts";
 import { CLUSTER_CHAPTERS } from "./cluster-tour.ts";
 import { CROWD_CHAPTERS } from "./crowd-tour.ts";
 
-/** Chapters without a story of their own: load by cluster size, and stories that the user writes. */
+/** Chapters without a scenario of their own: load by cluster size, and scenarios that the user writes. */
 export const LOAD = "load";
 export const FREE = "free";
 

@@ -1,21 +1,21 @@
 /**
- * Packets and bytes in each part of a cluster's story, above the slider that sets the time.
+ * Packets and bytes in each part of a cluster's scenario, above the slider that sets the time.
  * @module
  */
 import { useMemo } from "preact/hooks";
 import { Chart } from "./chart.tsx";
-import type { StoryRun } from "./run-story.ts";
+import type { ClusterRun } from "./run-cluster.ts";
 
 /** Bars of about 4 px in a wide window. */
 const PARTS = 120;
 
-export interface StoryPlotProps<R> {
+export interface ScenarioPlotProps<R> {
   readonly run: R;
   readonly at: number;
   onTime(at: number): void;
 }
 
-export function TrafficPlot({ run, at, onTime }: StoryPlotProps<StoryRun>) {
+export function TrafficPlot({ run, at, onTime }: ScenarioPlotProps<ClusterRun>) {
   const { x, counts, bytes, most } = useMemo(() => trafficOf(run), [run]);
   const barTime = `${(run.endsAt / PARTS).toFixed(0)} ms`;
   return (
@@ -46,7 +46,7 @@ export function TrafficPlot({ run, at, onTime }: StoryPlotProps<StoryRun>) {
   );
 }
 
-function trafficOf({ packets, endsAt }: StoryRun) {
+function trafficOf({ packets, endsAt }: ClusterRun) {
   const counts = Array.from({ length: PARTS }, () => 0);
   const bytes = Array.from({ length: PARTS }, () => 0);
   for (const packet of packets) {

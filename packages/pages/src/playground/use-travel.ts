@@ -1,12 +1,12 @@
 /**
- * Advances the time of a story with each animation frame, while it plays.
+ * Advances the time of a scenario with each animation frame, while it plays.
  * @module
  */
 import { useLayoutEffect, useRef } from "preact/hooks";
 
 export interface Travel {
   readonly to: number;
-  /** Time of the story that passes in each real ms. */
+  /** Time of the scenario that passes in each real ms. */
   readonly speed: number;
 }
 

@@ -5,7 +5,7 @@
 import { useState } from "preact/hooks";
 import { momentOf, viewsOf } from "./moment.ts";
 import { Reasons } from "./reasons.tsx";
-import type { StoryRun } from "./run-story.ts";
+import type { ClusterRun } from "./run-cluster.ts";
 
 /**
  * Set by the width of the page: with more nodes than this, the views of one member are
@@ -18,17 +18,17 @@ const FEW_ROWS = 6;
 const STATES = ["alive", "suspect", "dead"] as const;
 
 export interface ViewsProps {
-  readonly run: StoryRun;
+  readonly run: ClusterRun;
   readonly at: number;
-  readonly story: string;
+  readonly scenario: string;
   /** The node that is selected in the picture. */
   readonly about: string | undefined;
-  /** Called when the user opens the reasons, so that the story stops playing. */
+  /** Called when the user opens the reasons, so that the scenario stops playing. */
   onAsk(): void;
 }
 
 export function Views(props: ViewsProps) {
-  const { run, at, story, onAsk } = props;
+  const { run, at, scenario, onAsk } = props;
   const { names } = run;
   const [asked, ask] = useState<readonly [observer: string, about: string]>();
   if (names.length > MAX_ROWS) return <ViewsOfOne {...props} />;
@@ -88,14 +88,14 @@ export function Views(props: ViewsProps) {
           Select a cell to read why.
         </p>
       ) : (
-        <Reasons observer={asked[0]} about={asked[1]} at={at} story={story} />
+        <Reasons observer={asked[0]} about={asked[1]} at={at} scenario={scenario} />
       )}
     </section>
   );
 }
 
 /** In a large cluster, the views of one node are counted, and one observer explains its own. */
-function ViewsOfOne({ run, at, story, about: selected }: ViewsProps) {
+function ViewsOfOne({ run, at, scenario, about: selected }: ViewsProps) {
   const { names } = run;
   const [chosen, choose] = useState("");
   const about = selected !== undefined && names.includes(selected) ? selected : (names[0] ?? "");
@@ -127,7 +127,7 @@ function ViewsOfOne({ run, at, story, about: selected }: ViewsProps) {
           ))}
         </select>
       </label>
-      {observer !== "" && <Reasons {...{ observer, about, at, story }} />}
+      {observer !== "" && <Reasons {...{ observer, about, at, scenario }} />}
     </section>
   );
 }

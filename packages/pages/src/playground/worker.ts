@@ -1,13 +1,13 @@
 /**
- * Runs stories in a thread of their own, so that the page stays responsive.
+ * Runs scenarios in a thread of their own, so that the page stays responsive.
  * @module
  */
 import { isCrowdScenario } from "@hearsay/lab/crowds";
 import type { Run } from "./run.ts";
 import { runCrowd } from "./run-crowd.ts";
-import { loadOf, runStory } from "./run-story.ts";
-import type { Explain } from "./run-story.ts";
-import type { Answer, Question } from "./story-worker.ts";
+import { loadOf, runCluster } from "./run-cluster.ts";
+import type { Explain } from "./run-cluster.ts";
+import type { Answer, Question } from "./scenario-worker.ts";
 
 /** The nodes of the latest cluster stay in memory, so that they can explain what they saw. */
 let latest: { readonly text: string; readonly explain: Explain } | undefined;
@@ -15,9 +15,9 @@ let latest: { readonly text: string; readonly explain: Explain } | undefined;
 function run(text: string): Run {
   if (isCrowdScenario(text)) return runCrowd(text);
   latest = undefined;
-  const [story, explain] = runStory(text);
+  const [scenario, explain] = runCluster(text);
   latest = { text, explain };
-  return story;
+  return scenario;
 }
 
 function answer(question: Question): unknown {

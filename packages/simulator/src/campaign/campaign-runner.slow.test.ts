@@ -26,7 +26,7 @@ test("a seed that fails is shrunk if it may try, to a scenario in which the same
   expect(checkStory(shrunk).violation?.checker).toBe("stories");
 });
 
-test("objects and bytes tell the same story", () => {
+test("objects and bytes produce the same transcript", () => {
   for (const seed of [3, 5, 11]) {
     const objects = runCampaignSeed(seed, { nodes: [2, 12], wire: "objects" });
     const bytes = runCampaignSeed(seed, { nodes: [2, 12], wire: "bytes" });
@@ -57,7 +57,7 @@ test("whoever says that it is another one is gone when all agree", () => {
   expect(looks["stories"]).toBeGreaterThan(10);
 });
 
-test("one seed in eight has topics, and keeps what they promise; with them a seed tells the same story", () => {
+test("one seed in eight has topics, and keeps what they promise; with them a seed produces the same transcript", () => {
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const topical = seeds.filter((seed) => / topics=/.test(planOf(seed).text));
   expect(topical.length).toBeGreaterThan(3);
@@ -77,7 +77,7 @@ test("seeds with topics run what createNode runs, and also the toolkit protocols
   expect(new Set(protocols)).toEqual(new Set(["pubsub", "randomLinks", "hyparview"]));
 });
 
-test("one seed in eight has state, and keeps what it promises; with it a seed tells the same story", () => {
+test("one seed in eight has state, and keeps what it promises; with it a seed produces the same transcript", () => {
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const telling = seeds.filter((seed) => / state=on/.test(planOf(seed).text));
   expect(telling.length).toBeGreaterThan(3);
@@ -168,7 +168,7 @@ describe("a failing scenario", () => {
   });
 });
 
-test("one seed in eight has second opinions, which are right in the end; with them a seed tells the same story", () => {
+test("one seed in eight has second opinions, which are right in the end; with them a seed produces the same transcript", () => {
   const seeds = Array.from({ length: 64 }, (_, i) => i + 1);
   const doubted = seeds.filter((seed) => / detector=/.test(planOf(seed).text));
   expect(doubted.length).toBeGreaterThan(3);

@@ -189,7 +189,7 @@ const jitter: Fault = {
 
 /**
  * Little bandwidth, or an MTU far below any real one: probes get through, but packets with some
- * news do not.
+ * updates do not.
  */
 const narrow: Fault = {
   name: "narrow",
@@ -231,8 +231,8 @@ const leave: Fault = {
 };
 
 /**
- * A node that has left starts again, perhaps at another address. Old news of it must not count as
- * new, and new news must not count as old.
+ * A node that has left starts again, perhaps at another address. Old updates about it must not count as
+ * new, and new updates must not count as old.
  */
 const comeback: Fault = {
   name: "comeback",

@@ -5,10 +5,10 @@
 import type { Rng } from "../../../hearsay/src/core/kernel/index.ts";
 
 /**
- * A `stranger` is a node that lacks the key or has a different label. It runs, but never becomes a
+ * An `outsider` is a node that lacks the key or has a different label. It runs, but never becomes a
  * member.
  */
-type Condition = "live" | "paused" | "dead" | "left" | "stranger";
+type Condition = "live" | "paused" | "dead" | "left" | "outsider";
 
 /** The first key and the label of all nodes. */
 export const FIRST_KEY = "k1";
@@ -38,7 +38,7 @@ export class PlannedNodes {
   #ring: readonly string[] = [FIRST_KEY];
   #keys = 1;
   #added = 0;
-  #strangers = 0;
+  #outsiders = 0;
   #addresses = 0;
 
   constructor(nodes: number, rng: Rng, isSealed = false) {
@@ -84,13 +84,13 @@ export class PlannedNodes {
     return `x${++this.#added}`;
   }
 
-  get strangers(): readonly string[] {
-    return this.#in("stranger");
+  get outsiders(): readonly string[] {
+    return this.#in("outsider");
   }
 
   /** The name of a node that is not a member. */
-  stranger(): string {
-    return `s${++this.#strangers}`;
+  outsider(): string {
+    return `s${++this.#outsiders}`;
   }
 
   /**
@@ -98,7 +98,7 @@ export class PlannedNodes {
    * of the nodes, and then to the other half.
    */
   rotate(): string[] {
-    const names = this.all.filter((name) => !this.#mistaken.has(name) && !this.#isStranger(name));
+    const names = this.all.filter((name) => !this.#mistaken.has(name) && !this.#isOutsider(name));
     if (names.length === 0) return [];
     const [current = "", next] = this.#ring;
     let step: string;
@@ -135,18 +135,18 @@ export class PlannedNodes {
 
   /** Stops the nodes that are not members, and corrects wrong keys and labels. */
   putRight(): string[] {
-    const { strangers } = this;
-    for (const name of strangers) this.#conditions.delete(name);
+    const { outsiders } = this;
+    for (const name of outsiders) this.#conditions.delete(name);
     const mistaken = [...this.#mistaken].join(" ");
     return [
-      ...(strangers.length === 0 ? [] : [`kill ${strangers.join(" ")}`]),
+      ...(outsiders.length === 0 ? [] : [`kill ${outsiders.join(" ")}`]),
       ...(mistaken === "" ? [] : [`keys ${mistaken} only ${this.#ring.join(" ")}`]),
       ...(mistaken === "" ? [] : [`label ${mistaken} ${LABEL}`]),
     ];
   }
 
-  #isStranger(name: string): boolean {
-    return this.#conditions.get(name) === "stranger";
+  #isOutsider(name: string): boolean {
+    return this.#conditions.get(name) === "outsider";
   }
 
   /** Moves a node to an address that the scenario sets, which frees the node's original address. */

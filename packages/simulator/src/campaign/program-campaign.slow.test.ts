@@ -69,7 +69,7 @@ test("a program that trusts the wall clock fails, and one step of a clock is lef
   expect(again).toMatchObject({ phase: "program", fingerprint: error.report.fingerprint });
 });
 
-test("a protocol that sends its news once fails where a datagram can be lost", async () => {
+test("a protocol that sends its updates once fails where a datagram can be lost", async () => {
   const toldOnce = (): Trial => {
     const heard = new Set(["n1"]);
     return {

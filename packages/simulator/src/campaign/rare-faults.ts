@@ -2,7 +2,7 @@
  * Classes of faults that happen in few seeds. They have a random source of their own, so all other
  * seeds stay the same.
  *
- *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a      in another order, old news all at once
+ *     swizzle    clog a · clog b · clog c ─▶ unclog b · unclog c · unclog a      in another order, stale updates all at once
  *     namesake   n3 lives, and another node starts with the name n3
  *
  * @see FoundationDB, Simulation and Testing: swizzle-clogging
@@ -40,13 +40,13 @@ const swizzle: Fault = {
 const namesake: Fault = {
   name: "namesake",
   commands: (planned) => {
-    if (planned.live.length <= MIN_LIVE || planned.strangers.length >= MAX_NAMESAKES) return [];
+    if (planned.live.length <= MIN_LIVE || planned.outsiders.length >= MAX_NAMESAKES) return [];
     const [name, claimed, via] = [
-      planned.stranger(),
+      planned.outsider(),
       planned.one(planned.live),
       planned.one(planned.live),
     ];
-    planned.set(name, "stranger");
+    planned.set(name, "outsider");
     return [`add ${name} as ${claimed}`, ...planned.keysOf([name]), `join ${name} ${via}`];
   },
 };

@@ -1,12 +1,12 @@
 /**
- * Classes of faults of keys and labels: changes while nodes run, wrong ones, and missing ones.
+ * Fault classes for keys and labels that change at run time, are wrong, or are missing.
  * @module
  */
 import { MIN_LIVE } from "./fault.ts";
 import type { Fault } from "./fault.ts";
 
-/** Enough that strangers meet each other. */
-const MAX_STRANGERS = 3;
+/** Enough that outsiders meet each other. */
+const MAX_OUTSIDERS = 3;
 
 const rotation: Fault = {
   name: "rotation",
@@ -38,13 +38,13 @@ const wrongLabel: Fault = {
 };
 
 /** A node without the key, or of another cluster, which knows the address of a member. */
-const stranger: Fault = {
+const outsider: Fault = {
   name: "stranger",
   isOfSecrets: true,
   commands: (planned, rng) => {
-    if (planned.strangers.length >= MAX_STRANGERS || planned.live.length === 0) return [];
-    const name = planned.stranger();
-    planned.set(name, "stranger");
+    if (planned.outsiders.length >= MAX_OUTSIDERS || planned.live.length === 0) return [];
+    const name = planned.outsider();
+    planned.set(name, "outsider");
     const kinds = [`keys ${name} only none`, `keys ${name} only stolen`, `label ${name} dc3`];
     const kind = kinds[rng.below(kinds.length)] as string;
     const [via, misled] = [planned.one(planned.live), planned.one(planned.live)];
@@ -52,4 +52,4 @@ const stranger: Fault = {
   },
 };
 
-export const SECRET_FAULTS: readonly Fault[] = [rotation, wrongKey, wrongLabel, stranger];
+export const SECRET_FAULTS: readonly Fault[] = [rotation, wrongKey, wrongLabel, outsider];

@@ -8,7 +8,7 @@
 import type { ScenarioCommand } from "../scenario/scenario-command.ts";
 import { parseCommand } from "../scenario/scenario-parser.ts";
 import type { ScenarioLine } from "../scenario/scenario-text.ts";
-import { Words } from "../scenario/scenario-words.ts";
+import { Tokens } from "../scenario/scenario-tokens.ts";
 
 const DISK_STATES = ["full", "denied", "slow", "damaged", "undone", "mended"] as const;
 
@@ -23,10 +23,10 @@ export interface DiskCommand {
 
 /** @throws ScenarioError */
 export function parseTrialCommand(line: ScenarioLine): ScenarioCommand | DiskCommand {
-  const words: Words = new Words(line);
-  if (words.verb !== "disk") return parseCommand(line);
-  const state = DISK_STATES.find((one) => one === words.all.at(-1));
+  const tokens: Tokens = new Tokens(line);
+  if (tokens.verb !== "disk") return parseCommand(line);
+  const state = DISK_STATES.find((one) => one === tokens.all.at(-1));
   if (state === undefined)
-    throw words.error(`expected disk n1 and one of ${DISK_STATES.join(", ")}`);
-  return { type: "disk", names: words.names(words.all.slice(0, -1)), state };
+    throw tokens.error(`expected disk n1 and one of ${DISK_STATES.join(", ")}`);
+  return { type: "disk", names: tokens.names(tokens.all.slice(0, -1)), state };
 }

@@ -24,8 +24,8 @@ type Tamper = (event: WorldEvent) => readonly WorldEvent[];
 /** The same of what a node sends. */
 type TamperSent = (sent: WorldSend) => readonly WorldSend[];
 
-/** A story with a crash, a pause, a leave and a change of tags, under all checkers. */
-function story(
+/** A scenario with a crash, a pause, a leave and a change of tags, under all checkers. */
+function scenario(
   tamper: Tamper = (event) => [event],
   more?: (cluster: Cluster) => void,
   tamperSent: TamperSent = (sent) => [sent],
@@ -65,14 +65,14 @@ function story(
   return watch;
 }
 
-/** What ends the story. */
+/** What ends the scenario. */
 function violationOf(
   tamper?: Tamper,
   more?: (cluster: Cluster) => void,
   tamperSent?: TamperSent,
 ): Violation {
   try {
-    story(tamper, more, tamperSent);
+    scenario(tamper, more, tamperSent);
   } catch (error) {
     if (error instanceof Violated) return error.violation;
     throw error;
@@ -92,7 +92,7 @@ const is = (event: WorldEvent, type: MembershipEvent["type"], name: string): boo
 };
 
 test("of a cluster that is well, checkers say nothing, and all have looked", () => {
-  const { looks } = story();
+  const { looks } = scenario();
   expect(Object.keys(looks).toSorted().join(" ")).toBe(
     "codec incarnations keys limits metadata nonces replay selves stories traffic",
   );
@@ -243,7 +243,7 @@ describe("a planted bug is caught:", () => {
     expect(message).toMatch(/sends a packet of \d+ bytes, more than 1400/);
   });
 
-  /** The first ping of the story, changed. */
+  /** The first ping of the scenario, changed. */
   const pingWith = (change: (part: Outgoing) => Partial<Outgoing>): TamperSent => {
     return (sent) => {
       const [part] = sent.packet?.parts ?? [];
@@ -320,7 +320,7 @@ describe("a planted bug is caught:", () => {
     }
   });
 
-  test("a stranger that gets into a table", () => {
+  test("an unknown peer that gets into a table", () => {
     const { checker, message } = violationOf(
       (event) => (is(event, "leave", "e") ? [told(event, { name: "x" })] : [event]),
       (cluster) => {

@@ -6,8 +6,8 @@ import { NodeSecrets } from "../secrets/node-secrets.ts";
 import { CountedNonces } from "../secrets/virtual-aead.ts";
 import { virtualNoise } from "../secrets/virtual-noise.ts";
 
-const STORY = "cluster a b c preset=local seed=1 key=k1\nrun 5s\n";
-const RESTART = `${STORY}kill a\nrun 1s\nrestart a\nrun 5s\n`;
+const SCENARIO = "cluster a b c preset=local seed=1 key=k1\nrun 5s\n";
+const RESTART = `${SCENARIO}kill a\nrun 1s\nrestart a\nrun 5s\n`;
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -39,7 +39,7 @@ test("nonces that start again after a restart are found", () => {
     write.call(this, target, at);
     if (restarted !== undefined && target[at + 3] === 0) write.call(restarted, target, at);
   });
-  expect(checkStory(STORY).violation).toBeUndefined();
+  expect(checkStory(SCENARIO).violation).toBeUndefined();
   expect(checkStory(RESTART).violation).toMatchObject({ checker: "nonces", node: "a" });
 });
 

@@ -18,7 +18,7 @@ test("who is right is let alone", () => {
   }
 });
 
-test("a detector that calls the living dead is seen, and one that has lost them", () => {
+test("a detector that declares live members dead is seen, and one that has lost them", () => {
   const wrong = new Map(Object.entries({ a: judged({ b: "failed" }), b: [] }));
   expect(wrongJudgements("phi", wrong)).toEqual([
     "a considers the live node b failed",
@@ -32,7 +32,7 @@ test("a detector that finds nobody dead is seen, but phi has its time", () => {
   expect(wrongJudgements("phi", wrong)).toEqual([]);
 });
 
-test("a suspicion of the living is no verdict with gems alone", () => {
+test("a suspicion of a live member is no verdict with gems alone", () => {
   const doubting = new Map(Object.entries({ a: judged({ b: "suspected" }), b }));
   expect(wrongJudgements("gems", doubting)).toEqual([]);
   expect(wrongJudgements("heartbeat", doubting)).toHaveLength(1);

@@ -1,5 +1,5 @@
 /**
- * Checks that the events of a node about members fit together.
+ * Checks that the membership events of a node are consistent with each other.
  *
  *     unknown ── join ──▶ alive ── suspect ──▶ suspect ── fail ──▶ gone ── join ──▶ alive
  *                           │ ◀── alive ───────── │                 ▲       (a higher incarnation)

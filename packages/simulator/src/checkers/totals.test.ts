@@ -1,16 +1,16 @@
-/** The checker of aggregates, in stories: that it is silent where all is well, and that it can fail. */
+/** The checker of aggregates, in scenarios: that it is silent where all is well, and that it can fail. */
 import { describe, expect, test, vi } from "vitest";
 import { Averaging } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import type { AggregateResult } from "../../../hearsay/src/gossip/aggregation/protocol/index.ts";
 import { ScenarioRunner } from "../scenario/scenario-runner.ts";
 import { Totals } from "./totals.ts";
 
-function story(...lines: string[]): string[] {
+function scenario(...lines: string[]): string[] {
   const runner = new ScenarioRunner();
   return lines.flatMap((text, i) => runner.run({ number: i + 1, text })).slice(-1);
 }
 
-const STORY = [
+const SCENARIO = [
   "cluster a b c d e f preset=local seed=5 aggregates=on",
   "run 6s",
   "kill f",
@@ -23,7 +23,7 @@ const STORY = [
 
 describe("the checker of aggregates", () => {
   test("is content an epoch after loss and a death", () => {
-    expect(story(...STORY)).toEqual(["5 nodes know what they come to"]);
+    expect(scenario(...SCENARIO)).toEqual(["5 nodes know what they come to"]);
   });
 
   test("sees a machine that forgets every third answer that it has been given", () => {
@@ -42,8 +42,8 @@ describe("the checker of aggregates", () => {
     });
     // Not in every run does a lost answer leave a trace in the last epoch.
     const told = ["1", "2", "3", "4"].flatMap((seed) => {
-      const [cluster, ...more] = STORY;
-      return story(cluster.replace(/seed=\d+/u, `seed=${seed}`), ...more);
+      const [cluster, ...more] = SCENARIO;
+      return scenario(cluster.replace(/seed=\d+/u, `seed=${seed}`), ...more);
     });
     expect(told.join("; ")).toMatch(/in epoch \d+: (mean|count)/);
     planted.mockRestore();

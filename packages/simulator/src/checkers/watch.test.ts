@@ -12,8 +12,8 @@ test("what the checker of a map finds in an event ends the scenario, with the no
     return node === "b" && type === "mapChanged" ? "has gone back" : undefined;
   });
   onTestFinished(() => spy.mockRestore());
-  const story = scenario().cluster("a b", { maps: "on" }).run("1s").set("a", { x: 1 }).run("1s");
-  expect(() => story.play({ watch: new Watch() })).toThrow(/^convergence: b has gone back, at /);
+  const builder = scenario().cluster("a b", { maps: "on" }).run("1s").set("a", { x: 1 }).run("1s");
+  expect(() => builder.play({ watch: new Watch() })).toThrow(/^convergence: b has gone back, at /);
 });
 
 test("the checker of the codec sees a packet that no node can unpack", () => {

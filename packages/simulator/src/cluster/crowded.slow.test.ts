@@ -40,7 +40,7 @@ const waiting = (cluster: Cluster): number => {
   return Math.min(...lengths);
 };
 
-/** When each living node has declared `gone` dead, in ms after `since`. */
+/** When each live node has declared `gone` dead, in ms after `since`. */
 function failedWithin(cluster: Cluster, gone: string, since: number): number[] {
   return cluster.world.events.flatMap(({ at, event }) => {
     const { type, member } = event as MembershipEvent;

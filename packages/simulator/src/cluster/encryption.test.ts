@@ -136,7 +136,7 @@ describe("a sealed cluster", () => {
 });
 
 describe("who does not belong", () => {
-  const strangers: readonly (readonly [string, Setup | undefined, string])[] = [
+  const outsiders: readonly (readonly [string, Setup | undefined, string])[] = [
     ["another key", { keys: [NEW], label: "dc1" }, "undecryptable"],
     ["no key", { label: "dc1" }, "notEncrypted"],
     ["another label", { keys: [OLD], label: "dc2" }, "wrongLabel"],
@@ -144,7 +144,7 @@ describe("who does not belong", () => {
     ["neither", undefined, "missingLabel"],
   ];
 
-  test.each(strangers)("with %s joins nobody and is joined by nobody", (_, setup, reason) => {
+  test.each(outsiders)("with %s joins nobody and is joined by nobody", (_, setup, reason) => {
     // Each join is tried once, so nothing may get lost.
     const network = { latencyMs: [1, 20], loss: 0 } as const;
     const { it, seen } = cluster((name) => (name === "x" ? setup : sealedAll()), { network });

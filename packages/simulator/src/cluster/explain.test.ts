@@ -99,7 +99,7 @@ test("while a suspicion runs, it is told by whom, who confirms, and until when",
   expect(suspicion).toMatchObject({ confirmationsNeeded: 2, excusedMs: 0 });
 });
 
-test("the story of a member is bounded, and its last chapters stay", () => {
+test("the history of a member is bounded, and keeps its latest entries", () => {
   const cluster = clusterOf({ historyEntries: 4 });
   for (let i = 0; i < 10; i++) {
     cluster.setTags("e", new Map([["i", String(i)]]));

@@ -8,7 +8,7 @@ const SECOND_MS = 1000;
 const MINUTE_MS = 60 * SECOND_MS;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** Every news of a member under an incarnation that the same run of the same node has buried. */
+/** Every update about a member with an incarnation that the same run of the same node has declared dead. */
 function ghosts({ world }: Cluster): string[] {
   const buried = new Map<string, number>();
   return world.events.flatMap(({ at, node, event }) => {
@@ -27,7 +27,7 @@ function ghosts({ world }: Cluster): string[] {
 }
 
 describe("ghosts", () => {
-  /** Nodes are born, leave, die, fall asleep over the news and wake up; the dead stay dead. */
+  /** Nodes start, leave, crash, and resume from pauses with stale updates; dead members stay dead. */
   function churn(hours: number, membership: MembershipOptions): [Cluster, string[]] {
     const sightings: string[] = [];
     const rng = new Sfc32(24);

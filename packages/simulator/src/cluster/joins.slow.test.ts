@@ -3,7 +3,7 @@ import { sized } from "../../../../scripts/gate.mjs";
 import { Cluster } from "./cluster.ts";
 
 /** Pairs of nodes of which one does not know the other. */
-function strangersIn(cluster: Cluster): string[] {
+function unknownPeersIn(cluster: Cluster): string[] {
   return cluster.live.flatMap((node) => {
     const known = new Set(cluster.members(node).map(({ name }) => name));
     return cluster.live.filter((other) => !known.has(other)).map((other) => `${node} ${other}`);
@@ -17,6 +17,6 @@ test("a hundred nodes that join at the same moment know each other in half a min
     const cluster = new Cluster({ seed, wire: "objects", network, keepEvents: false });
     cluster.form(names);
     cluster.world.run(30_000);
-    expect(strangersIn(cluster), `seed ${seed}`).toEqual([]);
+    expect(unknownPeersIn(cluster), `seed ${seed}`).toEqual([]);
   }
 });

@@ -139,7 +139,7 @@ describe("ten minutes of loss among 16", () => {
     expect(run(loss, {}).deaths).toBe(0);
   });
 
-  test("the ping over TCP spares most suspicions", () => {
+  test("the ping over TCP prevents most suspicions", () => {
     const without = run(0.1, { tcpPing: false }).suspicions;
     expect(without).toBeGreaterThan(500);
     expect(run(0.1, {}).suspicions).toBeLessThan(without / 4);

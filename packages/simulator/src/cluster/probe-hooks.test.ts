@@ -10,7 +10,7 @@ import { MAX_PINGS } from "../../../hearsay/src/gossip/swim/probing/pings.ts";
 import { way } from "../network/place.ts";
 import { Cluster } from "./cluster.ts";
 
-/** Three members, one way 5 ms, with no news left to tell. */
+/** Three members, one way 5 ms, with no updates left to gossip. */
 function threeOf(membership: MembershipOptions = {}) {
   const cluster = new Cluster({ seed: 3, network: { latencyMs: [5, 5] }, membership });
   const { world } = cluster;
@@ -100,7 +100,7 @@ describe("a ping on demand", () => {
     expect(events("a", "commandFailed")).toMatchObject([{ id: 1, code: "ERR_TIMEOUT" }]);
   });
 
-  test("of a stranger or of ourselves is a mistake, and so are too many at a time", () => {
+  test("of an unknown peer or of ourselves is a mistake, and so are too many at a time", () => {
     const { tell, events } = threeOf();
     tell("a", { type: "ping", id: 1, name: "who" });
     tell("a", { type: "ping", id: 2, name: "a" });

@@ -1,5 +1,5 @@
 /**
- * Random stories, each told twice: by nodes that live, and by nodes that are written out and read back all the time.
+ * Random scenarios, each run twice: with ordinary nodes, and with nodes that are repeatedly saved and restored.
  * The traces, with every packet by its hash, are the same text; and each node of them runs again, alone.
  */
 import { expect, test } from "vitest";
@@ -88,7 +88,7 @@ function trouble(cluster: Cluster, names: readonly string[], round: number, rng:
 }
 
 test.each([1, 2, 3, 4, 5, 6].slice(0, sized(3, 6)))(
-  "seed %i: written out or not, it is the same story",
+  "seed %i: written out or not, the transcript is the same",
   (seed) => {
     const { text, cluster, names } = tell(seed, () => false);
     const rng = new Sfc32(seed, 1);

@@ -23,7 +23,7 @@ const encoder = new TextEncoder();
 /** As if it had been in a file. */
 const filed = <T extends Saved>(saved: T): T => readPlain(writePlain(saved)) as T;
 
-interface Story {
+interface Scenario {
   readonly seed: number;
   readonly world?: Partial<WorldOptions>;
   /** Whether to renew all nodes at this step; once in so many. */
@@ -31,7 +31,7 @@ interface Story {
 }
 
 /** A cluster in which everything happens that changes the state of nodes, and all its events. */
-function story({ seed, world: options = {}, renews }: Story) {
+function scenario({ seed, world: options = {}, renews }: Scenario) {
   const cluster = new Cluster({
     seed,
     membership: { preset: "local", probeEvents: true, gossipToTheDeadMs: 2000 },
@@ -135,9 +135,9 @@ describe("all nodes of a cluster, written out and read back", () => {
     ["objects, one table of peers", { wire: "objects", peers: "shared" }],
   ] as const)("go on as if nothing had been, at random steps: %s", (_, world) => {
     const seed = 11;
-    const expected = story({ seed, world, renews: never });
+    const expected = scenario({ seed, world, renews: never });
     const rng = new Sfc32(5);
-    const got = story({ seed, world, renews: (odds) => rng.below(odds) === 0 });
+    const got = scenario({ seed, world, renews: (odds) => rng.below(odds) === 0 });
     expect(got.renewals).toBeGreaterThan(20);
     expect(got.events).toEqual(expected.events);
     expect(got.counts).toEqual(expected.counts);
@@ -145,8 +145,8 @@ describe("all nodes of a cluster, written out and read back", () => {
     expect(got.steps).toBe(expected.steps);
   });
 
-  test("have had something to forget: what the story is about was under way", () => {
-    const { events } = story({ seed: 11, renews: never });
+  test("have had something to forget: what the scenario is about was under way", () => {
+    const { events } = scenario({ seed: 11, renews: never });
     const types = new Set(events.map(({ event }) => event.type));
     for (const type of [
       "join suspect fail leave alive update joined tagsSet probed pinged message sent seedsWanted toy conflict",
@@ -157,7 +157,7 @@ describe("all nodes of a cluster, written out and read back", () => {
 });
 
 /** Partial views and what spreads over them, with members that come, crash and come back. */
-function overlayStory(renews: (odds: number) => boolean) {
+function overlayScenario(renews: (odds: number) => boolean) {
   const names = [..."abcdefghij"];
   const world = new World({ seed: 4, peers: "each", network: { latencyMs: [1, 60], loss: 0.2 } });
   const own = { activeSize: 3, passiveSize: 6, shuffleIntervalMs: 500, keepAliveMs: 300 };
@@ -209,9 +209,9 @@ function overlayStory(renews: (odds: number) => boolean) {
 }
 
 test("overlays and broadcasts, too, go on as if nothing had been", () => {
-  const expected = overlayStory(never);
+  const expected = overlayScenario(never);
   const rng = new Sfc32(9);
-  const got = overlayStory((odds) => rng.below(odds) === 0);
+  const got = overlayScenario((odds) => rng.below(odds) === 0);
   expect(got.renewals).toBeGreaterThan(20);
   expect(got.events).toEqual(expected.events);
   expect(got.stats).toEqual(expected.stats);

@@ -22,7 +22,7 @@ test("nodes that are restored between two rows of their states finish the exchan
   expect(joinOf(true)).toEqual(plain);
 });
 
-test("a node without UDP brings its news to a memberlist node by a state exchange", () => {
+test("a node without UDP sends its updates to a memberlist node by a state exchange", () => {
   const cluster = new Cluster({
     seed: 2,
     peers: "each",

@@ -72,7 +72,7 @@ describe("a cluster that speaks TCP alone", () => {
       expect(failed.map(({ about }) => about)).toEqual(Array<string>(5).fill("c"));
       return Math.max(...failed.map(({ at }) => at)) - 20_000;
     };
-    // When the one that has crashed is asked is chance: three stories say more than one.
+    // The crashed node is probed at a random time, so three runs say more than one.
     const over = (tcpOnly: readonly string[]): number => {
       return [1, 2, 3].reduce((sum, seed) => sum + failedAfter(tcpOnly, seed), 0);
     };

@@ -11,7 +11,7 @@ import type { WorldOptions } from "../world/world-options.ts";
 const NAMES = ["a", "b", "c", "d"];
 
 /** A join, a crash, a restart and a leave. */
-function story(options: Partial<WorldOptions> = {}) {
+function scenario(options: Partial<WorldOptions> = {}) {
   let text = "";
   const trace = { write: (lines: string) => void (text += lines) };
   const cluster = new Cluster({
@@ -37,16 +37,16 @@ function story(options: Partial<WorldOptions> = {}) {
 
 describe("a trace", () => {
   test("is the same for the same seed, in either wire mode, and changes nothing", () => {
-    const { text, world } = story();
-    expect(story().text).toBe(text);
-    expect(story({ wire: "objects" }).text).toBe(text);
-    const without = story({ trace: undefined as never }).world;
+    const { text, world } = scenario();
+    expect(scenario().text).toBe(text);
+    expect(scenario({ wire: "objects" }).text).toBe(text);
+    const without = scenario({ trace: undefined as never }).world;
     expect(world.events).toEqual(without.events);
     expect(world.counts).toEqual(without.counts);
   });
 
   test("has every input and every change with its reason", () => {
-    const { text, world } = story();
+    const { text, world } = scenario();
     const { head, records } = readRecording(text);
     expect(head).toMatchObject({ kind: "world", config: { seed: 3 } });
     const inputs = records.flatMap((record) => (record.record === "input" ? [record] : []));
@@ -61,7 +61,7 @@ describe("a trace", () => {
   });
 
   test.each(NAMES)("lets node %s be run again, alone", (name) => {
-    const { text, cluster } = story();
+    const { text, cluster } = scenario();
     const address = parseAddress(`10.0.0.${NAMES.indexOf(name) + 1}:7946`);
     let membership: Membership | undefined;
     const make = () => {

@@ -1,5 +1,5 @@
 /**
- * What an arbiter must do, as cases to run: for ours, and for yours.
+ * The conformance suite for arbiters.
  *
  * The suite needs no test runner: each case is a name and a function that rejects if the arbiter breaks the rule. It cannot crash
  * your store, so it does not show that writes are durable.

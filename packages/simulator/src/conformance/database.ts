@@ -1,5 +1,5 @@
 /**
- * What a value of the option `database` must do, as cases to run: for ours, and for yours.
+ * The conformance suite for values of the option `database`.
  *
  * The suite needs no test runner: each case is a name and a function that rejects if the database breaks the rule. It includes the
  * suites of arbiters and of discovery. It cannot crash your database, so it does not show that commits are durable.

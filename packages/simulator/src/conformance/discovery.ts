@@ -1,5 +1,5 @@
 /**
- * What a provider of `discovery` must do, as cases to run: for ours, and for yours.
+ * The conformance suite for `discovery` providers.
  *
  * @example
  * const subject = {

@@ -1,5 +1,5 @@
 /**
- * Whether counts are what chance makes of given shares: chi-square, to both sides.
+ * A two-sided chi-square test of observed counts against expected shares.
  * @module
  */
 import { exp, ln } from "../../../hearsay/src/core/kernel/index.ts";

@@ -1,11 +1,11 @@
 /**
- * What a replicated type must do, as cases to run: for ours, and for yours.
+ * The conformance suite for replicated types.
  *
- *     story of three replicas ──▶ their states, all deltas ──▶ merged one way, and another ──▶ the same?
+ *     scenario of three replicas ──▶ their states, all deltas ──▶ merged one way, and another ──▶ the same?
  *
  * The suite needs no test runner: each case is a name and a function that throws if the type breaks
  * the law. Everything is drawn from a seed, so that results never change; errors name the seed of
- * the story.
+ * the scenario.
  *
  * @example const subject = { make: (replica) => replicaOfMyType(replica) }; for (const { name, run
  * } of latticeConformance(subject)) test(name, run);
@@ -41,7 +41,7 @@ export interface LatticeCase {
   run(): void;
 }
 
-interface Story<V> {
+interface Scenario<V> {
   readonly replicas: readonly LatticeReplica<V>[];
   readonly states: readonly Delta<V>[];
   readonly deltas: readonly Delta<V>[];
@@ -51,7 +51,7 @@ interface Story<V> {
 }
 
 /** Many short histories, so that a failure is easy to read. */
-const STORIES = 60;
+const SCENARIOS = 60;
 const STEPS = 30;
 const NAMES = ["ann", "bob", "cee"];
 const WALL_MS = 1_700_000_000_000;
@@ -80,15 +80,15 @@ export function latticeConformance<V>(subject: LatticeSubject<V>): readonly Latt
 interface Law<V> {
   readonly name: string;
   readonly mistake: string;
-  check(story: Story<V>): void;
+  check(scenario: Scenario<V>): void;
 }
 
 /** A broken law, as opposed to an exception of the type under test. */
 class Mismatch extends Error {}
 
-/** Describes the first story that breaks the law. */
+/** Describes the first scenario that breaks the law. */
 function violation<V>(subject: LatticeSubject<V>, { name, check }: Law<V>): string | undefined {
-  for (let seed = 1; seed <= STORIES; seed++) {
+  for (let seed = 1; seed <= SCENARIOS; seed++) {
     try {
       check(play(subject, new Sfc32(seed)));
     } catch (error) {
@@ -144,8 +144,8 @@ function lawsOf<V>(subject: LatticeSubject<V>): readonly Law<V>[] {
     law(
       "reordered and duplicated deltas give the same result as full states",
       "`merge` assumes that the deltas of a replica arrive in order",
-      (story) => {
-        const { states, deltas, merged, rng } = story;
+      (scenario) => {
+        const { states, deltas, merged, rng } = scenario;
         const order = [...deltas, ...deltas.slice(0, 5)].map((delta) => ({
           delta,
           at: rng.unit(),
@@ -195,7 +195,7 @@ function lawsOf<V>(subject: LatticeSubject<V>): readonly Law<V>[] {
  * Three replicas make changes, and receive some changes of the others: late, in any order, twice or
  * never.
  */
-function play<V>({ make }: LatticeSubject<V>, rng: Rng): Story<V> {
+function play<V>({ make }: LatticeSubject<V>, rng: Rng): Scenario<V> {
   const replicas = NAMES.map((name) => make(name));
   const deltas: Delta<V>[] = [];
   const anyone = (): LatticeReplica<V> => replicas[rng.below(NAMES.length)] as LatticeReplica<V>;
@@ -220,7 +220,7 @@ function pull<V>(to: LatticeReplica<V>, from: LatticeReplica<V>, rows: number): 
   to.crdt.merge(from.crdt.delta(to.crdt.context(), rows), WALL_MS);
 }
 
-/** The states that are there: a story has as many as it has replicas. */
+/** The states that are there: a scenario has as many as it has replicas. */
 function some<V>(...states: readonly (Delta<V> | undefined)[]): Delta<V>[] {
   return states.filter((state) => state !== undefined);
 }

@@ -1,5 +1,5 @@
 /**
- * Messages as plain data: compared, and made unchangeable.
+ * Compares and freezes messages as plain data.
  * @module
  */
 

@@ -104,11 +104,11 @@ function memberTable(size: number): SamplerStage {
     peers,
   );
   const reason = { type: "started" } as const;
-  const wordsOf = (name: string, address: Address) => aliveClaimAt(name, address, 1 as Incarnation);
-  sampler.addSelf(wordsOf(SELF.name, SELF.address), SELF.address, reason, NOW);
+  const claimOf = (name: string, address: Address) => aliveClaimAt(name, address, 1 as Incarnation);
+  sampler.addSelf(claimOf(SELF.name, SELF.address), SELF.address, reason, NOW);
   const members = Array.from({ length: size }, (_, i) => {
     const address = addressOf(i);
-    return sampler.add(wordsOf(`p${i}`, address), address, reason, NOW, rng);
+    return sampler.add(claimOf(`p${i}`, address), address, reason, NOW, rng);
   });
   const remove = removing(peers, (peer) => {
     const member = sampler.byPeer(peer);

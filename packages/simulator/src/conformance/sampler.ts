@@ -1,5 +1,5 @@
 /**
- * What a sampler must do, as cases to run: for ours, and for yours.
+ * The conformance suite for peer samplers.
  *
  * The suite needs no test runner: each case is a name and a function that throws if the sampler
  * breaks the rule. Randomness is tested by chi-square, at one in ten thousand on either side: too
@@ -107,7 +107,7 @@ function checkAll({ sampler, candidates }: SamplerStage, rng: Rng): void {
 }
 
 function checkExcept({ sampler, candidates }: SamplerStage, rng: Rng): void {
-  const stranger = (Math.max(...candidates) + 1) as PeerId;
+  const unknownPeer = (Math.max(...candidates) + 1) as PeerId;
   for (const except of candidates) {
     for (const count of [1, 2, candidates.length - 1, candidates.length]) {
       const sample = sampler.sample(count, except, rng);
@@ -119,7 +119,7 @@ function checkExcept({ sampler, candidates }: SamplerStage, rng: Rng): void {
         `${sample.length} peers with one peer excluded, expected ${wanted}`,
       );
     }
-    const all = sampler.sample(candidates.length, stranger, rng);
+    const all = sampler.sample(candidates.length, unknownPeer, rng);
     expect(all.length === candidates.length, `${all.length} peers with an unknown peer excluded`);
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What a tenant has asked for, compared with what the contract lets it ask for.
+ * Checks the effects of a tenant against the contract.
  * @module
  */
 import {
@@ -88,7 +88,7 @@ export class EffectsCheck {
       );
     }
     if (this.#peers.has(peer)) return true;
-    if (peer === NO_PEER) this.#trial.breach("strangers", `${verb} to NO_PEER`);
+    if (peer === NO_PEER) this.#trial.breach("unknownPeers", `${verb} to NO_PEER`);
     else this.#trial.breach("peers", `${verb} to peer ${peer}, which no longer exists`);
     return false;
   }

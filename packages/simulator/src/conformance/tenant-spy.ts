@@ -37,7 +37,7 @@ import type { TenantTrial } from "./tenant-trial.ts";
 
 /**
  * A timeout that comes so much later is late: the node was paused. A quarter of the pause in the
- * story.
+ * scenario.
  */
 const LATE_MS = 1000;
 /** Timeouts at one instant after which a deadline is stuck. As in the simulator's `DeadlineTimer`. */
@@ -109,7 +109,7 @@ export class TenantSpy implements Tenant {
     restoreState(this, own);
   }
 
-  /** An input about a stream; or in its place the news that the stream has failed. */
+  /** An input about a stream; or in its place the notification that the stream has failed. */
   #onStream(input: ExchangeInput, now: Instant, rng: Rng, effects: SessionEffects): void {
     const { exchange, type } = input;
     if (this.broken.has(exchange)) return;
@@ -153,8 +153,8 @@ export class TenantSpy implements Tenant {
     try {
       result = this.#tenant.handle(input, now, rng, effects);
     } catch (error) {
-      const isStranger = input.type === "message" && input.peer === NO_PEER;
-      const sender = isStranger ? ", whose `peer` is `NO_PEER`" : "";
+      const isUnknownPeer = input.type === "message" && input.peer === NO_PEER;
+      const sender = isUnknownPeer ? ", whose `peer` is `NO_PEER`" : "";
       const what = `handle threw on the input "${input.type}"${sender}: ${messageOf(error)}`;
       throw new Error(what, { cause: error });
     }

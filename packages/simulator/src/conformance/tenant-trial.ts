@@ -10,13 +10,13 @@ import type {
 } from "../../../hearsay/src/core/kernel/index.ts";
 import { Diagnosis } from "./diagnosis.ts";
 
-/** What spies see in any story. */
+/** What spies see in any scenario. */
 export type Rule =
   | "messages"
   | "datagramSize"
   | "audience"
   | "peers"
-  | "strangers"
+  | "unknownPeers"
   | "deadline"
   | "earlyTimeout"
   | "lateTimeout"
@@ -52,7 +52,7 @@ export interface Sample {
 
 /** Enough to meet the rare fields of a message, and few enough to try all. */
 const SAMPLES_PER_TYPE = 40;
-/** Far more than news needs to reach all nodes. A lost packet would often end a longer chain. */
+/** Far more than an update needs to reach all nodes. A lost packet would often end a longer chain. */
 const MAX_ANSWERS = 50;
 /** A hundred times the injected flood. Replies that multiply would otherwise exhaust the memory. */
 const MAX_REPLIES_PER_TICK = 10_000;
@@ -63,7 +63,7 @@ export class TenantTrial {
   /** Each effect with its input, in order. */
   readonly log: string[] = [];
   readonly samples: Sample[] = [];
-  /** The replies of all nodes in the current tick of the story. */
+  /** The replies of all nodes in the current tick of the scenario. */
   replies = 0;
   readonly #breaches = new Map<Rule, string>();
   readonly #sampled = new Map<string, number>();
@@ -96,7 +96,7 @@ export class TenantTrial {
     }
   }
 
-  /** Throws where another story went another way. */
+  /** Throws at the first difference from another run. */
   expectSame(other: TenantTrial): void {
     const length = Math.max(this.log.length, other.log.length);
     for (let step = 0; step < length; step++) {

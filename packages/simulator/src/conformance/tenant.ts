@@ -1,5 +1,5 @@
 /**
- * What a protocol must do to live in a node, as cases to run: for ours, and for yours.
+ * The conformance suite for tenants, the protocols that run in a node.
  *
  * Each case runs the protocol in a small cluster in virtual time, in which nodes crash, come back, stand still and
  * lose sight of each other; nearly every case then adds one more difficulty. The suite knows no test runner: each case
@@ -18,11 +18,11 @@ import type { Address, Command, Rng } from "../../../hearsay/src/core/kernel/ind
 import { Diagnosis, withHint } from "./diagnosis.ts";
 import { damaged, expectDecodeError, renamed } from "./mutations.ts";
 import { STUCK_DEADLINE } from "./tenant-spy.ts";
-import { TenantStory } from "./tenant-story.ts";
-import type { TenantStoryOptions, TenantSubject } from "./tenant-story.ts";
+import { TenantScenario } from "./tenant-scenario.ts";
+import type { TenantScenarioOptions, TenantSubject } from "./tenant-scenario.ts";
 import type { Rule, Sample } from "./tenant-trial.ts";
 
-export type { TenantSubject } from "./tenant-story.ts";
+export type { TenantSubject } from "./tenant-scenario.ts";
 
 export interface TenantCase {
   readonly name: string;
@@ -42,7 +42,7 @@ const NOT_DETERMINISTIC = "`Date.now()`, `Math.random()`, or a variable that all
 /** The mistakes behind effects that would throw in a node. The suite skips such effects. */
 const SKIPPED = {
   peers: "a peer is still in a list after `peerDown`",
-  strangers:
+  unknownPeers:
     "`input.peer` is used although it is `NO_PEER` for an unknown sender; ignore that message, or reply with `effects.sendTo(input.from, …)`",
 };
 
@@ -103,7 +103,11 @@ export function tenantConformance<C extends Command>(
         for (const failures of [2, 5, 20]) checks.play({ failures });
       },
     ],
-    ["messages from unknown peers do no harm", SKIPPED.strangers, () => checks.checkStrangers()],
+    [
+      "messages from unknown peers do no harm",
+      SKIPPED.unknownPeers,
+      () => checks.checkUnknownPeers(),
+    ],
     ["damaged messages are refused, or do no harm", TRUSTING, () => checks.checkDamage()],
   ];
   const ofState: typeof rules = [
@@ -131,33 +135,33 @@ const DAMAGES_OF_EACH = 50;
 
 class TenantChecks {
   readonly #subject: TenantSubject;
-  #plain: TenantStory | undefined;
+  #plain: TenantScenario | undefined;
 
   constructor(subject: TenantSubject) {
     this.#subject = subject;
   }
 
-  play(options: TenantStoryOptions): TenantStory {
+  play(options: TenantScenarioOptions): TenantScenario {
     // First, so that a failure without any added difficulty is not blamed on the difficulty.
-    const plain = this.#plainStory.trial;
-    const story = new TenantStory(this.#subject, options).play();
-    for (const rule of ["peers", "strangers"] as const) {
-      // A violation in the plain story is reported once, by the case of its rule.
-      if (!plain.isBreached(rule)) withHint(SKIPPED[rule], () => story.trial.expectNone(rule));
+    const plain = this.#plainScenario.trial;
+    const scenario = new TenantScenario(this.#subject, options).play();
+    for (const rule of ["peers", "unknownPeers"] as const) {
+      // A violation in the plain scenario is reported once, by the case of its rule.
+      if (!plain.isBreached(rule)) withHint(SKIPPED[rule], () => scenario.trial.expectNone(rule));
     }
-    return story;
+    return scenario;
   }
 
-  /** In the story without a further difficulty. */
+  /** In the scenario without a further difficulty. */
   expectNone(rule: Rule): void {
-    this.#plainStory.trial.expectNone(rule);
+    this.#plainScenario.trial.expectNone(rule);
   }
 
   /** That a difficulty changes nothing. */
-  expectSame(options: TenantStoryOptions): void {
+  expectSame(options: TenantScenarioOptions): void {
     const { trial } = this.play(options);
     try {
-      this.#plainStory.trial.expectSame(trial);
+      this.#plainScenario.trial.expectSame(trial);
     } catch (error) {
       // The difficulty is only to blame if two runs without it are equal.
       withHint(NOT_DETERMINISTIC, () => this.checkDeterminism());
@@ -168,11 +172,11 @@ class TenantChecks {
   }
 
   checkDeterminism(): void {
-    this.#plainStory.trial.expectSame(this.play({}).trial);
+    this.#plainScenario.trial.expectSame(this.play({}).trial);
   }
 
   checkChannelId(): void {
-    const { tenant } = this.#plainStory;
+    const { tenant } = this.#plainScenario;
     const borrowed = borrowedLetter(tenant);
     if (borrowed !== undefined) throw borrowed;
     const { channel, messages } = tenant.wire;
@@ -188,14 +192,14 @@ class TenantChecks {
     }
   }
 
-  checkStrangers(): void {
-    this.expectNone("strangers");
+  checkUnknownPeers(): void {
+    this.expectNone("unknownPeers");
     this.#inject(1, (bytes) => bytes);
   }
 
   checkDamage(): void {
     const rng = new Sfc32(4);
-    for (const { type, bytes } of this.#plainStory.trial.samples) {
+    for (const { type, bytes } of this.#plainScenario.trial.samples) {
       for (let i = 0; i < DAMAGES_OF_EACH; i++) {
         expectDecodeError(type, damaged(bytes, type.prefix.length, rng));
       }
@@ -204,9 +208,9 @@ class TenantChecks {
   }
 
   checkFlood(maxBytes: number): void {
-    const checkSize = (story: TenantStory): void => {
-      if (story.cluster.world.now % 1000 !== 0) return;
-      const bytes = story.stateOf(VICTIM).length;
+    const checkSize = (scenario: TenantScenario): void => {
+      if (scenario.cluster.world.now % 1000 !== 0) return;
+      const bytes = scenario.stateOf(VICTIM).length;
       if (bytes <= maxBytes) return;
       const what = `${bytes} bytes of state after a flood of messages, expected at most ${maxBytes}`;
       throw new Diagnosis(what, UNBOUNDED);
@@ -216,33 +220,33 @@ class TenantChecks {
   }
 
   /**
-   * Runs a story in which one node gets changed copies of real messages, from members and from
-   * strangers.
+   * Runs a scenario in which one node gets changed copies of real messages, from members and from
+   * unknown peers.
    */
   #inject(
     count: number,
     change: (bytes: Uint8Array, prefix: number, rng: Rng) => Uint8Array,
-    check: (story: TenantStory) => void = () => {},
+    check: (scenario: TenantScenario) => void = () => {},
   ): void {
-    const { samples } = this.#plainStory.trial;
+    const { samples } = this.#plainScenario.trial;
     const rng = new Sfc32(5);
     this.play({
-      disturb: (story) => {
-        const { world } = story.cluster;
+      disturb: (scenario) => {
+        const { world } = scenario.cluster;
         for (let i = 0; i < count && samples.length > 0; i++) {
           const { type, bytes } = samples[rng.below(samples.length)] as Sample;
-          const from = rng.below(2) === 0 ? STRANGER : world.addressOf("b");
+          const from = rng.below(2) === 0 ? UNKNOWN_PEER : world.addressOf("b");
           world.inject(from, VICTIM, change(bytes, type.prefix.length, rng));
         }
-        check(story);
+        check(scenario);
       },
     });
   }
 
-  get #plainStory(): TenantStory {
-    // All cases share this story, so its failure is unrelated to the case that happens to run it.
+  get #plainScenario(): TenantScenario {
+    // All cases share this scenario, so its failure is unrelated to the case that happens to run it.
     this.#plain ??= withHint(undefined, () =>
-      new TenantStory(this.#subject, { reads: true }).play(),
+      new TenantScenario(this.#subject, { reads: true }).play(),
     );
     return this.#plain;
   }
@@ -250,4 +254,4 @@ class TenantChecks {
 
 const VICTIM = "a";
 /** No member lives there. */
-const STRANGER = "10.9.9.9:7946" as Address;
+const UNKNOWN_PEER = "10.9.9.9:7946" as Address;

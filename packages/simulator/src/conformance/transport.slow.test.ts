@@ -81,7 +81,7 @@ function doing(stream: TransportStream, changes: Partial<TransportStream>): Tran
   };
 }
 
-const STRANGER = parseAddress("9.9.9.9:9");
+const UNKNOWN_PEER = parseAddress("9.9.9.9:9");
 let lastWritten = new Uint8Array(0);
 let lastSent = new Uint8Array(0);
 
@@ -104,7 +104,7 @@ const broken: readonly [
     /9\.9\.9\.9:9, but/,
     class extends Sound {
       protected override hear(_from: Address, bytes: Uint8Array): void {
-        super.hear(STRANGER, bytes);
+        super.hear(UNKNOWN_PEER, bytes);
       }
     },
   ],

@@ -1,5 +1,5 @@
 /**
- * What a transport must do, as cases to run: for ours, and for yours.
+ * The conformance suite for transports.
  *
  * The suite knows no test runner: each case is a name and a function that throws when the transport breaks
  * the rule. The names are the rules of `transport.ts`.

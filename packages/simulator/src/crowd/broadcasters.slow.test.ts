@@ -44,7 +44,7 @@ class Audience {
     this.crowd.command(node as PeerId, this.#name, command);
   }
 
-  /** How many of the living have got so many. */
+  /** How many live nodes have received this many messages. */
   complete(count: number): number {
     const { live } = this.crowd;
     return live.filter((node) => this.heard.get(node)?.length === count).length;

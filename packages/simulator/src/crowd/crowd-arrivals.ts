@@ -1,5 +1,5 @@
 /**
- * Everything that is under way between the nodes of a crowd.
+ * Everything that is in flight between the nodes of a crowd.
  * @module
  */
 import type {

@@ -133,7 +133,7 @@ export class CrowdEffects implements TenantEffects {
   }
 }
 
-/** A crowd has no streams of bytes, and no packets with room for news. */
+/** A crowd has no streams of bytes, and no packets with room for updates. */
 function unavailable(effect: string): never {
   invariant(false, `a Crowd does not support the effect ${effect}; run this protocol in a World`);
 }

@@ -9,7 +9,7 @@
  *                                delivered and answered before the next node's turn: the cycles of papers
  *
  * Both call the same `handle`. A crowd has messages, links, signals and commands. Tenants that need
- * piggybacked news or exchanges run in a `World`. All nodes share one random source, so a node
+ * piggybacked updates or exchanges run in a `World`. All nodes share one random source, so a node
  * costs only its tenants and a few integers. The same seed and the same calls give the same
  * messages, in every engine.
  * @module

@@ -64,7 +64,7 @@ class Liar implements Tenant {
   }
 }
 
-/** Lies in the words of Plumtree. */
+/** Sends false Plumtree messages. */
 const PLUMTREE_LIES: Lie = (peer, effects, now, rng) => {
   const send = (message: object): void => effects.sendLinked(peer, message as never);
   const invented = () => ({ origin: "nobody", epoch: 9, number: 1 + rng.below(1 << 30) });
@@ -192,6 +192,8 @@ test("views full of the dead do not take the place of neighbours, and everybody 
     expect(names.filter((name) => !reached.has(name))).toEqual([]);
   }
   // Passive views are theirs by now: the page on HyParView says so.
-  const spares = honest.flatMap((node) => (crowd.tenant(node, 0) as HyParView).passive.members);
-  expect(spares.some((peer) => peer >= N)).toBe(true);
+  const passivePeers = honest.flatMap(
+    (node) => (crowd.tenant(node, 0) as HyParView).passive.members,
+  );
+  expect(passivePeers.some((peer) => peer >= N)).toBe(true);
 });

@@ -108,7 +108,7 @@ describe.each(SAMPLING_PRESETS)("%s", (preset) => {
     expect(sampled.crowd.drops).toEqual({});
   });
 
-  test("is rid of the dead half, and the living stay one", () => {
+  test("is rid of the dead half, and the live nodes stay connected", () => {
     const sampled = Sampled.lattice({ preset });
     sampled.cycles(20);
     sampled.kill(N / 2);

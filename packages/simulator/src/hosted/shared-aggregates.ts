@@ -22,7 +22,7 @@ import type { World } from "../world/world.ts";
 const AGGREGATE = "x";
 
 /** An epoch of four seconds, so that scenarios stay short. */
-const STORY_AVERAGING: Partial<AveragingConfig> = {
+const SCENARIO_AVERAGING: Partial<AveragingConfig> = {
   intervalMs: 200,
   cycles: 20,
   replyMs: 100,
@@ -41,7 +41,7 @@ export class SharedAggregates {
 
   tenant(node: string, { peers }: NodeContext, { sampler }: Membership): Tenant {
     const speakers = new Speakers(AVERAGING_CHANNEL, peers, sampler);
-    const machine = new Averaging({ sampler: speakers, config: STORY_AVERAGING });
+    const machine = new Averaging({ sampler: speakers, config: SCENARIO_AVERAGING });
     this.#machines.set(node, machine);
     return machine;
   }

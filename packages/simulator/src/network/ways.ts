@@ -1,5 +1,5 @@
 /**
- * Values for the ways between hosts. The most specific one applies:
+ * Settings for the paths between hosts. The most specific setting applies:
  *
  *     from a to b   ▸   from a to any host   ▸   from any host to b   ▸   everywhere
  *

@@ -43,7 +43,7 @@ import { HostedProgram } from "./hosted-program.ts";
 import { LatestNode } from "./latest-node.ts";
 import { virtualPorts } from "./ports.ts";
 import { Runs } from "./runs.ts";
-import { Story } from "./story.ts";
+import { ClusterTranscript } from "./cluster-transcript.ts";
 import { msOf, signedMsOf } from "./times.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
 import { VirtualRegistry } from "./virtual-registry.ts";
@@ -141,7 +141,7 @@ export class VirtualCluster {
   readonly #hosted = new Map<string, HostedProgram>();
   readonly #launches = new Map<string, Launch>();
   readonly #watchers = new Map<string, ProcessWatcher>();
-  readonly #story: Story;
+  readonly #transcript: ClusterTranscript;
   /** The test's own clock and timers, which no fault changes. */
   readonly #test: VirtualPlatform;
   readonly #testLoop: EventLoop;
@@ -169,13 +169,13 @@ export class VirtualCluster {
       network,
       originMs: wallMs,
       ran: () => this.#runs.ran(),
-      received: ({ index }, content) => this.#story.received(index, content),
+      received: ({ index }, content) => this.#transcript.received(index, content),
       unknownName,
     });
     this.#fleet = fleet;
     this.#registry = new VirtualRegistry(fleet);
     this.#runs = new Runs(fleet.timeline);
-    this.#story = new Story(fleet.timeline, () => fleet.hosts);
+    this.#transcript = new ClusterTranscript(fleet.timeline, () => fleet.hosts);
     this.#testLoop = new EventLoop(fleet, new HostClock());
     this.#test = new VirtualPlatform(this.#testLoop, this.#rng.fork());
     this.#restoreGlobals = globals ? installGlobals() : undefined;
@@ -364,7 +364,7 @@ export class VirtualCluster {
    */
   async kill(target: NodeOrName): Promise<void> {
     const hosted = this.#hostedOf(target);
-    this.#story.log("test", `kill ${hosted.host.name}`);
+    this.#transcript.log("test", `kill ${hosted.host.name}`);
     this.#watchers.get(hosted.host.name)?.killed();
     this.#kill(hosted);
   }
@@ -380,7 +380,7 @@ export class VirtualCluster {
     if (hosted.gossip !== undefined) throw runsGossip(name);
     const launch = this.#launches.get(name) as Launch;
     if (alive) await this.kill(name);
-    this.#story.log("test", `restart ${name}`);
+    this.#transcript.log("test", `restart ${name}`);
     this.#watchers.get(name)?.restarting();
     if ("options" in launch) return this.launch(launch.options, launch.program);
     this.spawn(name, launch.main);
@@ -392,7 +392,7 @@ export class VirtualCluster {
   pause(target: NodeOrName, time?: number | string): void {
     const host = this.#hostedOf(target).host;
     const { loop } = host;
-    this.#story.log("test", `pause ${host.name}`);
+    this.#transcript.log("test", `pause ${host.name}`);
     host.pause();
     if (time !== undefined) this.setTimeout(() => loop.resume(), time);
   }
@@ -400,7 +400,7 @@ export class VirtualCluster {
   /** Resumes a paused process, as SIGCONT does. */
   resume(target: NodeOrName): void {
     const host = this.#hostedOf(target).host;
-    this.#story.log("test", `resume ${host.name}`);
+    this.#transcript.log("test", `resume ${host.name}`);
     host.resume();
   }
 
@@ -419,13 +419,13 @@ export class VirtualCluster {
   stall(target: NodeOrName, time: number | string, every?: number | string): void {
     const { host } = this.#hostedOf(target);
     host.stall(msOf(time), every === undefined ? undefined : msOf(every, "every"));
-    this.#story.log("test", `stall ${host.name} for ${time}`);
+    this.#transcript.log("test", `stall ${host.name} for ${time}`);
   }
 
   /** Moves a node's wall clock forward or back, for example by `"-1h"`. */
   stepClock(target: NodeOrName, time: number | string): void {
     const { name, clock } = this.#hostedOf(target).host;
-    this.#story.log("test", `clock ${name} ${time}`);
+    this.#transcript.log("test", `clock ${name} ${time}`);
     clock.jump(signedMsOf(time));
   }
 
@@ -448,7 +448,7 @@ export class VirtualCluster {
    */
   partition(...groups: readonly (readonly NodeOrName[])[]): void {
     const names = groups.map((group) => group.map((target) => this.#nameOf(target)));
-    this.#story.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
+    this.#transcript.log("test", `partition ${names.map((group) => group.join(" ")).join(" | ")}`);
     this.links.partition(names);
   }
 
@@ -456,12 +456,12 @@ export class VirtualCluster {
   flap(target: NodeOrName, time: number | string, every: number | string): void {
     const name = this.#nameOf(target);
     this.links.flap(around(name), msOf(time), msOf(every, "every"));
-    this.#story.log("test", `flap ${name} for ${time} every ${every}`);
+    this.#transcript.log("test", `flap ${name} for ${time} every ${every}`);
   }
 
   /** Heals partitions and restores cut links. TCP streams then deliver their buffered data. */
   repair(): void {
-    this.#story.log("test", "repair");
+    this.#transcript.log("test", "repair");
     this.links.repair();
   }
 
@@ -470,7 +470,7 @@ export class VirtualCluster {
    * stay down.
    */
   calm(): void {
-    this.#story.log("test", "calm");
+    this.#transcript.log("test", "calm");
     this.#fleet.calm();
     for (const { disk } of this.#hosted.values()) disk.mend();
   }
@@ -485,7 +485,7 @@ export class VirtualCluster {
 
   /** The log of faults and membership events, one per line. Print it when a test fails. */
   get story(): string {
-    return this.#story.text;
+    return this.#transcript.text;
   }
 
   /**
@@ -493,7 +493,7 @@ export class VirtualCluster {
    * have the same fingerprint.
    */
   get fingerprint(): string {
-    return this.#story.fingerprint;
+    return this.#transcript.fingerprint;
   }
 
   /** @internal Makes each node with this `database` use the client of its machine. */
@@ -613,7 +613,7 @@ export class VirtualCluster {
     );
     hosted.latest = latest;
     this.#machines.set(node, host.name);
-    this.#story.follow(node);
+    this.#transcript.follow(node);
     return node;
   }
 

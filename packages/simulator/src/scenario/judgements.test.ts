@@ -2,10 +2,10 @@
 import { expect, test } from "vitest";
 import { ScenarioRunner } from "./scenario-runner.ts";
 
-/** What the last command of a story says. */
-function told(story: string): string | undefined {
+/** What the last command of a scenario says. */
+function told(scenario: string): string | undefined {
   const runner = new ScenarioRunner({ wire: "objects" });
-  const lines = story.split("\n").map((line) => line.trim());
+  const lines = scenario.split("\n").map((line) => line.trim());
   const outputs = lines.map((text, i) => runner.run({ number: i + 1, text }));
   return outputs.at(-1)?.at(-1);
 }
@@ -13,7 +13,7 @@ function told(story: string): string | undefined {
 test.each(["heartbeat", "gems"])(
   "%s knows who was killed, who has left, who has moved and who is new",
   (detector) => {
-    const story = `cluster n1..n9 preset=local detector=${detector}
+    const scenario = `cluster n1..n9 preset=local detector=${detector}
       run 5s
       kill n1 n2
       leave n3
@@ -28,15 +28,15 @@ test.each(["heartbeat", "gems"])(
       join n4 n5
       run 40s
       judgements`;
-    expect(told(story)).toBe("8 nodes judge as it is");
+    expect(told(scenario)).toBe("8 nodes judge as it is");
   },
 );
 
 test("who has just died is found out by the time that the question waits for an answer", () => {
-  const story = `cluster a b c detector=heartbeat
+  const scenario = `cluster a b c detector=heartbeat
     kill c
     judgements`;
-  expect(told(story)).toBe("2 nodes judge as it is");
+  expect(told(scenario)).toBe("2 nodes judge as it is");
 });
 
 test("nodes without one are not asked", () => {

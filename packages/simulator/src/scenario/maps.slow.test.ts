@@ -3,17 +3,17 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { Directory } from "../../../hearsay/src/cluster/directory/index.ts";
 import { ScenarioRunner } from "./scenario-runner.ts";
 
-/** What the last command of a story says. */
-function told(story: string): string | undefined {
+/** What the last command of a scenario says. */
+function told(scenario: string): string | undefined {
   const runner = new ScenarioRunner({ wire: "objects" });
-  const lines = story.split("\n").map((line) => line.trim());
+  const lines = scenario.split("\n").map((line) => line.trim());
   const outputs = lines.map((text, i) => runner.run({ number: i + 1, text }));
   return outputs.at(-1)?.at(-1);
 }
 
 describe("a map that keeps what is set at once", () => {
   test("has what one half has set and the other deleted while they could not see each other", () => {
-    const story = `cluster a b c d preset=local maps=observed-remove
+    const scenario = `cluster a b c d preset=local maps=observed-remove
       set a x=1 y=1
       run 2s
       partition a b | c d
@@ -27,11 +27,11 @@ describe("a map that keeps what is set at once", () => {
       run until agreed max 60s
       run 20s
       maps`;
-    expect(told(story)).toBe("4 maps of 2 keys, all the same");
+    expect(told(scenario)).toBe("4 maps of 2 keys, all the same");
   });
 
   test("keeps a deletion although somebody comes back who had kept the value", () => {
-    const story = `cluster a b c maps=observed-remove preset=local loss=20%
+    const scenario = `cluster a b c maps=observed-remove preset=local loss=20%
       set a x=1 y=1
       run 5s
       kill c
@@ -42,13 +42,13 @@ describe("a map that keeps what is set at once", () => {
       run until agreed max 60s
       run 30s
       maps`;
-    expect(told(story)).toBe("3 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });
 
 describe("a shared set", () => {
   test("has what was added by somebody who had not seen the removal, and nothing else of it", () => {
-    const story = `cluster a b c maps=set preset=local loss=20%
+    const scenario = `cluster a b c maps=set preset=local loss=20%
       set a x=1 y=1
       run 5s
       partition a | b c
@@ -62,13 +62,13 @@ describe("a shared set", () => {
       run until agreed max 60s
       run 30s
       maps`;
-    expect(told(story)).toBe("3 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });
 
 describe("a shared counter", () => {
   test("counts everything once, whoever was cut off, and goes on after restarts", () => {
-    const story = `cluster a b c maps=counter preset=local loss=20%
+    const scenario = `cluster a b c maps=counter preset=local loss=20%
       duplicate 20%
       set a x=5
       set b x=-2
@@ -85,7 +85,7 @@ describe("a shared counter", () => {
       set c x=1
       run 30s
       maps`;
-    expect(told(story)).toBe("3 counters at 115, all the same");
+    expect(told(scenario)).toBe("3 counters at 115, all the same");
   });
 
   test("has nothing to delete, and counts by whole numbers", () => {
@@ -112,7 +112,7 @@ describe("a shared map", () => {
   });
 
   test("is the same everywhere, whoever has written", () => {
-    const story = `cluster a b c d preset=local maps=on
+    const scenario = `cluster a b c d preset=local maps=on
       set a x=1 y=2
       set b x=3
       run 2s
@@ -120,11 +120,11 @@ describe("a shared map", () => {
       set d z=4
       run 5s
       maps`;
-    expect(told(story)).toBe("4 maps of 2 keys, all the same");
+    expect(told(scenario)).toBe("4 maps of 2 keys, all the same");
   });
 
   test("has what one half has set and the other deleted while they could not see each other", () => {
-    const story = `cluster a b c d preset=local maps=on
+    const scenario = `cluster a b c d preset=local maps=on
       set a x=1 y=1
       run 2s
       partition a b | c d
@@ -137,21 +137,21 @@ describe("a shared map", () => {
       run until agreed max 60s
       run 20s
       maps`;
-    expect(told(story)).toBe("4 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("4 maps of 1 keys, all the same");
   });
 
   test("outlives the death of whoever has written, as soon as one other has it", () => {
-    const story = `cluster a b c maps=on preset=local loss=20%
+    const scenario = `cluster a b c maps=on preset=local loss=20%
       set a x=1
       run 50ms
       kill a
       run 30s
       maps`;
-    expect(told(story)).toBe("2 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("2 maps of 1 keys, all the same");
   });
 
   test("outlives all of them by what they have kept, and torn files by each other's", () => {
-    const story = `cluster a b c maps=on preset=local
+    const scenario = `cluster a b c maps=on preset=local
       set a x=1
       set b y=2
       run 5s
@@ -161,11 +161,11 @@ describe("a shared map", () => {
       join b c a
       run 30s
       maps`;
-    expect(told(story)).toBe("3 maps of 2 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 2 keys, all the same");
   });
 
   test("does not bring back what was deleted while a node was away with an old memory", () => {
-    const story = `cluster a b c maps=on preset=local
+    const scenario = `cluster a b c maps=on preset=local
       set a x=1 y=1
       run 5s
       kill c
@@ -177,11 +177,11 @@ describe("a shared map", () => {
       restart c with old-memory
       run 30s
       maps`;
-    expect(told(story)).toBe("3 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 
   test("is written and read back with its node in the middle of everything", () => {
-    const story = `cluster a b c maps=on preset=local loss=30%
+    const scenario = `cluster a b c maps=on preset=local loss=30%
       set a x=1
       renew
       set b x=2
@@ -193,11 +193,11 @@ describe("a shared map", () => {
       renew
       run 20s
       maps`;
-    expect(told(story)).toBe("3 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 
   test("takes the time of the others where a clock jumps a day ahead", () => {
-    const story = `cluster a b c maps=on preset=local
+    const scenario = `cluster a b c maps=on preset=local
       run 10s
       clock a +24h
       set a x=1
@@ -205,6 +205,6 @@ describe("a shared map", () => {
       set b x=2
       run 5s
       maps`;
-    expect(told(story)).toBe("3 maps of 1 keys, all the same");
+    expect(told(scenario)).toBe("3 maps of 1 keys, all the same");
   });
 });

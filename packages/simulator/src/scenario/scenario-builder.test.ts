@@ -3,7 +3,7 @@ import { Scenario, scenario } from "./scenario-builder.ts";
 import { VERBS } from "./scenario-parser.ts";
 import { runScenario } from "./scenario.ts";
 
-const story = scenario()
+const builder = scenario()
   .note("Two halves lose each other and meet again.")
   .cluster("a b c d e", { preset: "local", seed: 7 })
   .partition("a b", ["c", "d", "e"])
@@ -13,12 +13,12 @@ const story = scenario()
   .agree();
 
 test("a scenario in code runs as the same one in text does", () => {
-  const { text, said, cluster } = story.play();
-  expect(text).toBe(runScenario(String(story)));
+  const { text, said, cluster } = builder.play();
+  expect(text).toBe(runScenario(String(builder)));
   expect(said.at(-1)).toBe("5 live nodes agree: a b c d e");
   expect(cluster.agreed).toBe(true);
   expect(text).toContain("run until agreed max 30s\nagree\n----\n");
-  expect(story.play({ wire: "objects" }).text).toBe(text);
+  expect(builder.play({ wire: "objects" }).text).toBe(text);
 });
 
 test.each(VERBS)("%s of scenario files is a method", (verb) => {

@@ -23,7 +23,7 @@ import { forTime, jumpText, namesText, shareWord, timeText } from "./scenario-ar
 import type { Names, Share, Time } from "./scenario-arguments.ts";
 import type { ScenarioCommand } from "./scenario-command.ts";
 import { parseCommand } from "./scenario-parser.ts";
-import { bandwidthText, commandText, latencyWords, mtuText } from "./scenario-print.ts";
+import { bandwidthText, commandText, latencyTokens, mtuText } from "./scenario-print.ts";
 import { runBlocks, ScenarioRunner } from "./scenario-runner.ts";
 import type { ScenarioOptions } from "./scenario-runner.ts";
 import { blocksOf, formatScenario, ScenarioError } from "./scenario-text.ts";
@@ -89,7 +89,7 @@ export class Scenario {
     const { latency, loss, seeds, ...rest } = settings;
     return this.#append("cluster", namesText(names), [
       ...Object.entries(rest).map(([key, value]) => `${key}=${String(value)}`),
-      latency === undefined ? "" : `latency=${latencyWords(latency).join(":")}`,
+      latency === undefined ? "" : `latency=${latencyTokens(latency).join(":")}`,
       loss === undefined ? "" : `loss=${shareWord(loss)}`,
       seeds === undefined ? "" : `seeds=${namesText(seeds).split(/\s+/).join(",")}`,
     ]);
@@ -237,7 +237,7 @@ export class Scenario {
 
   /** Sets the delay of packets. */
   latency(latency: Latency, place?: string): this {
-    return this.#append("latency", place, latencyWords(latency));
+    return this.#append("latency", place, latencyTokens(latency));
   }
 
   /** Adds a random delay of up to this time to each datagram, which reorders datagrams. */

@@ -8,13 +8,13 @@ import { readPlain, writePlain } from "../../../hearsay/src/core/recording/index
 import type { Cluster } from "../cluster/cluster.ts";
 import { changeLinks, isLinkChange } from "./link-changes.ts";
 import type { LinkCommand, NodeCommand, ShapeCommand } from "./scenario-command.ts";
-import type { StoryParts } from "./story-parts.ts";
+import type { ScenarioParts } from "./scenario-parts.ts";
 
 /** Carries out a command that changes the cluster or its world. */
 export function applyCommand(
   command: NodeCommand | ShapeCommand | LinkCommand,
   cluster: Cluster,
-  parts: StoryParts,
+  parts: ScenarioParts,
 ): void {
   if (isLinkChange(command)) return changeLinks(command, cluster.world.links);
   switch (command.type) {
@@ -105,7 +105,7 @@ function changeKeys(
 
 function write(
   command: Extract<NodeCommand, { type: "set" | "delete" }>,
-  { maps }: StoryParts,
+  { maps }: ScenarioParts,
 ): void {
   const { name } = command;
   if (command.type === "delete") for (const key of command.keys) maps?.delete(name, key);

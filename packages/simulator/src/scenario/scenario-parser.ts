@@ -31,7 +31,7 @@ import type { Memory } from "../world/node-spec.ts";
 import type { Protocol } from "../network/place.ts";
 import type { ScenarioLine } from "./scenario-text.ts";
 import { LATEST_PROTOCOL } from "../../../hearsay/src/gossip/swim/index.ts";
-import { Words } from "./scenario-words.ts";
+import { Tokens } from "./scenario-tokens.ts";
 import { TOPIC_PROTOCOLS } from "../hosted/topic-tenants.ts";
 import type { TopicProtocol } from "../hosted/topic-tenants.ts";
 
@@ -47,7 +47,7 @@ const MEMORIES: ReadonlyMap<string | undefined, Memory> = new Map([
   ["old-memory", "old"],
   ["torn-memory", "torn"],
 ]);
-/** Words after the names in `keys`. */
+/** Keywords after the names in `keys`. */
 const KEY_ACTS: ReadonlySet<string> = new Set(["install", "use", "remove", "only"]);
 
 /** The first words of all commands. */
@@ -59,33 +59,33 @@ export const VERBS: readonly string[] = (
 
 /** @throws ScenarioError */
 export function parseCommand(line: ScenarioLine): ScenarioCommand {
-  const words: Words = new Words(line);
-  const { verb, all } = words;
+  const tokens: Tokens = new Tokens(line);
+  const { verb, all } = tokens;
   switch (verb) {
     case "cluster":
-      return cluster(words);
+      return cluster(tokens);
     case "partition":
-      return { type: verb, groups: words.groups("partition a b | c d") };
+      return { type: verb, groups: tokens.groups("partition a b | c d") };
     case "bridge":
-      return { type: verb, groups: words.groups("bridge a b | c | d e") };
+      return { type: verb, groups: tokens.groups("bridge a b | c | d e") };
     case "ring": {
-      const names = words.names(all);
-      words.expect(names.length > 2, "three nodes or more, such as ring a b c d");
+      const names = tokens.names(all);
+      tokens.expect(names.length > 2, "three nodes or more, such as ring a b c d");
       return { type: verb, names };
     }
     case "isolate":
-      return { type: verb, names: words.names(all) };
+      return { type: verb, names: tokens.names(all) };
     case "cut": {
-      const place = words.place(all);
-      words.expect(place.kind === "way", "cut a -> b");
+      const place = tokens.place(all);
+      tokens.expect(place.kind === "way", "cut a -> b");
       return { type: verb, place };
     }
     case "repair":
-      return { type: verb, place: words.place(all) };
+      return { type: verb, place: tokens.place(all) };
     case "run":
-      return run(words);
+      return run(tokens);
     case "members":
-      return { type: verb, name: words.name(all, "members a") };
+      return { type: verb, name: tokens.name(all, "members a") };
     case "agree":
     case "counts":
     case "topics":
@@ -95,52 +95,52 @@ export function parseCommand(line: ScenarioLine): ScenarioCommand {
     case "aggregates":
     case "calm":
     case "renew":
-      words.expect(all.length === 0, `${verb} alone`);
+      tokens.expect(all.length === 0, `${verb} alone`);
       return { type: verb };
     case "crowd":
-      throw words.error(
+      throw tokens.error(
         "crowd must be the first command of its own scenario; run that scenario with hearsay sim run",
       );
     default: {
-      const command = nodeCommand(words) ?? linkCommand(words);
+      const command = nodeCommand(tokens) ?? linkCommand(tokens);
       if (command !== undefined) return command;
       const known = VERBS.join(", ");
-      throw words.error(`there is no command ${JSON.stringify(verb)}, expected one of ${known}`);
+      throw tokens.error(`there is no command ${JSON.stringify(verb)}, expected one of ${known}`);
     }
   }
 }
 
-function cluster(words: Words): ClusterCommand {
-  const names = words.names(words.all.filter((word) => !word.includes("=")));
-  const options = words.settings(words.all.filter((word) => word.includes("=")));
+function cluster(tokens: Tokens): ClusterCommand {
+  const names = tokens.names(tokens.all.filter((word) => !word.includes("=")));
+  const options = tokens.settings(tokens.all.filter((word) => word.includes("=")));
   const take = (key: string, otherwise: string): string => {
     const value = options.get(key) ?? otherwise;
     options.delete(key);
     return value;
   };
   const seed = Number(take("seed", "1"));
-  words.expect(Number.isInteger(seed) && seed >= 0, "a whole number as seed");
+  tokens.expect(Number.isInteger(seed) && seed >= 0, "a whole number as seed");
   // A setting is one word: latency=lognormal:20ms:0.8.
-  const latencyMs = words.latency(take("latency", DEFAULT_LATENCY).split(":"));
-  const loss = words.share(take("loss", "0%"));
+  const latencyMs = tokens.latency(take("latency", DEFAULT_LATENCY).split(":"));
+  const loss = tokens.share(take("loss", "0%"));
   const seedNames = take("seeds", "");
-  const seeds = seedNames === "" ? [] : words.names(seedNames.split(","));
-  for (const name of seeds) words.expect(names.includes(name), "seeds among the named nodes");
+  const seeds = seedNames === "" ? [] : tokens.names(seedNames.split(","));
+  for (const name of seeds) tokens.expect(names.includes(name), "seeds among the named nodes");
   const [key, label, topics] = [take("key", ""), take("label", ""), take("topics", "")];
   const protocols = [...TOPIC_PROTOCOLS].join(" or ");
-  words.expect(topics === "" || TOPIC_PROTOCOLS.has(topics), `topics=${protocols}`);
+  tokens.expect(topics === "" || TOPIC_PROTOCOLS.has(topics), `topics=${protocols}`);
   const [maps, state] = [take("maps", "off"), take("state", "off")];
   const mapKinds = ["off", ...MAP_KINDS.keys()].join(" or ");
-  words.expect(maps === "off" || MAP_KINDS.has(maps), `maps=${mapKinds}`);
+  tokens.expect(maps === "off" || MAP_KINDS.has(maps), `maps=${mapKinds}`);
   const mapKind = MAP_KINDS.get(maps);
-  words.expect(state === "on" || state === "off", "state=on or state=off");
+  tokens.expect(state === "on" || state === "off", "state=on or state=off");
   const detector = take("detector", "");
   const detectors = [...DETECTORS].join(" or ");
-  words.expect(detector === "" || DETECTORS.has(detector), `detector=${detectors}`);
+  tokens.expect(detector === "" || DETECTORS.has(detector), `detector=${detectors}`);
   const aggregates = take("aggregates", "off");
-  words.expect(aggregates === "on" || aggregates === "off", "aggregates=on or aggregates=off");
+  tokens.expect(aggregates === "on" || aggregates === "off", "aggregates=on or aggregates=off");
   const degradation = take("degradation", "off");
-  words.expect(degradation === "on" || degradation === "off", "degradation=on or degradation=off");
+  tokens.expect(degradation === "on" || degradation === "off", "degradation=on or degradation=off");
   const more = {
     ...(key !== "" && { key }),
     ...(label !== "" && { label }),
@@ -154,104 +154,104 @@ function cluster(words: Words): ClusterCommand {
   return { type: "cluster", names, seed, latencyMs, loss, seeds, ...more, options };
 }
 
-function nodeCommand(words: Words): NodeCommand | undefined {
-  const { verb, all } = words;
+function nodeCommand(tokens: Tokens): NodeCommand | undefined {
+  const { verb, all } = tokens;
   switch (verb) {
     case "leave":
     case "kill":
     case "resume":
     case "publish":
     case "tell":
-      return { type: verb, names: words.names(all) };
+      return { type: verb, names: tokens.names(all) };
     case "add": {
-      const [withoutAt, at] = words.clause(all, "at");
-      const [rest, as] = words.clause(withoutAt, "as");
-      const names = words.names(rest);
-      words.expect(names.length === 1 || (at ?? as) === undefined, "one node at an address");
-      if (as !== undefined) words.names([as]);
-      return { type: verb, names, at: at === undefined ? undefined : words.address(at), as };
+      const [withoutAt, at] = tokens.clause(all, "at");
+      const [rest, as] = tokens.clause(withoutAt, "as");
+      const names = tokens.names(rest);
+      tokens.expect(names.length === 1 || (at ?? as) === undefined, "one node at an address");
+      if (as !== undefined) tokens.names([as]);
+      return { type: verb, names, at: at === undefined ? undefined : tokens.address(at), as };
     }
     case "restart": {
-      const [withoutMemory, kept] = words.clause(all, "with");
+      const [withoutMemory, kept] = tokens.clause(all, "with");
       const memory = MEMORIES.get(kept);
-      words.expect(memory !== undefined, "restart a with memory, old-memory or torn-memory");
-      const [rest, at] = words.clause(withoutMemory, "at");
-      const names = words.names(rest);
-      words.expect(names.length === 1 || at === undefined, "one node at an address");
-      const address = at === undefined ? undefined : words.address(at);
+      tokens.expect(memory !== undefined, "restart a with memory, old-memory or torn-memory");
+      const [rest, at] = tokens.clause(withoutMemory, "at");
+      const names = tokens.names(rest);
+      tokens.expect(names.length === 1 || at === undefined, "one node at an address");
+      const address = at === undefined ? undefined : tokens.address(at);
       return { type: verb, names, at: address, memory };
     }
     case "join": {
       const via = all.indexOf("via");
       const at = via < 0 ? 1 : via;
-      words.expect(all.length > 1, "join d a, or join d e via a b");
-      const names = words.names(all.slice(0, at));
-      return { type: verb, names, via: words.names(all.slice(via < 0 ? 1 : via + 1)) };
+      tokens.expect(all.length > 1, "join d a, or join d e via a b");
+      const names = tokens.names(all.slice(0, at));
+      return { type: verb, names, via: tokens.names(all.slice(via < 0 ? 1 : via + 1)) };
     }
     case "set": {
-      const name = words.name(all.slice(0, 1), "set d x=1");
-      words.expect(all.length > 1, "set d x=1");
-      return { type: verb, name, entries: words.settings(all.slice(1)) };
+      const name = tokens.name(all.slice(0, 1), "set d x=1");
+      tokens.expect(all.length > 1, "set d x=1");
+      return { type: verb, name, entries: tokens.settings(all.slice(1)) };
     }
     case "delete": {
-      const name = words.name(all.slice(0, 1), "delete d x");
-      words.expect(all.length > 1, "delete d x");
+      const name = tokens.name(all.slice(0, 1), "delete d x");
+      tokens.expect(all.length > 1, "delete d x");
       return { type: verb, name, keys: all.slice(1) };
     }
     case "tags": {
-      const name = words.name(all.slice(0, 1), "tags d role=db");
-      return { type: verb, name, tags: words.settings(all.slice(1)) };
+      const name = tokens.name(all.slice(0, 1), "tags d role=db");
+      return { type: verb, name, tags: tokens.settings(all.slice(1)) };
     }
     case "pause": {
-      const [rest, time] = words.clause(all, "for");
-      return { type: verb, names: words.names(rest), forMs: optionalDuration(words, time) };
+      const [rest, time] = tokens.clause(all, "for");
+      return { type: verb, names: tokens.names(rest), forMs: optionalDuration(tokens, time) };
     }
     case "slow": {
-      const ms = words.duration(all.at(-1));
-      words.expect(ms <= MAX_WORK_MS, "at most 60s for each input");
-      return { type: verb, names: words.names(all.slice(0, -1)), ms };
+      const ms = tokens.duration(all.at(-1));
+      tokens.expect(ms <= MAX_WORK_MS, "at most 60s for each input");
+      return { type: verb, names: tokens.names(all.slice(0, -1)), ms };
     }
     case "stall":
       if (all.at(-1) === "off") {
-        return { type: verb, names: words.names(all.slice(0, -1)), forMs: 0, everyMs: 0 };
+        return { type: verb, names: tokens.names(all.slice(0, -1)), forMs: 0, everyMs: 0 };
       }
-      return { type: verb, ...cycle(words), names: words.names(all.slice(0, -4)) };
+      return { type: verb, ...cycle(tokens), names: tokens.names(all.slice(0, -4)) };
     case "clock": {
-      const ms = words.signedDuration(all.at(-1));
-      return { type: verb, names: words.names(all.slice(0, -1)), ms };
+      const ms = tokens.signedDuration(all.at(-1));
+      return { type: verb, names: tokens.names(all.slice(0, -1)), ms };
     }
     case "drift": {
-      const share = words.signedShare(all.at(-1) ?? "", MAX_DRIFT);
-      return { type: verb, names: words.names(all.slice(0, -1)), share };
+      const share = tokens.signedShare(all.at(-1) ?? "", MAX_DRIFT);
+      return { type: verb, names: tokens.names(all.slice(0, -1)), share };
     }
     case "nat":
-      return nat(words);
+      return nat(tokens);
     case "keys":
-      return keys(words);
+      return keys(tokens);
     case "label":
-      words.expect(all.length > 1, "label d dc2, or label d none");
-      return { type: verb, names: words.names(all.slice(0, -1)), label: noneOr(all.at(-1)) };
+      tokens.expect(all.length > 1, "label d dc2, or label d none");
+      return { type: verb, names: tokens.names(all.slice(0, -1)), label: noneOr(all.at(-1)) };
     case "version":
-      return { type: verb, names: words.names(all.slice(0, -1)), protocol: versionIn(words) };
+      return { type: verb, names: tokens.names(all.slice(0, -1)), protocol: versionIn(tokens) };
     default:
       return undefined;
   }
 }
 
-function keys(words: Words): NodeCommand {
-  const { all } = words;
+function keys(tokens: Tokens): NodeCommand {
+  const { all } = tokens;
   const at = all.findIndex((word) => KEY_ACTS.has(word));
-  words.expect(at > 0, "keys a b install k2, use k2, remove k1, only k2 k1, or only none");
-  const names = words.names(all.slice(0, at));
+  tokens.expect(at > 0, "keys a b install k2, use k2, remove k1, only k2 k1, or only none");
+  const names = tokens.names(all.slice(0, at));
   const act = all[at] as "install" | "use" | "remove" | "only";
   const listed = all.slice(at + 1);
   const isNone = act === "only" && listed.length === 1 && listed[0] === "none";
   if (act === "only") {
-    words.expect(listed.length > 0, "keys a only k2 k1, or keys a only none");
-    return { type: "keys", act, names, keys: isNone ? [] : words.names(listed) };
+    tokens.expect(listed.length > 0, "keys a only k2 k1, or keys a only none");
+    return { type: "keys", act, names, keys: isNone ? [] : tokens.names(listed) };
   }
   const [key] = listed;
-  words.expect(key !== undefined && listed.length === 1, `one key, as in keys a ${act} k2`);
+  tokens.expect(key !== undefined && listed.length === 1, `one key, as in keys a ${act} k2`);
   return { type: "keys", act, names, keys: [key] };
 }
 
@@ -259,97 +259,97 @@ function noneOr(word = ""): string {
   return word === "none" ? "" : word;
 }
 
-function versionIn(words: Words): number {
-  const version = Number(words.all.at(-1));
+function versionIn(tokens: Tokens): number {
+  const version = Number(tokens.all.at(-1));
   const isVersion = Number.isInteger(version) && version >= 1 && version <= LATEST_PROTOCOL;
-  words.expect(isVersion, `a version of 1..${LATEST_PROTOCOL}, such as version d 4`);
+  tokens.expect(isVersion, `a version of 1..${LATEST_PROTOCOL}, such as version d 4`);
   return version;
 }
 
-function nat(words: Words): NodeCommand {
-  const { all } = words;
+function nat(tokens: Tokens): NodeCommand {
+  const { all } = tokens;
   if (all.at(-1) === "off") {
-    return { type: "nat", names: words.names(all.slice(0, -1)), at: undefined, on: false };
+    return { type: "nat", names: tokens.names(all.slice(0, -1)), at: undefined, on: false };
   }
-  const [rest, at] = words.clause(all, "at");
-  const names = words.names(rest);
-  words.expect(names.length === 1 || at === undefined, "one node at an address");
-  return { type: "nat", names, at: at === undefined ? undefined : words.address(at), on: true };
+  const [rest, at] = tokens.clause(all, "at");
+  const names = tokens.names(rest);
+  tokens.expect(names.length === 1 || at === undefined, "one node at an address");
+  return { type: "nat", names, at: at === undefined ? undefined : tokens.address(at), on: true };
 }
 
-function linkCommand(words: Words): LinkCommand | undefined {
-  const { verb, all } = words;
+function linkCommand(tokens: Tokens): LinkCommand | undefined {
+  const { verb, all } = tokens;
   switch (verb) {
     case "loss":
-      return { type: verb, loss: words.share(all.at(-1)), place: words.place(all.slice(0, -1)) };
+      return { type: verb, loss: tokens.share(all.at(-1)), place: tokens.place(all.slice(0, -1)) };
     case "latency": {
-      const at = all.length - words.latencyWords(all);
-      const latencyMs = words.latency(all.slice(at));
-      return { type: verb, latencyMs, place: words.place(all.slice(0, at)) };
+      const at = all.length - tokens.latencyTokens(all);
+      const latencyMs = tokens.latency(all.slice(at));
+      return { type: verb, latencyMs, place: tokens.place(all.slice(0, at)) };
     }
     case "jitter":
-      words.expect(all.length === 1, "jitter 50ms");
-      return { type: verb, ms: words.duration(all[0]) };
+      tokens.expect(all.length === 1, "jitter 50ms");
+      return { type: verb, ms: tokens.duration(all[0]) };
     case "bandwidth": {
-      const bitsPerSecond = words.bandwidth(all.at(-1));
-      return { type: verb, bitsPerSecond, place: words.place(all.slice(0, -1)) };
+      const bitsPerSecond = tokens.bandwidth(all.at(-1));
+      return { type: verb, bitsPerSecond, place: tokens.place(all.slice(0, -1)) };
     }
     case "flap":
-      return { type: verb, ...cycle(words), place: words.place(all.slice(0, -4)) };
+      return { type: verb, ...cycle(tokens), place: tokens.place(all.slice(0, -4)) };
     case "mtu":
     case "blackhole":
-      return { type: verb, bytes: words.mtu(all.at(-1)), place: words.place(all.slice(0, -1)) };
+      return { type: verb, bytes: tokens.mtu(all.at(-1)), place: tokens.place(all.slice(0, -1)) };
     case "duplicate":
     case "replay":
     case "corrupt":
-      words.expect(all.length === 1, `${verb} 5%`);
-      return { type: verb, share: words.share(all[0]) };
+      tokens.expect(all.length === 1, `${verb} 5%`);
+      return { type: verb, share: tokens.share(all[0]) };
     case "clog": {
-      const [rest, time] = words.clause(all, "for");
-      return { type: verb, place: words.place(rest), forMs: optionalDuration(words, time) };
+      const [rest, time] = tokens.clause(all, "for");
+      return { type: verb, place: tokens.place(rest), forMs: optionalDuration(tokens, time) };
     }
     case "unclog":
     case "silence":
-      return { type: verb, place: words.place(all) };
+      return { type: verb, place: tokens.place(all) };
     case "block":
-      return { type: verb, protocol: protocol(words), place: words.place(all.slice(1)) };
+      return { type: verb, protocol: protocol(tokens), place: tokens.place(all.slice(1)) };
     case "unblock":
-      if (all.length === 0) return { type: verb, protocol: undefined, place: words.place([]) };
-      return { type: verb, protocol: protocol(words), place: words.place(all.slice(1)) };
+      if (all.length === 0) return { type: verb, protocol: undefined, place: tokens.place([]) };
+      return { type: verb, protocol: protocol(tokens), place: tokens.place(all.slice(1)) };
     default:
       return undefined;
   }
 }
 
-/** Reads the last four words: `for 10s every 20s`. */
-function cycle(words: Words): { forMs: number; everyMs: number } {
-  const { verb, all } = words;
-  words.expect(all.at(-4) === "for" && all.at(-2) === "every", `${verb} a for 1s every 2s`);
-  const [forMs, everyMs] = [words.duration(all.at(-3)), words.duration(all.at(-1))];
-  words.expect(isCycle(forMs, everyMs), "a time of at least 1ms, and a longer period");
+/** Reads the last four tokens: `for 10s every 20s`. */
+function cycle(tokens: Tokens): { forMs: number; everyMs: number } {
+  const { verb, all } = tokens;
+  tokens.expect(all.at(-4) === "for" && all.at(-2) === "every", `${verb} a for 1s every 2s`);
+  const [forMs, everyMs] = [tokens.duration(all.at(-3)), tokens.duration(all.at(-1))];
+  tokens.expect(isCycle(forMs, everyMs), "a time of at least 1ms, and a longer period");
   return { forMs, everyMs };
 }
 
-function protocol(words: Words): Protocol {
-  const [first] = words.all;
-  words.expect(first === "udp" || first === "tcp", `${words.verb} udp or ${words.verb} tcp`);
+function protocol(tokens: Tokens): Protocol {
+  const [first] = tokens.all;
+  tokens.expect(first === "udp" || first === "tcp", `${tokens.verb} udp or ${tokens.verb} tcp`);
   return first;
 }
 
-function run(words: Words): TimeCommand {
-  const [first, second, third] = words.all;
+function run(tokens: Tokens): TimeCommand {
+  const [first, second, third] = tokens.all;
   if (first === "until") {
-    const { all } = words;
+    const { all } = tokens;
     const isAmong = third === "among" && all.length > 5;
     const isAsked = second === "agreed" && all.at(-2) === "max" && (all.length === 4 || isAmong);
-    words.expect(isAsked, "run until agreed max 10s, or run until agreed among a b max 10s");
-    const among = isAmong ? words.names(all.slice(3, -2)) : undefined;
-    return { type: "runUntilAgreed", maxMs: words.duration(all.at(-1)), among };
+    tokens.expect(isAsked, "run until agreed max 10s, or run until agreed among a b max 10s");
+    const among = isAmong ? tokens.names(all.slice(3, -2)) : undefined;
+    return { type: "runUntilAgreed", maxMs: tokens.duration(all.at(-1)), among };
   }
-  words.expect(words.all.length === 1, "run 1500ms");
-  return { type: "run", ms: words.duration(first) };
+  tokens.expect(tokens.all.length === 1, "run 1500ms");
+  return { type: "run", ms: tokens.duration(first) };
 }
 
-function optionalDuration(words: Words, text: string | undefined): number | undefined {
-  return text === undefined ? undefined : words.duration(text);
+function optionalDuration(tokens: Tokens, text: string | undefined): number | undefined {
+  return text === undefined ? undefined : tokens.duration(text);
 }

@@ -14,16 +14,16 @@ const MIN_RANGE = 3;
 
 /** The line that `parseCommand` reads as this command. */
 export function commandText(command: ScenarioCommand): string {
-  return words(command)
+  return tokens(command)
     .filter((word) => word !== "")
     .join(" ");
 }
 
-function words(command: ScenarioCommand): string[] {
+function tokens(command: ScenarioCommand): string[] {
   const { type } = command;
   switch (type) {
     case "cluster":
-      return clusterWords(command);
+      return clusterTokens(command);
     case "agree":
     case "counts":
     case "topics":
@@ -61,11 +61,11 @@ function words(command: ScenarioCommand): string[] {
     case "join":
       return [type, joinersText(command.names), namesText(command.via)];
     case "set":
-      return [type, command.name, ...settingsWords(command.entries)];
+      return [type, command.name, ...settingsTokens(command.entries)];
     case "delete":
       return [type, command.name, ...command.keys];
     case "tags":
-      return [type, command.name, ...settingsWords(command.tags)];
+      return [type, command.name, ...settingsTokens(command.tags)];
     case "pause":
       return [type, namesText(command.names), forText(command.forMs)];
     case "slow":
@@ -93,7 +93,7 @@ function words(command: ScenarioCommand): string[] {
     case "loss":
       return [type, placeText(command.place), shareText(command.loss)];
     case "latency":
-      return [type, placeText(command.place), ...latencyWords(command.latencyMs)];
+      return [type, placeText(command.place), ...latencyTokens(command.latencyMs)];
     case "jitter":
       return [type, durationText(command.ms)];
     case "bandwidth":
@@ -132,15 +132,15 @@ const MEMORY_TEXTS: Readonly<Record<Memory, string>> = {
   torn: "with torn-memory",
 };
 
-function clusterWords(command: ClusterCommand): string[] {
+function clusterTokens(command: ClusterCommand): string[] {
   const { names, seed, latencyMs, loss, seeds, key = "", label = "", topics = "" } = command;
   const { options, maps, state = false, detector = "", aggregates = false } = command;
   return [
     "cluster",
     namesText(names),
-    ...settingsWords(options),
+    ...settingsTokens(options),
     `seed=${seed}`,
-    `latency=${latencyWords(latencyMs).join(":")}`,
+    `latency=${latencyTokens(latencyMs).join(":")}`,
     loss === 0 ? "" : `loss=${shareText(loss)}`,
     seeds.length === 0 ? "" : `seeds=${seeds.join(",")}`,
     key === "" ? "" : `key=${key}`,
@@ -154,7 +154,7 @@ function clusterWords(command: ClusterCommand): string[] {
   ];
 }
 
-function settingsWords(settings: ReadonlyMap<string, string>): string[] {
+function settingsTokens(settings: ReadonlyMap<string, string>): string[] {
   return [...settings].map(([key, value]) => `${key}=${value}`);
 }
 
@@ -188,7 +188,7 @@ function placeText(place: Place): string {
   return `${namesText(place.from)} ${place.both ? "<->" : "->"} ${namesText(place.to)}`;
 }
 
-export function latencyWords(latency: Latency): string[] {
+export function latencyTokens(latency: Latency): string[] {
   if (typeof latency === "number") return [`${latency}ms`];
   if (!("type" in latency)) {
     const [least, most] = latency;

@@ -24,8 +24,8 @@ import { parseCommand } from "./scenario-parser.ts";
 import { isCommand, ScenarioError } from "./scenario-text.ts";
 import type { ScenarioBlock, ScenarioLine } from "./scenario-text.ts";
 import { applyCommand } from "./scenario-faults.ts";
-import { StoryParts } from "./story-parts.ts";
-import type { StoryQuestion } from "./story-parts.ts";
+import { ScenarioParts } from "./scenario-parts.ts";
+import type { ScenarioQuestion } from "./scenario-parts.ts";
 import { sentence, tagsText } from "../cluster/transcript.ts";
 import type { WireMode } from "../network/udp.ts";
 import type { TraceOptions } from "../world/trace.ts";
@@ -90,7 +90,7 @@ export class ScenarioRunner {
   readonly #options: ScenarioOptions;
   #cluster: Cluster | undefined;
   /** What the nodes have beside membership. */
-  #parts: StoryParts | undefined;
+  #parts: ScenarioParts | undefined;
   #startedAt = 0;
   /** Number of events that were already returned. */
   #reportedEvents = 0;
@@ -139,7 +139,7 @@ export class ScenarioRunner {
 
   #form(command: ClusterCommand): void {
     const { names, seed, latencyMs, loss, seeds, options: settings } = command;
-    const parts = new StoryParts(command);
+    const parts = new ScenarioParts(command);
     this.#parts = parts;
     const membership = Object.fromEntries(
       [...settings].map(([key, value]) => [key, key === "preset" ? value : Number(value)]),
@@ -219,13 +219,13 @@ export class ScenarioRunner {
       case "aggregates":
         return this.#ask(command.type, cluster);
       default:
-        applyCommand(command, cluster, this.#parts as StoryParts);
+        applyCommand(command, cluster, this.#parts as ScenarioParts);
         if (command.type === "leave") for (const name of command.names) this.#parts?.left(name);
         return [];
     }
   }
 
-  #ask(question: StoryQuestion, cluster: Cluster): string[] {
+  #ask(question: ScenarioQuestion, cluster: Cluster): string[] {
     const report = (message: string, checker: string): void =>
       this.#options.watch?.broken?.("somebody", message, checker);
     return this.#parts?.ask(question, cluster, report) ?? [];
@@ -277,7 +277,7 @@ export function runBlocks(blocks: readonly ScenarioBlock[], runner: LineRunner):
 }
 
 function inspect(
-  command: Exclude<LookCommand, { type: StoryQuestion }>,
+  command: Exclude<LookCommand, { type: ScenarioQuestion }>,
   cluster: Cluster,
 ): string[] {
   switch (command.type) {

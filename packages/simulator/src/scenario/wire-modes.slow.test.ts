@@ -1,4 +1,4 @@
-/** Packets as objects and packets as bytes tell the same story, whatever goes wrong in it. */
+/** Packets as objects and packets as bytes produce the same transcript under any fault. */
 import { describe, expect, test } from "vitest";
 import { sized } from "../../../../scripts/gate.mjs";
 import { StreamEnvelope } from "../../../hearsay/src/core/codec/index.ts";

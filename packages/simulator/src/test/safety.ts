@@ -10,7 +10,7 @@ import type { WorldEvent } from "../world/world-options.ts";
  * local, has 21.7 s.
  */
 const DEFAULT_EXCUSE_MS = 25_000;
-/** How long one that was paused may tell old news. */
+/** How long a node that was paused may report stale updates. */
 const CATCHING_UP_MS = 1000;
 
 export class Safety {
@@ -95,8 +95,8 @@ export class Safety {
     // What waited in a paused observer's socket was true when it was sent, and so was what waited in those
     // of others that went on with it and tell it a little later.
     const isCatchingUp = at - (this.#resumedAt.get(node) ?? -Infinity) <= CATCHING_UP_MS;
-    const newsAt = isCatchingUp ? (this.#pausedAt.get(node) ?? at) : at;
-    const isExcused = newsAt <= (this.#excused.get(name) ?? -1);
+    const updatedAt = isCatchingUp ? (this.#pausedAt.get(node) ?? at) : at;
+    const isExcused = updatedAt <= (this.#excused.get(name) ?? -1);
     if (world.isAlive(name) && !world.isPaused(name) && !isOldRun && !isExcused) {
       throw new Error(`${what}: it lives and can be reached`);
     }

@@ -1,6 +1,6 @@
 /**
  * Topics of a crowd on `Repaired(Plumtree)` over random links, without membership, sockets and
- * bytes. A story costs a hundredth of one with whole nodes. All nodes know at once who lives.
+ * bytes. A scenario costs a hundredth of one with whole nodes. All nodes know at once who lives.
  */
 import { Plumtree } from "../../../hearsay/src/gossip/plumtree/index.ts";
 import { Repaired } from "../../../hearsay/src/gossip/repair/index.ts";
@@ -11,7 +11,7 @@ import { RANDOM_LINKS, RandomLinks } from "../../../hearsay/src/gossip/random-li
 import { resolveTopicOptions } from "../../../hearsay/src/gossip/topic/api/topic-options.ts";
 import { Topic } from "../../../hearsay/src/gossip/topic/api/topic.ts";
 import { Crowd } from "../crowd/crowd.ts";
-import type { TopicStage } from "./topic-story.ts";
+import type { TopicStage } from "./topic-scenario.ts";
 import { Calls } from "../../../hearsay/src/runtime/calls/calls.ts";
 
 const CONFIG = {

@@ -121,7 +121,7 @@ describe.each(DETECTORS)("%s", (detector) => {
   });
 
   test("written out and read back at any time, all goes on as it would have", () => {
-    const story = (renews: boolean): unknown => {
+    const scenario = (renews: boolean): unknown => {
       const phi = { threshold: 2 };
       const { world, told } = make({ detector, failMs: 4000, phi }, { peers: "each" });
       for (let step = 0; step < 60; step++) {
@@ -134,7 +134,7 @@ describe.each(DETECTORS)("%s", (detector) => {
       expect(told.length).toBeGreaterThan(N);
       return told;
     };
-    expect(story(true)).toEqual(story(false));
+    expect(scenario(true)).toEqual(scenario(false));
   });
 });
 

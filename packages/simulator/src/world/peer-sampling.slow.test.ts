@@ -104,7 +104,7 @@ test("beside membership nobody has to name a contact, and the dead are out of al
 });
 
 test("nodes that are written out and read back all the time have the same views in the end", () => {
-  const story = (everyMs: number): string[][] => {
+  const scenario = (everyMs: number): string[][] => {
     const sampled = new Sampled({ seed: 4, network: { latencyMs: [1, 20], loss: 0.1 } });
     for (const name of NAMES) sampled.enter(name);
     for (let at = 0; at < 6000; at += 60) {
@@ -113,5 +113,5 @@ test("nodes that are written out and read back all the time have the same views 
     }
     return NAMES.map((name) => sampled.viewOf(name));
   };
-  expect(story(60)).toEqual(story(0));
+  expect(scenario(60)).toEqual(scenario(0));
 });

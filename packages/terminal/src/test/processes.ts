@@ -16,7 +16,7 @@ export const PROGRAM: string = fileURLToPath(
 /** A bound for a test of processes that hangs, not for a slow one: other tests keep the machine busy. */
 export const PROCESS_TEST_MS = 300_000;
 
-/** News that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
+/** An update that gossip has missed comes with a state exchange, every 30 s. Two may be needed, and the first can be late. */
 const PATIENCE_MS = 120_000;
 
 export class Command {

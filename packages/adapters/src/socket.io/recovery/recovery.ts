@@ -65,7 +65,7 @@ export interface Transport {
   close(): void;
 }
 
-export interface RecoveryPorts {
+export interface RecoveryDependencies {
   servers(): string[];
   /** Sends to one server or to all. */
   greet(greeting: Greeting, server?: string): void;
@@ -80,7 +80,7 @@ export class Recovery {
   readonly journal: Journal;
   readonly sessions: SavedSessions;
   readonly #program: ProgramNode;
-  readonly #ports: RecoveryPorts;
+  readonly #dependencies: RecoveryDependencies;
   /** The servers that stamp their events. */
   readonly #peers = new Map<string, { readonly run: string; hasClosed: boolean }>();
   readonly #reported = new Set<string>();
@@ -90,10 +90,10 @@ export class Recovery {
   #hasSaidGoodbye = false;
 
   /** @param hasEmitted whether events without stamps have left this server already */
-  constructor(program: ProgramNode, ports: RecoveryPorts, hasEmitted: boolean) {
+  constructor(program: ProgramNode, dependencies: RecoveryDependencies, hasEmitted: boolean) {
     const now = (): number => program.platform.now();
     this.#program = program;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
     this.journal = new Journal(now);
     this.journal.expect([this.run, hasEmitted ? 1 : 0]);
     this.sessions = new SavedSessions(this.journal, now);
@@ -116,7 +116,10 @@ export class Recovery {
 
   /** Tells a server, or all, how many events this one has emitted. */
   greet(server?: string): void {
-    this.#ports.greet({ type: "hello", stamp: [this.run, this.journal.countOf(this.run)] }, server);
+    this.#dependencies.greet(
+      { type: "hello", stamp: [this.run, this.journal.countOf(this.run)] },
+      server,
+    );
   }
 
   down(server: string): void {
@@ -142,7 +145,7 @@ export class Recovery {
     this.#peers.set(server, { run, hasClosed: false });
     // The server may have enabled recovery after it got the first greeting.
     this.greet(server);
-    if (this.#hasSaidGoodbye) this.#ports.greet({ type: "bye" }, server);
+    if (this.#hasSaidGoodbye) this.#dependencies.greet({ type: "bye" }, server);
   }
 
   /** `undefined` is no answer. */
@@ -163,10 +166,13 @@ export class Recovery {
   async #restore(nsp: string, pid: string, offset: string): Promise<Restored | undefined> {
     const mark = this.journal.position;
     const claim: Claim = { type: "claim", nsp, pid, offset };
-    const asked = this.#ports.servers();
+    const asked = this.#dependencies.servers();
     const own = this.#claim(claim);
     // Also for a session of this server: the answers prove that no sender has crashed unnoticed.
-    const answers = await this.#ports.call(own === undefined ? claim : { type: "sync" }, CLAIM_MS);
+    const answers = await this.#dependencies.call(
+      own === undefined ? claim : { type: "sync" },
+      CLAIM_MS,
+    );
     if (answers === undefined) return undefined;
     if (this.#unstamped().some((server) => asked.includes(server))) this.#reportUnstamped();
     const claimed = own ?? (answers[0] as Claimed | undefined);
@@ -184,7 +190,7 @@ export class Recovery {
     this.#isClosing = true;
     if (this.#restoring.size > 0) await this.#finishRestoring();
     this.#hasReleased = true;
-    const transports = this.#ports.release();
+    const transports = this.#dependencies.release();
     if (!this.sessions.isEmpty) await this.#transferSessions();
     // Only now, so that no client looks for a session that is in flight.
     for (const transport of transports) transport.close();
@@ -203,8 +209,8 @@ export class Recovery {
   async #transferSessions(): Promise<void> {
     // The first to answer, so that a paused server does not hold up the shutdown.
     const successor = await Promise.any(
-      this.#ports.servers().map(async (server) => {
-        const [mark] = (await this.#ports.call({ type: "mark" }, TRANSFER_MS, server)) ?? [];
+      this.#dependencies.servers().map(async (server) => {
+        const [mark] = (await this.#dependencies.call({ type: "mark" }, TRANSFER_MS, server)) ?? [];
         return typeof mark === "number" ? { server, mark } : Promise.reject();
       }),
     ).catch(() => {});
@@ -213,7 +219,7 @@ export class Recovery {
     const { progress } = this.journal;
     const archives = this.sessions.takeAll();
     const adoption: Adoption = { type: "adopt", archives, progress, mark };
-    if ((await this.#ports.call(adoption, TRANSFER_MS, server)) !== undefined) return;
+    if ((await this.#dependencies.call(adoption, TRANSFER_MS, server)) !== undefined) return;
     this.report(
       `timed out while transferring sessions to ${server}: their clients may get new sessions`,
     );
@@ -222,7 +228,7 @@ export class Recovery {
   /** Tells the other servers that they have all events of this one. */
   sayGoodbye(): void {
     this.#hasSaidGoodbye = true;
-    this.#ports.greet({ type: "bye" });
+    this.#dependencies.greet({ type: "bye" });
   }
 
   /** Undoes `handOver` and `sayGoodbye` for a new server in this process. */
@@ -241,7 +247,7 @@ export class Recovery {
 
   #claim({ nsp, pid, offset }: Claim): Claimed | undefined {
     // The client may notice a broken connection long before its server does.
-    for (const transport of this.#ports.release(pid)) transport.close();
+    for (const transport of this.#dependencies.release(pid)) transport.close();
     const [session, events] = this.sessions.take(nsp, pid, offset) ?? [];
     if (session === undefined || events === undefined || this.#unstamped().length > 0)
       return undefined;
@@ -261,14 +267,14 @@ export class Recovery {
     use: (events: EventEntry[]) => T,
   ): Promise<T | undefined> {
     const isUnsure = this.journal.isBehind(progress) || this.#unstamped().length > 0;
-    if (isUnsure) await this.#ports.call({ type: "sync" }, CLAIM_MS);
+    if (isUnsure) await this.#dependencies.call({ type: "sync" }, CLAIM_MS);
     const events = this.#unstamped().length > 0 ? undefined : this.journal.beyond(progress, mark);
     return events && use(events);
   }
 
   /** Servers that send events only to the rooms of connected clients, or have not greeted this one yet. */
   #unstamped(): string[] {
-    return this.#ports.servers().filter((server) => !this.#peers.has(server));
+    return this.#dependencies.servers().filter((server) => !this.#peers.has(server));
   }
 
   #reportUnstamped(): void {

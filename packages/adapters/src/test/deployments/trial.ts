@@ -93,8 +93,8 @@ export async function runDeployment(plan: Plan, seed: number, plant?: Plant): Pr
     const settledBy = cluster.now() + SETTLE_WITHIN_MS;
     // The death of a member can still cause damage, so the run lasts until all deaths are known.
     const knowsSurvivors = (node: HearsayNode): boolean => {
-      const living = node.members().filter(({ state }) => state === "alive" || state === "suspect");
-      return living.length === history.survivors.length;
+      const live = node.members().filter(({ state }) => state === "alive" || state === "suspect");
+      return live.length === history.survivors.length;
     };
     do await cluster.sleep("1s");
     while (!deployment.nodes.every(knowsSurvivors) && cluster.now() < settledBy);

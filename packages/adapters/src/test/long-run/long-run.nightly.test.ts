@@ -12,7 +12,7 @@ const RETENTION_MINUTES = 10;
 
 /** The noise that each measure may have, as a factor and an amount. */
 const TOLERANCES = {
-  // The simulator keeps a host and a story for each of four replaced instances (allow 16 KiB each),
+  // The simulator keeps a host and a transcript for each of four replaced instances (allow 16 KiB each),
   // and the number of live rows varies (64 KiB). A leak of 330 bytes for each request exceeds the sum.
   heapBytes: [1, 131_072],
   // Buffers hold the simulated files and the rows of maps, so they vary like the files.
@@ -35,8 +35,8 @@ async function run(
   hours: readonly number[],
   minutes = RETENTION_MINUTES,
 ): Promise<Usage[]> {
-  const words = ["--expose-gc", PROGRAM, level, requests, minutes, ...hours].map(String);
-  const { stdout } = await promisify(execFile)(process.execPath, words);
+  const args = ["--expose-gc", PROGRAM, level, requests, minutes, ...hours].map(String);
+  const { stdout } = await promisify(execFile)(process.execPath, args);
   return stdout
     .trim()
     .split("\n")

@@ -1,5 +1,5 @@
 /**
- * The agent itself over HTTP: whether it is well, what it counts, and what happens.
+ * The agent's health, metrics and events over HTTP.
  *
  *     GET /health    the process answers        GET /metrics      counters, for Prometheus
  *     GET /ready     it may be counted on       GET /v1/events    what happens, as server-sent events

@@ -108,8 +108,8 @@ function viewOf(aggregate: Aggregate): z.output<typeof aggregatesSchema>["aggreg
 function latestOf(aggregate: Aggregate): AggregateResult {
   const result = aggregate.result();
   if (result !== undefined && result.ageMs <= RESULT_TIMEOUT_MS) return result;
-  const [message, cure] = [noResult(aggregate), "use POST to collect the values of all nodes"];
-  throw new HearsayError("ERR_TIMEOUT", `${message}; ${cure}`);
+  const [message, remedy] = [noResult(aggregate), "use POST to collect the values of all nodes"];
+  throw new HearsayError("ERR_TIMEOUT", `${message}; ${remedy}`);
 }
 
 function noResult({ name }: Aggregate): string {

@@ -1,5 +1,5 @@
 /**
- * What happened last, numbered, for any number of readers at their own pace.
+ * A ring buffer of numbered recent events, which each reader follows at its own pace.
  *
  *     node ──▶ [ 17 18 19 20 21 22 ] ──▶ a reader that has 19
  *              oldest       newest   ──▶ one that comes back with 18 (Last-Event-ID): 19, 20, …

@@ -1,5 +1,5 @@
 /**
- * Why a member is what it is, in JSON: facts for programs, sentences for people.
+ * Explains a member's state in JSON: facts for programs, and sentences for people.
  * @module
  */
 import type { Explanation, HistoryEntry } from "hearsay";

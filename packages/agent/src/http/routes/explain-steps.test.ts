@@ -29,7 +29,7 @@ it("lists the ping, the relays and the ping over TCP, with their times", () => {
   expect(stepsTo({ ...PROBE, tcp: "undecryptable" })[2]?.text).toMatch(/keys or labels differ/u);
 });
 
-it("lists confirmations, and nothing for news", () => {
+it("lists confirmations, and nothing for a gossiped update", () => {
   const expired = {
     type: "suspicionExpired",
     startedAt: 0 as Instant,

@@ -27,7 +27,7 @@ const TCP_TEXTS: Readonly<Record<string, string>> = {
   undecryptable: "Its answer over TCP could not be read: keys or labels differ.",
 };
 
-/** Oldest first; empty if the node only received the news. */
+/** Oldest first; empty if the node only received the update. */
 export function stepsTo(reason: Reason): StepJson[] {
   switch (reason.type) {
     case "probeFailed":

@@ -4,7 +4,7 @@
  *     GET  /v1/topics                    open and known topics
  *     POST /v1/topics/:topic             publishes the body unchanged
  *     GET  /v1/topics/:topic/messages    what is published, as server-sent events
- *     GET  /v1/overlay                   links, eager and lazy, and spares
+ *     GET  /v1/overlay                   links, eager and lazy, and passive peers
  *
  * @module
  */

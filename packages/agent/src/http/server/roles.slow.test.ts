@@ -59,8 +59,8 @@ beforeAll(async () => {
     "map-policy": "majority",
     "event-handler": `member-join=exit 3 # ${SCRIPT_PASSWORD}`,
   };
-  const words = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
-  agent = new Command(["agent", "--ready-json", ...words]);
+  const args = Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, value]);
+  agent = new Command(["agent", "--ready-json", ...args]);
   await agent.shows(/\n/u);
   ({ http } = JSON.parse(agent.stdout));
 });

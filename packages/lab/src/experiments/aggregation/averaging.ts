@@ -274,7 +274,7 @@ class Failing implements PeerSampler {
 
 export const AVERAGING = experiment(OPTIONS, {
   name: "averaging",
-  story: "pairs of nodes average their values, cycle by cycle",
+  description: "pairs of nodes average their values, cycle by cycle",
   lesson:
     "Each exchange makes two values equal and preserves their sum. The variance therefore falls by the same factor in every cycle, regardless of the number of nodes, which gives a straight line on this axis.",
   measures: {

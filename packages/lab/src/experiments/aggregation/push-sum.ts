@@ -98,7 +98,7 @@ function run(parameters: Parameters, seed: number): Sample {
 
 export const PUSH_SUM = experiment(OPTIONS, {
   name: "push-sum",
-  story: "in each round, every node sends half of its sum to a peer",
+  description: "in each round, every node sends half of its sum to a peer",
   lesson:
     "No node waits for an answer. Each node sends half of its sum and half of its weight to a peer, so the totals over all nodes stay the same. Every estimate converges to the mean, and each round halves the variance, which gives a straight line on this axis.",
   measures: {

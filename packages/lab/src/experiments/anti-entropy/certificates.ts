@@ -96,7 +96,7 @@ function run(parameters: Parameters, seed: number): Sample {
 
 export const CERTIFICATES = experiment(OPTIONS, {
   name: "certificates",
-  story: "a key is deleted while one node is away with an old copy, and then returns",
+  description: "a key is deleted while one node is away with an old copy, and then returns",
   measures: {
     had: "nodes with the key before the deletion",
     hidden: "nodes with the key while the node with the old copy is away",

@@ -135,7 +135,7 @@ class TwoReplicas {
 
 const SETS = experiment(OPTIONS, {
   name: "reconcile",
-  story: "two replicas with many keys reconcile until they are equal",
+  description: "two replicas with many keys reconcile until they are equal",
   lesson:
     "Two replicas compare checksums of key ranges, and split only the ranges that differ. The cost therefore depends on the number of differences, not on the number of keys.",
   measures: {

@@ -90,7 +90,7 @@ const NEAR_AND_FAR =
 
 export const SPREAD = experiment(OPTIONS, {
   name: "spread",
-  story:
+  description:
     "some of many replicas are changed, and the run continues until every replica has every change",
   measures: {
     lastCycles: "cycles until all replicas have all changes; -1 for never",

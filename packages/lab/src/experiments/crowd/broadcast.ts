@@ -39,7 +39,7 @@ export type BroadcastParameters = ParametersOf<typeof COMMON_OPTIONS>;
 
 interface Broadcaster<T extends OptionTable> {
   readonly name: string;
-  readonly story: string;
+  readonly description: string;
   readonly options: T;
   /** Makes the tenants of all nodes, which share what never changes. */
   tenants(parameters: ParametersOf<T>, overlay: string): (context: CrowdContext) => Tenant;
@@ -84,13 +84,13 @@ const TREE: PlotSpec = {
 export function broadcastExperiment<const T extends OptionTable>(
   broadcaster: Broadcaster<T>,
 ): Experiment<ParametersOf<T> & BroadcastParameters> {
-  const { name, story, lesson, options, plots = [], eager } = broadcaster;
+  const { name, description, lesson, options, plots = [], eager } = broadcaster;
   const { parent: _, ...withoutTree } = MEASURES;
   const made = experiment(
     { ...COMMON_OPTIONS, ...(options as OptionTable) },
     {
       name,
-      story,
+      description,
       ...(lesson !== undefined && { lesson }),
       measures: eager === undefined ? withoutTree : MEASURES,
       plots: [

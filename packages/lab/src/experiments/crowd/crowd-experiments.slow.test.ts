@@ -49,8 +49,8 @@ test.each(CROWDS)(
   async (row) => {
     const { protocol, one } = row;
     const { out } = await hearsay(protocol, one.name, "--help");
-    const words = out.replaceAll(/\s+/gu, " ");
-    for (const { doc } of Object.values(one.options ?? {})) expect(words).toContain(doc);
+    const helpText = out.replaceAll(/\s+/gu, " ");
+    for (const { doc } of Object.values(one.options ?? {})) expect(helpText).toContain(doc);
   },
 );
 

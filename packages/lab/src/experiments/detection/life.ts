@@ -76,7 +76,7 @@ function clusterOf(
   return new DetectorCluster({ seed, n, loss, latencyMs, detection: detectionOf(parameters) });
 }
 
-/** Measures of `swim life` that apply here: detectors carry no news, and no node joins. */
+/** Measures of `swim life` that apply here: detectors carry no updates, and no node joins. */
 const MEASURED = [
   "formedMs",
   "falsePositives",
@@ -92,7 +92,8 @@ const MEASURED = [
 
 export const DETECTOR_LIFE = experiment(LIFE_OPTIONS, {
   name: "life",
-  story: "a cluster with only a failure detector starts and runs idle; nodes crash, and then churn",
+  description:
+    "a cluster with only a failure detector starts and runs idle; nodes crash, and then churn",
   measures: Object.fromEntries(MEASURED.map((name) => [name, SWIM_LIFE.measures[name] ?? ""])),
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),
   run: life,
@@ -116,7 +117,7 @@ const TROUBLE_OPTIONS = {
 
 export const DETECTOR_ANOMALIES = experiment(TROUBLE_OPTIONS, {
   name: "anomalies",
-  story:
+  description:
     "some nodes are repeatedly cut off, paused or slowed, in a cluster with only a failure detector",
   measures: ANOMALIES.measures,
   check: (parameters) => resolveDetectionConfig(detectionOf(parameters)),

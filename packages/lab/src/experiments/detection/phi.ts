@@ -132,7 +132,7 @@ function crossing(level: (at: number) => number, limit: number, from: number): n
 
 export const ARRIVALS = experiment(ARRIVAL_OPTIONS, {
   name: "arrivals",
-  story: "heartbeats come at random intervals, and then stop",
+  description: "heartbeats come at random intervals, and then stop",
   lesson:
     "A detector that has learned the usual intervals knows how likely a silence is: at φ = 3, one in 1,000 live nodes is silent for that long.",
   measures: {
@@ -155,7 +155,7 @@ const SILENCE_OPTIONS = {
 
 export const SILENCE = experiment(SILENCE_OPTIONS, {
   name: "silence",
-  story: "the mean and deviation are known, and no heartbeat arrives",
+  description: "the mean and deviation are known, and no heartbeat arrives",
   lesson:
     "φ grows with the length of the silence. The more regular the heartbeats were, the sooner φ reaches a threshold.",
   measures: { phi: "φ", silenceMs: "silence with this φ, ms" },

@@ -119,7 +119,7 @@ function quantile(counts: readonly number[], part: number, samples: number): num
 
 export const ROUNDS = experiment(OPTIONS, {
   name: "rounds",
-  story: "all nodes are alive, and send their table to a peer in each round",
+  description: "all nodes are alive, and send their table to a peer in each round",
   lesson:
     "Most heartbeats are a few rounds old when they arrive, and each additional round of age is several times less likely. A timeout of a few more rounds therefore makes false positives very rare.",
   measures: {

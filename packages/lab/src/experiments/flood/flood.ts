@@ -18,7 +18,7 @@ const OPTIONS = {
 
 const SPREAD = broadcastExperiment({
   name: "spread",
-  story: "broadcasts flood the links of an overlay, one in each cycle",
+  description: "broadcasts flood the links of an overlay, one in each cycle",
   lesson:
     "Flooding reaches all nodes over the shortest paths, but every broadcast is expensive: a node receives a copy over nearly all of its links. Plumtree floods only the first broadcast.",
   options: OPTIONS,

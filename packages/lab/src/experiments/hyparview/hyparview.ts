@@ -42,7 +42,7 @@ function crowdOf(parameters: ParametersOf<typeof OPTIONS>, seed: number): Crowd 
 
 const VIEWS = experiment(OPTIONS, {
   name: "views",
-  story: "nodes join one after another and shuffle; then the overlay graph is measured",
+  description: "nodes join one after another and shuffle; then the overlay graph is measured",
   lesson:
     "A few links per node connect the whole cluster. Most nodes have a full active view, and the farthest node is only a few hops away.",
   measures: {

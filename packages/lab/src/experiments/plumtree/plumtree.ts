@@ -35,7 +35,7 @@ const OPTIONS = {
 
 const SPREAD = broadcastExperiment({
   name: "spread",
-  story: "broadcasts on Plumtree's tree over an overlay, one in each cycle",
+  description: "broadcasts on Plumtree's tree over an overlay, one in each cycle",
   options: OPTIONS,
   lesson:
     "The first message floods all links. A link that delivers a duplicate is pruned, and the remaining links form a tree, so each later message needs only one copy per node. The pruned links carry announcements, which repair the tree when nodes crash.",

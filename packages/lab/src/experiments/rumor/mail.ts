@@ -115,7 +115,7 @@ function treeEpidemic(parameters: ParametersOf<typeof TREE>, seed: number): Epid
 
 const SPREAD = experiment(MAIL, {
   name: "spread",
-  story: "one publication is sent to all nodes by its origin",
+  description: "one publication is sent to all nodes by its origin",
   lesson:
     "Direct mail is the fastest method, but one node does all the work, and lost messages are not repaired. Compare --loss 0,0.1 and --repair-ms 0,1000.",
   measures: EPIDEMIC_MEASURES,
@@ -125,7 +125,7 @@ const SPREAD = experiment(MAIL, {
 
 const COORDINATED = experiment(MAIL, {
   name: "coordinated",
-  story: "one publication goes to a coordinator, which sends it to all nodes",
+  description: "one publication goes to a coordinator, which sends it to all nodes",
   lesson: "A coordinator does the work for all senders, so all delivery stops when it crashes.",
   measures: EPIDEMIC_MEASURES,
   check: (parameters) => coordinatedEpidemic(parameters, 1),
@@ -134,7 +134,7 @@ const COORDINATED = experiment(MAIL, {
 
 const TREE_SPREAD = experiment(TREE, {
   name: "tree",
-  story: "one publication goes down a spanning tree, which repairs packet loss by ack or nak",
+  description: "one publication goes down a spanning tree, which repairs packet loss by ack or nak",
   lesson:
     "A tree needs one copy per node and spreads the work, but all nodes below a crashed node are cut off.",
   measures: EPIDEMIC_MEASURES,

@@ -114,7 +114,7 @@ function protocolOf(parameters: Parameters): EpidemicProtocol {
 
 const SPREAD = experiment(OPTIONS, {
   name: "spread",
-  story: "one rumor spreads until no node sends it any more",
+  description: "one rumor spreads until no node sends it any more",
   lesson:
     "A rumor spreads quickly, but dies out before all nodes have it, because most nodes soon contact peers that already know it, and stop. With a larger k they stop later, so fewer nodes are missed and more messages are sent.",
   measures: { ...EPIDEMIC_MEASURES, ...EPIDEMIC_STATES },

@@ -59,7 +59,7 @@ type Parameters = ParametersOf<typeof OPTIONS>;
 
 const VIEWS = experiment(OPTIONS, {
   name: "views",
-  story:
+  description:
     "nodes exchange parts of their views; the graph of all views is measured, and then some nodes crash",
   lesson:
     "Each node knows only a few others, yet any two nodes are only a few hops apart. Dead nodes disappear from the views, because only live nodes put fresh entries into circulation.",

@@ -301,7 +301,7 @@ function introduce(machines: readonly ThreeWayExchange[]): void {
 
 export const SCUTTLEBUTT = experiment(OPTIONS, {
   name: "load",
-  story: "nodes write keys continuously, and exchange the missing changes up to a limit",
+  description: "nodes write keys continuously, and exchange the missing changes up to a limit",
   lesson:
     "As long as an exchange has room for all changes, a node is only seconds behind, and receives no change twice. At a higher write rate, the backlog grows until the writes stop.",
   measures: {

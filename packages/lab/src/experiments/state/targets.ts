@@ -52,7 +52,7 @@ function run({ live, dead, seeds, rounds }: Parameters, seed: number): Sample {
 
 export const TARGETS = experiment(OPTIONS, {
   name: "targets",
-  story: "a node chooses its peers, round by round",
+  description: "a node chooses its peers, round by round",
   measures: {
     toDead: "share of rounds in which it contacts a dead member",
     toSeed: "share of rounds in which it also contacts a live seed",

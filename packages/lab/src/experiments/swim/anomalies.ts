@@ -43,7 +43,7 @@ export interface AnomalyParameters extends ClusterParameters {
 
 export const ANOMALIES: Experiment<AnomalyParameters> = {
   name: "anomalies",
-  story: "some nodes are repeatedly cut off, paused or slowed",
+  description: "some nodes are repeatedly cut off, paused or slowed",
   measures: {
     atHealthy: "healthy members that healthy nodes declared dead",
     atSick: "healthy members that impaired nodes declared dead",
@@ -152,7 +152,7 @@ function planCrashes(
       for (const other of lab.live) {
         if (!isTroubled.has(other) && lab.view(other).has(name)) crash.observers.add(other);
       }
-      // A dead node gets no news of later deaths.
+      // A dead node gets no updates about later deaths.
       for (const { observers } of plan.values()) observers.delete(name);
     });
   }

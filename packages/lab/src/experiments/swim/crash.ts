@@ -51,7 +51,7 @@ const SETTLED_ROUNDS = 3;
 
 export const CRASH: Experiment<CrashParameters> = {
   name: "crash",
-  story: "nodes crash, are declared dead by all, and come back",
+  description: "nodes crash, are declared dead by all, and come back",
   lesson:
     "No member notices the crash until one of them probes the node. The suspicion then reaches all members in a few rounds of gossip. The members wait, because a node that is merely slow can still refute the suspicion. When the suspicion times out, all members declare the node dead almost simultaneously.",
   measures: {

@@ -15,7 +15,7 @@ export interface GroupParameters extends ClusterParameters {
 
 export const GROUP: Experiment<GroupParameters> = {
   name: "group",
-  story: "processes join one after another, on a network with packet loss",
+  description: "processes join one after another, on a network with packet loss",
   measures: {
     size: "members that a node sees at the end, itself included; one value for each node",
   },

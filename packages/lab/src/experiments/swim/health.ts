@@ -22,7 +22,7 @@ const MAX_RECOVERY_MS = 600_000;
 
 export const HEALTH: Experiment<HealthParameters> = {
   name: "health",
-  story: "one member is cut off from all others, and connected again",
+  description: "one member is cut off from all others, and connected again",
   measures: {
     worst: "worst score of local health; 0 is healthy",
     firstFailure: "score after the first failed probe",

@@ -9,7 +9,7 @@ import { GROUP } from "./group.ts";
 import { HEALTH } from "./health.ts";
 import { JOIN } from "./join.ts";
 import { LIFE } from "./life.ts";
-import { NEWS } from "./news.ts";
+import { DISSEMINATION } from "./dissemination.ts";
 import { ORDER } from "./order.ts";
 import { REST } from "./rest.ts";
 import { SUSPICION } from "./suspicion.ts";
@@ -19,7 +19,7 @@ export const SWIM_EXPERIMENTS: readonly Experiment[] = [
   CRASH,
   REST,
   JOIN,
-  NEWS,
+  DISSEMINATION,
   ORDER,
   VERDICTS,
   GROUP,

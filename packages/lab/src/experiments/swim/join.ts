@@ -14,7 +14,7 @@ export interface JoinParameters extends ClusterParameters {
 
 export const JOIN: Experiment<JoinParameters> = {
   name: "join",
-  story: "all nodes of a cluster start at the same time; then more join, one after another",
+  description: "all nodes of a cluster start at the same time; then more join, one after another",
   measures: {
     formedMs: "time until all nodes that started together see each other, without packet loss, ms",
     joinMs: "time from a node's join until it and all others see each other, ms",

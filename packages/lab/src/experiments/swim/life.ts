@@ -2,7 +2,7 @@
  * Several experiments with one cluster in one run, so that a table of many cells forms only one
  * cluster for each:
  *
- *     start together ─▶ rest ─▶ news ─▶ joins ─▶ crashes ─▶ come and go
+ *     start together ─▶ rest ─▶ updates ─▶ joins ─▶ crashes ─▶ come and go
  *
  * Each part is the experiment of that name.
  * @module
@@ -13,7 +13,7 @@ import type { ClusterParameters } from "../lab-cluster.ts";
 import { Meter } from "../meter.ts";
 import { crashMembers } from "./crash.ts";
 import { joinMembers } from "./join.ts";
-import { spreadNews } from "./news.ts";
+import { spreadUpdates } from "./dissemination.ts";
 import { countTraffic } from "./rest.ts";
 
 export interface LifeParameters extends ClusterParameters {
@@ -31,7 +31,7 @@ const MAX_MS = 30_000;
 
 export const LIFE: Experiment<LifeParameters> = {
   name: "life",
-  story: "a cluster starts and runs idle; tags change, nodes join, crash, and then churn",
+  description: "a cluster starts and runs idle; tags change, nodes join, crash, and then churn",
   measures: {
     formedMs: "time until all nodes that started together see each other, without packet loss, ms",
     falsePositives: "members declared dead in steady state, summed over all nodes",
@@ -80,7 +80,7 @@ export const LIFE: Experiment<LifeParameters> = {
     });
     const rest = countTraffic(lab, meter, { ...parameters, churnSeconds: 0 });
     lab.listen(undefined);
-    const news = spreadNews(lab, { ...parameters, maxMs: MAX_MS });
+    const news = spreadUpdates(lab, { ...parameters, maxMs: MAX_MS });
     const joins = joinMembers(lab, { ...parameters, maxMs: MAX_MS });
     const crashes = crashMembers(lab, { ...parameters, until: "dead", maxMs: MAX_MS });
     const churn = countTraffic(lab, meter, parameters);

@@ -22,7 +22,7 @@ export interface OrderParameters extends ClusterParameters {
 
 export const ORDER: Experiment<OrderParameters> = {
   name: "order",
-  story: "the order and timing of probes in an idle cluster",
+  description: "the order and timing of probes in an idle cluster",
   measures: {
     gap: "rounds between two probes of the same member by the same node",
     firstMs: "time from a random moment until the next probe of a given member, ms",

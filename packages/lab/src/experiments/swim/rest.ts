@@ -29,7 +29,7 @@ const MEASURES = {
 
 export const REST: Experiment<RestParameters> = {
   name: "rest",
-  story: "traffic in steady state, or under churn",
+  description: "traffic in steady state, or under churn",
   measures: MEASURES,
   defaults: { ...CLUSTER_DEFAULTS, seconds: 60, churnSeconds: 0 },
   docs: {

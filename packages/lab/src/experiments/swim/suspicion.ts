@@ -34,7 +34,7 @@ const SUSPECT = "m1";
 
 export const SUSPICION: Experiment<SuspicionParameters> = {
   name: "suspicion",
-  story:
+  description:
     "one node suspects a member, other nodes confirm the suspicion, and the member does not refute it",
   measures: { ms: "time from the suspicion to the declaration of death, ms" },
   defaults: { n: 128, confirmations: 0, membership: {} },

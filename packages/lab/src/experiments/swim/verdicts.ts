@@ -31,14 +31,14 @@ interface Round {
 }
 
 /**
- * Suspicions last longer than every refutation needs, and news is rare, so that most rounds begin with a target that
+ * Suspicions last longer than every refutation needs, and updates are rare, so that most rounds begin with a target that
  * is alive. 64 is the upper end of the option, and 4 is memberlist's default.
  */
 const LONG_SUSPICION: MembershipOptions = { suspicionMult: 64, retransmitMult: 4 };
 
 export const VERDICTS: Experiment<VerdictParameters> = {
   name: "verdicts",
-  story: "packets are lost at random, and all nodes are healthy",
+  description: "packets are lost at random, and all nodes are healthy",
   measures: {
     failed: "1 for each probe that ended with a suspicion, else 0",
   },

@@ -29,7 +29,7 @@ function formed(count: number): Promise<readonly HearsayNode[]> {
 }
 
 describe("an aggregate", () => {
-  test("tells every node the same, follows values, and an epoch after a kill counts the living", () =>
+  test("tells every node the same, follows values, and an epoch after a kill counts the live nodes", () =>
     cluster.run(async () => {
       const made = await formed(6);
       let extra = 0;

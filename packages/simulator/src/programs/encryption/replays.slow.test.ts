@@ -92,7 +92,7 @@ const closedPort = (address: Address) => address.replace(/:\d+$/u, ":1") as Addr
 afterEach(() => void vi.restoreAllMocks());
 
 describe("a network that replays whole streams", () => {
-  async function story(old: readonly string[], steps = ["later", "a", "b", "both"]) {
+  async function scenario(old: readonly string[], steps = ["later", "a", "b", "both"]) {
     const { cluster, ran, talk, form, replayAll } = site(new Set(old));
     await cluster.run(
       async () => {
@@ -120,7 +120,7 @@ describe("a network that replays whole streams", () => {
   }
 
   test("runs no handler twice: at once, later, and after restarts of either side", async () => {
-    const ran = await story([]);
+    const ran = await scenario([]);
     expect(repeated(ran)).toEqual([]);
     for (const kind of ["channel", "message", "request"]) {
       expect(
@@ -133,7 +133,7 @@ describe("a network that replays whole streams", () => {
 
   test("runs handlers twice without the handshake", async () => {
     // Requests, channels and topics also have sequence numbers of their own.
-    expect(kindsOf(repeated(await story(["a", "b"], ["later"])))).toEqual(["message"]);
+    expect(kindsOf(repeated(await scenario(["a", "b"], ["later"])))).toEqual(["message"]);
   });
 });
 

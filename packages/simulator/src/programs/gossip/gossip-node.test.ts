@@ -8,9 +8,9 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 
 const BUG = new Error("no such field");
 const never = () => new Promise<never>(() => {});
-const errorWith = (code: string, words: string) => ({
+const errorWith = (code: string, expected: string) => ({
   code,
-  message: expect.stringContaining(words),
+  message: expect.stringContaining(expected),
 });
 
 function buggy(): never {

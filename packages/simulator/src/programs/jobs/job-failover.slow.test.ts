@@ -212,7 +212,7 @@ test("a full or damaged disk is reported, and costs no run", async () => {
   expect(said).toContain("votes in ring billing is damaged");
 });
 
-test("a lost majority is reported with its cure, which works a day later and from any node", async () => {
+test("a lost majority is reported with its remedy, which works a day later and from any node", async () => {
   const { cluster, kill, troubles, running, expectOneAfterAnother } = await start("abc", {
     policy: "majority",
   });
@@ -410,8 +410,10 @@ test("a member that joins, or gains weight, stops no key that stays", async () =
       await cluster.sleep(1);
       for (const [i, key] of keys.entries()) seen[i]!.add(actorsOf(key));
     }
-    const stories = seen.map((actors) => [...actors].join(">"));
-    expect(stories.filter((story) => !/^([a-d])(>>?(?!\1)[bd])?$/u.test(story))).toEqual([]);
-    expect(stories.some((story) => story.length > 1)).toBe(true);
+    const sequences = seen.map((actors) => [...actors].join(">"));
+    expect(sequences.filter((sequence) => !/^([a-d])(>>?(?!\1)[bd])?$/u.test(sequence))).toEqual(
+      [],
+    );
+    expect(sequences.some((sequence) => sequence.length > 1)).toBe(true);
   }
 });

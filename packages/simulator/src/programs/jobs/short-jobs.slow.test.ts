@@ -19,7 +19,7 @@ test.each(CASES)(
   { timeout: 300_000 },
   async ({ atOnce, copies, lifeMs }) => {
     const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: [0.2, 2] } });
-    const story = async (): Promise<void> => {
+    const scenario = async (): Promise<void> => {
       const keeper = await cluster.launch({ name: "keeper" });
       const [results, runs] = [keeper.map("results"), keeper.counter("runs")];
       let started = 0;
@@ -36,6 +36,6 @@ test.each(CASES)(
       await Promise.all(Array.from({ length: atOnce }, work));
       expect([results.size, runs.value]).toEqual([JOBS, JOBS]);
     };
-    await cluster.run(story, { within: "1h" });
+    await cluster.run(scenario, { within: "1h" });
   },
 );

@@ -158,7 +158,7 @@ describe("with an arbiter", () => {
     },
   );
 
-  test("a living leader restores a deleted record, and no lease ends", async () => {
+  test("a live leader restores a deleted record, and no lease ends", async () => {
     for (const seed of SEEDS) {
       const fleet = await blueAndGreen(seed);
       fleet.arbiter.delete("cron");

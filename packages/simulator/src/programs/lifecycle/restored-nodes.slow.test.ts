@@ -14,7 +14,7 @@ import { makeNode } from "../../../../hearsay/src/node/machine/make-node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 /** The recording of each node's first process. */
-async function recordStory(): Promise<Map<string, string>> {
+async function recordScenario(): Promise<Map<string, string>> {
   const cluster = new VirtualCluster({ seed: 5, network: { latencyMs: [1, 20] } });
   const texts = new Map<string, string>();
   const optionsOf = (name: string) => {
@@ -48,7 +48,7 @@ async function recordStory(): Promise<Map<string, string>> {
 }
 
 test("a node that is restored after each of its inputs has the outputs of the original", async () => {
-  for (const [name, text] of await recordStory()) {
+  for (const [name, text] of await recordScenario()) {
     const { head, records } = readRecording(text);
     const phoenix = new Phoenix(
       () => makeNode(head.config as Blueprint, {}, () => []),

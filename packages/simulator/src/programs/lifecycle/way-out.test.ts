@@ -16,7 +16,7 @@ interface Trio {
   readonly msOf: (promise: Promise<unknown>) => Promise<number>;
 }
 
-function withTrio(story: (trio: Trio) => Promise<void>, options?: CommonOptions): Promise<void> {
+function withTrio(scenario: (trio: Trio) => Promise<void>, options?: CommonOptions): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
     const [a, b, c] = await cluster.form(["a", "b", "c"], options);
@@ -28,7 +28,7 @@ function withTrio(story: (trio: Trio) => Promise<void>, options?: CommonOptions)
       await promise;
       return cluster.now() - began;
     };
-    await story({ cluster, a, b, c, troubles, msOf });
+    await scenario({ cluster, a, b, c, troubles, msOf });
   });
 }
 
@@ -59,15 +59,15 @@ describe("close", () => {
       b.topic("news").subscribe(({ value }) => heard.push(value));
       const [news, flags] = [a.topic("news"), a.map("flags")];
       b.map("flags");
-      const lastWords = async (who: string): Promise<string> => {
+      const publishOnExit = async (who: string): Promise<string> => {
         await cluster.sleep("2s");
         void flags.set(who, true);
         void news.publish(who);
         return who;
       };
-      a.single("job", ({ signal }) => aborted(signal).then(() => lastWords("job")));
-      a.onClose("part", () => lastWords("part"));
-      a.handle("slow", () => lastWords("handler"));
+      a.single("job", ({ signal }) => aborted(signal).then(() => publishOnExit("job")));
+      a.onClose("part", () => publishOnExit("part"));
+      a.handle("slow", () => publishOnExit("handler"));
       await cluster.sleep("5s");
       const answer = b.requestTo("a", "slow");
       await cluster.sleep(100);

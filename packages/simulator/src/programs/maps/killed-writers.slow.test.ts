@@ -47,7 +47,7 @@ test.runIf(hasTurn(2))(
         await cluster.sleep(200);
       }
     };
-    const story = async (): Promise<void> => {
+    const scenario = async (): Promise<void> => {
       await cluster.form(["keeper", "busy", "away", "off"], OPTIONS, open);
       for (const node of cluster.nodes) await add(node, 10_000);
       await cluster.sleep("10s");
@@ -73,7 +73,7 @@ test.runIf(hasTurn(2))(
       await Promise.all([add(late, 7), add(late, 8, "all")]);
       await cluster.sleep("5s");
     };
-    await cluster.run(story, { within: "2h" });
+    await cluster.run(scenario, { within: "2h" });
     expect(cluster.nodes.map((node) => node.counter("hits").value)).toEqual(Array(4).fill(total));
     expect(troubles.toSorted()).toEqual(["away", "off"]);
   },

@@ -8,7 +8,7 @@ const NAMES = Array.from({ length: 12 }, (_, i) => `n${i}`);
 const maps = { antiEntropy: { intervalMs: 3_600_000 } };
 
 describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
-  async function story(
+  async function scenario(
     tell: (cluster: VirtualCluster, nodes: HearsayNode[]) => Promise<void>,
   ): Promise<void> {
     const cluster = new VirtualCluster({ seed, network: { latencyMs: 1 } });
@@ -16,7 +16,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
   }
 
   test("from the only other holder, without a pause", () =>
-    story(async (cluster) => {
+    scenario(async (cluster) => {
       const [writer, holder] = [cluster.node("n0").map("m"), cluster.node("n7").map("m")];
       await Promise.all([writer.ready(), holder.ready()]);
       await writer.set("first", 1, { copies: 1, timeoutMs: 50 });
@@ -25,7 +25,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
     }));
 
   test.each(["hang", "have ended"])("while all other holders but one %s", (fate) =>
-    story(async (cluster, nodes) => {
+    scenario(async (cluster, nodes) => {
       await Promise.all(nodes.map((node) => node.map("m").ready()));
       const [writer, holder] = [cluster.node("n0").map("m"), cluster.node("n7").map("m")];
       await writer.set("before", 0, { copies: 1 });
@@ -41,7 +41,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
   );
 
   test("from a member that opens the map later", () =>
-    story(async (cluster) => {
+    scenario(async (cluster) => {
       const written = cluster.node("n0").map("m").set("k", 1, { copies: 1 });
       await cluster.sleep("4s");
       const began = cluster.now();
@@ -51,7 +51,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
     }));
 
   test("from a member that joins later", () =>
-    story(async (cluster) => {
+    scenario(async (cluster) => {
       const written = cluster.node("n0").map("m").set("k", 1, { copies: 1 });
       await cluster.sleep("4s");
       const options = { name: "late", seeds: ["n3"], maps: { ...maps, holdAll: true } };
@@ -61,7 +61,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
     }));
 
   test("while an earlier one waits for more copies than there are members", () =>
-    story(async (cluster) => {
+    scenario(async (cluster) => {
       const [writer, holder] = [cluster.node("n0").map("m"), cluster.node("n7").map("m")];
       await Promise.all([writer.ready(), holder.ready()]);
       const hopeless = writer.set("a", 1, { copies: 20 }).catch((error: unknown) => error);
@@ -71,7 +71,7 @@ describe.each([1, 2])("seed %i: a write gets its copy", (seed) => {
     }));
 
   test("after a cut that is shorter than its time limit", () =>
-    story(async (cluster, nodes) => {
+    scenario(async (cluster, nodes) => {
       await Promise.all(nodes.map((node) => node.map("m").ready()));
       cluster.partition(["n0"], NAMES.slice(1));
       cluster.setTimeout(() => cluster.repair(), "2s");

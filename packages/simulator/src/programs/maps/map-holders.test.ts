@@ -7,7 +7,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 /** No regular comparison comes to the rescue. */
 const maps = { antiEntropy: { intervalMs: 3_600_000 } };
 
-async function story<const Names extends readonly string[]>(
+async function scenario<const Names extends readonly string[]>(
   names: Names,
   options: Omit<NodeOptions, "name">,
   tell: (cluster: VirtualCluster, nodes: { [K in keyof Names]: HearsayNode }) => Promise<void>,
@@ -22,7 +22,7 @@ async function open(...nodes: HearsayNode[]): Promise<void> {
 
 describe("ready()", () => {
   test("waits for the only holder while that stands still", () =>
-    story(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
+    scenario(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
       await open(a);
       await a.map("m").set("k", 1);
       cluster.pause(a, "3500ms");
@@ -31,7 +31,7 @@ describe("ready()", () => {
     }));
 
   test("waits for a holder that stood still when this node joined", () =>
-    story(["a"], { maps }, async (cluster, [a]) => {
+    scenario(["a"], { maps }, async (cluster, [a]) => {
       await a.map("m").set("k", 1);
       const b = await cluster.launch({ name: "b", seeds: ["a"], maps });
       await b.ready();
@@ -41,7 +41,7 @@ describe("ready()", () => {
     }));
 
   test("does not wait for a holder whose process has ended", () =>
-    story(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
+    scenario(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
       await open(a);
       await cluster.kill(a);
       const began = cluster.now();
@@ -50,7 +50,7 @@ describe("ready()", () => {
     }));
 
   test("gets the map through a third member", () =>
-    story(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
+    scenario(["a", "b", "c"], { maps }, async (cluster, [a, b]) => {
       await open(a);
       await a.map("m").set("k", "x".repeat(5000));
       cluster.links.bridge([["a"], ["c"], ["b"]]);
@@ -59,7 +59,7 @@ describe("ready()", () => {
     }));
 
   test.each(["a", "b", "c"])("has the snapshot of %s when all start again", (keeper) =>
-    story(["a", "b", "c"], { maps: { ...maps, snapshots: "data" } }, async (cluster, nodes) => {
+    scenario(["a", "b", "c"], { maps: { ...maps, snapshots: "data" } }, async (cluster, nodes) => {
       const map = cluster.node(keeper).map("m");
       await map.ready();
       await map.set("k", 1);
@@ -75,7 +75,7 @@ describe('copies: "all"', () => {
   const all = { copies: "all" } as const;
 
   test("does not wait when the node is alone, or the only holder", () =>
-    story(["a", "b"], { maps }, async (cluster, [a]) => {
+    scenario(["a", "b"], { maps }, async (cluster, [a]) => {
       const alone = await cluster.launch({ name: "alone" });
       const began = cluster.now();
       for (const node of [alone, a]) await node.map("m").set("k", 1, all);
@@ -83,7 +83,7 @@ describe('copies: "all"', () => {
     }));
 
   test("takes one round trip, for maps, sets and counters", () =>
-    story(["a", "b", "c"], { maps }, async (cluster, nodes) => {
+    scenario(["a", "b", "c"], { maps }, async (cluster, nodes) => {
       const [a, , c] = nodes;
       await Promise.all(
         nodes.flatMap((node) => [open(node), node.set("s").ready(), node.counter("n").ready()]),
@@ -103,7 +103,7 @@ describe('copies: "all"', () => {
     }));
 
   test("waits for a slow holder, and for 0.75 s for one that hangs, once", () =>
-    story(["a", "b", "c"], { maps }, async (cluster, [a, b, c]) => {
+    scenario(["a", "b", "c"], { maps }, async (cluster, [a, b, c]) => {
       await open(a, b, c);
       const write = async (value: number): Promise<number> => {
         const began = cluster.now();
@@ -120,7 +120,7 @@ describe('copies: "all"', () => {
     }));
 
   test("of a node that has just started reaches the holders", () =>
-    story(["a", "b"], { maps }, async (cluster, nodes) => {
+    scenario(["a", "b"], { maps }, async (cluster, nodes) => {
       await open(...nodes);
       const script = await cluster.launch({ name: "script", seeds: ["a"], maps });
       await script.map("m").set("k", 1, all);
@@ -128,7 +128,7 @@ describe('copies: "all"', () => {
     }));
 
   test("reaches a holder that opens the map meanwhile", () =>
-    story(["a", "b", "c", "d"], { maps }, async (cluster, [a, b, c, d]) => {
+    scenario(["a", "b", "c", "d"], { maps }, async (cluster, [a, b, c, d]) => {
       await open(a, b, c);
       await d.map("other").ready();
       cluster.pause(c, 200);
@@ -139,7 +139,7 @@ describe('copies: "all"', () => {
     }));
 
   test("holds for more large writes at once than a session takes, beside writes with one copy", () =>
-    story(["a", "b"], { maps }, async (_, [a, b]) => {
+    scenario(["a", "b"], { maps }, async (_, [a, b]) => {
       await open(a, b);
       const value = "x".repeat(60_000);
       const write = (i: number): Promise<void> =>
@@ -149,7 +149,7 @@ describe('copies: "all"', () => {
     }));
 
   test("fails if a holder has no room for the write", () =>
-    story(["a"], { maps }, async (cluster, [a]) => {
+    scenario(["a"], { maps }, async (cluster, [a]) => {
       const limits = { maxEntries: 1 };
       await open(a, await cluster.launch({ name: "b", seeds: ["a"], maps: { ...maps, limits } }));
       for (const key of ["1", "2"]) await a.map("m").set(key, 1, all);
@@ -158,13 +158,13 @@ describe('copies: "all"', () => {
     }));
 
   test("is the only word for copies", () =>
-    story(["a"], {}, async (_, [a]) => {
+    scenario(["a"], {}, async (_, [a]) => {
       await expect(a.map("m").set("k", 1, { copies: "most" as "all" })).rejects.toThrow('or "all"');
     }));
 });
 
 test("the first write of a node that has just started reaches all holders without a regular comparison", () =>
-  story(["a", "b", "c"], { maps }, async (cluster, nodes) => {
+  scenario(["a", "b", "c"], { maps }, async (cluster, nodes) => {
     await open(...nodes);
     const script = await cluster.launch({ name: "script", seeds: ["a"], maps });
     await script.map("m").set("k", 1);
@@ -174,7 +174,7 @@ test("the first write of a node that has just started reaches all holders withou
   }));
 
 test("writes that are awaited in a row take one round trip each, and reach the other holders together", () =>
-  story(["a", "b", "c"], { maps }, async (cluster, nodes) => {
+  scenario(["a", "b", "c"], { maps }, async (cluster, nodes) => {
     await open(...nodes);
     const began = cluster.now();
     for (let i = 0; i < 10; i++) await nodes[0].map("m").set(`${i}`, i, { copies: 1 });
@@ -184,7 +184,7 @@ test("writes that are awaited in a row take one round trip each, and reach the o
   }));
 
 test("a busy map is still compared, so a change that missed a holder comes within five rounds", () =>
-  story(["a", "b", "c"], {}, async (cluster, [a, b, c]) => {
+  scenario(["a", "b", "c"], {}, async (cluster, [a, b, c]) => {
     await open(a, b, c);
     const keepBusy = async (seconds: number): Promise<void> => {
       for (let i = 0; i < 100 * seconds; i++) {
@@ -203,7 +203,7 @@ test("a busy map is still compared, so a change that missed a holder comes withi
   }));
 
 test("a script hands a new map to a member with holdAll", () =>
-  story(["agent"], { maps: { ...maps, holdAll: true } }, async (cluster, [agent]) => {
+  scenario(["agent"], { maps: { ...maps, holdAll: true } }, async (cluster, [agent]) => {
     const script = await cluster.launch({ name: "script", seeds: ["agent"] });
     await script.map("m").set("k", 1);
     await script.stop();
@@ -212,7 +212,7 @@ test("a script hands a new map to a member with holdAll", () =>
   }));
 
 test("hasMap finds the maps of members and snapshots, and opens none", () =>
-  story(["a"], {}, async (cluster, [a]) => {
+  scenario(["a"], {}, async (cluster, [a]) => {
     await a.counter("of a").add(1);
     const b = await cluster.launch({ name: "b", seeds: ["a"], maps: { snapshots: "data" } });
     expect(await b.hasMap("of a")).toBe(true);

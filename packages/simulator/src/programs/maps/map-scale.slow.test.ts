@@ -57,7 +57,7 @@ interface Scene {
   readonly meter: Meter;
 }
 
-async function story(
+async function scenario(
   count: number,
   hasZones: boolean,
   tell: (scene: Scene) => Promise<void>,
@@ -82,7 +82,7 @@ async function open(nodes: readonly HearsayNode[], name = "m"): Promise<void> {
 }
 
 test("three holders among many work as three among three", () =>
-  story(hasTurn(4) ? 300 : 30, false, async ({ cluster, nodes }) => {
+  scenario(hasTurn(4) ? 300 : 30, false, async ({ cluster, nodes }) => {
     const holders = nodes.slice(5, 8);
     await open(holders);
     for (const [i, writer] of holders.entries()) {
@@ -99,7 +99,7 @@ test("three holders among many work as three among three", () =>
 
 describe.each([10, NODES])("among %i holders", (count) => {
   test("each has a write within 20 ms, for at most its size and a half plus 100 bytes", () =>
-    story(count, false, async ({ cluster, nodes, meter }) => {
+    scenario(count, false, async ({ cluster, nodes, meter }) => {
       await open(nodes, "sessions");
       const maps = nodes.map((node) => node.map("sessions"));
       // Opens the connections.
@@ -126,9 +126,9 @@ describe.each([10, NODES])("among %i holders", (count) => {
 });
 
 test("opening a map on all nodes, a partition and a deployment cost each node a bounded rate", () =>
-  story(NODES, false, async ({ cluster, nodes, meter }) => {
+  scenario(NODES, false, async ({ cluster, nodes, meter }) => {
     const opening = await meter.during(() => open(nodes));
-    // Each node gets a wave from each member, and sends its echo.
+    // Each node gets a multicast from each member, and acknowledges it.
     expect(opening.packets / NODES).toBeLessThan(
       DATAGRAMS_PER_SECOND + 2 * NODES + TREE_LEVELS * CONNECTION_PACKETS,
     );
@@ -177,21 +177,21 @@ test("opening a map on all nodes, a partition and a deployment cost each node a 
     isDeployed = true;
     const deployment = await rate;
     const replacedPerSecond = NODES / 10;
-    // The first wave of a new process brings each node an `alive` claim.
+    // The first multicast of a new process brings each node an `alive` claim.
     expect(deployment.datagrams).toBeLessThan(DATAGRAMS_PER_SECOND + replacedPerSecond);
-    // The first wave, its one repetition, and the wave of the names each cost every node a copy,
-    // an echo and an acknowledgement.
-    const waveSegments = 3 * 3;
+    // The first multicast, its one repetition, and the multicast of the names each cost every node a copy,
+    // the multicast's acknowledgement and the transport's.
+    const multicastSegments = 3 * 3;
     // The peers of the old process dial substitutes, and the new process gets its 2 log₂ n links. The
     // hand-over, the check of the exit, the join and the first copy need one connection each.
     const connectionSegments = ((2 * 2 * TREE_LEVELS + 4) * CONNECTION_PACKETS) / NODES;
     expect(deployment.segments).toBeLessThan(
-      replacedPerSecond * (waveSegments + connectionSegments),
+      replacedPerSecond * (multicastSegments + connectionSegments),
     );
   }));
 
-test("writes and waves go round a holder that has failed", () =>
-  story(20, false, async ({ cluster, nodes }) => {
+test("writes and multicasts bypass a replica that has failed", () =>
+  scenario(20, false, async ({ cluster, nodes }) => {
     await open(nodes);
     const [writer, ...others] = nodes.map((node) => node.map("m"));
     for (const node of nodes.slice(1, 4)) await cluster.kill(node);
@@ -203,7 +203,7 @@ test("writes and waves go round a holder that has failed", () =>
   }));
 
 test("idle maps cost a constant together, and a busy one is found among them", () =>
-  story(3, false, async ({ cluster, nodes, meter }) => {
+  scenario(3, false, async ({ cluster, nodes, meter }) => {
     const idleBytes = async (): Promise<number> => {
       await cluster.sleep("10s");
       return (await meter.during(() => cluster.sleep("10s"))).bytes / 10 / nodes.length;
@@ -230,7 +230,7 @@ test("idle maps cost a constant together, and a busy one is found among them", (
 
 describe("with zones", () => {
   test("a write, and the contents for newcomers, cross into each other zone once", () =>
-    story(NODES, true, async ({ cluster, nodes, meter }) => {
+    scenario(NODES, true, async ({ cluster, nodes, meter }) => {
       const value = "x".repeat(60_000);
       // The first name of a node starts its directory, which the opening of `empty` does not repeat.
       await open(nodes, "earlier");
@@ -254,7 +254,7 @@ describe("with zones", () => {
     }));
 
   test("a copy is in another zone, unless that is silent", () =>
-    story(4, true, async ({ cluster, nodes }) => {
+    scenario(4, true, async ({ cluster, nodes }) => {
       const [writer, far, , near] = nodes as [HearsayNode, HearsayNode, HearsayNode, HearsayNode];
       await open([writer, far, near]);
       cluster.pause(far, 300);

@@ -80,7 +80,7 @@ describe("a map keeps what was written", () => {
         waits.push(cluster.now() - before);
       });
     }
-    // A wait depends on the callbacks that are ahead in the queue. It takes the directory's wave, and then a question to each member.
+    // A wait depends on the callbacks that are ahead in the queue. It takes the directory's acknowledged multicast, and then a question to each member.
     expect(waits.reduce((sum, ms) => sum + ms) / waits.length).toBeLessThan(12_000);
     expect(Math.max(...waits)).toBeLessThan(15_000);
   });

@@ -33,9 +33,9 @@ test.each(AILMENTS)(
       node.on("update", (event) => events.push(event));
       node.on("tenant", (event) => events.push(event));
     }
-    const cure = afflict(cluster, ailment, "sick", others);
+    const heal = afflict(cluster, ailment, "sick", others);
     await cluster.sleep("115s");
-    cure();
+    heal();
     await cluster.sleep("45s");
     const reason = ailment === "blocked" ? "eventLoop" : "network";
     for (const node of nodes) {

@@ -9,7 +9,7 @@ import { VirtualCluster } from "../virtual-cluster.ts";
 const NAMES = Array.from({ length: 10 }, (_, i) => `n${i}`);
 const [OLD, NEW] = ["the old secret of this test, 1", "a-new-secret-for-this-test-0123456789"];
 
-const living = (node: HearsayNode) => node.stats().members.alive;
+const liveCount = (node: HearsayNode) => node.stats().members.alive;
 
 function troublesOf(node: HearsayNode): HearsayError[] {
   const troubles: HearsayError[] = [];
@@ -50,7 +50,7 @@ async function startTogether(seed: number, policy: "all" | "majority", isRegistr
       return cluster.launch({ name, discovery }, (node) => node.single("job", job, { policy }));
     });
     const nodes = await Promise.all(starts);
-    await cluster.until(() => nodes.every((node) => living(node) === 10) && runs.now === 1);
+    await cluster.until(() => nodes.every((node) => liveCount(node) === 10) && runs.now === 1);
     await Promise.all(nodes.map((node) => node.ready()));
     await cluster.sleep("3s");
   });
@@ -141,7 +141,7 @@ describe("a node with discovery", () => {
         expect.stringContaining("lists nothing, not even this instance"),
       ]);
       listed = ["a", "b"];
-      await cluster.until(() => nodes.every((node) => living(node) === 2), { within: "6s" });
+      await cluster.until(() => nodes.every((node) => liveCount(node) === 2), { within: "6s" });
     });
   });
 
@@ -151,7 +151,7 @@ describe("a node with discovery", () => {
     ["gives no list", () => "a,b", 'got "a,b"'],
     ["gives a wrong entry", () => ["a,b"], 'got the entry "a,b"'],
     ["gives too much", () => Array.from({ length: 20_000 }, () => "a"), "more than 16384"],
-  ])("reports a provider that %s, and the cluster goes on", async (_, broken, words) => {
+  ])("reports a provider that %s, and the cluster goes on", async (_, broken, expected) => {
     const cluster = new VirtualCluster();
     await cluster.run(async () => {
       let find: () => unknown = () => ["a", "b"];
@@ -163,11 +163,11 @@ describe("a node with discovery", () => {
       const lone = await cluster.launch({ name: "c", discovery });
       expect(await lone.ready()).toBe("alone");
       expect(troubles).toMatchObject([
-        { code: "ERR_DISCOVERY", message: expect.stringContaining(words) },
+        { code: "ERR_DISCOVERY", message: expect.stringContaining(expected) },
       ]);
-      expect([a, b].map(living)).toEqual([2, 2]);
+      expect([a, b].map(liveCount)).toEqual([2, 2]);
       find = () => ["a"];
-      await cluster.until(() => living(lone) === 3, { within: "11s" });
+      await cluster.until(() => liveCount(lone) === 3, { within: "11s" });
       expect(await lone.ready()).toBe("joined");
     });
   });
@@ -211,7 +211,7 @@ describe("a secret", () => {
       for (const secret of [`${NEW},${old}`, NEW]) {
         for (let i = 0; i < 3; i++) {
           nodes.push(await launch(secret));
-          await cluster.until(() => nodes.every((node) => living(node) === 4), { within: "3s" });
+          await cluster.until(() => nodes.every((node) => liveCount(node) === 4), { within: "3s" });
           for (const from of nodes) {
             for (const { name } of nodes) expect(await from.requestTo(name, "echo", i)).toBe(i);
           }
@@ -230,7 +230,7 @@ describe("a secret", () => {
       const b = await cluster.launch({ name: "b", discovery: "auto", secret: NEW });
       const ofB = troublesOf(b);
       expect(await b.ready()).toBe("alone");
-      expect([a, b].map(living)).toEqual([1, 1]);
+      expect([a, b].map(liveCount)).toEqual([1, 1]);
       expect(ofA.map(({ code }) => code)).toContain("ERR_STRANGER");
       expect(ofB.map(({ code }) => code)).toContain("ERR_JOIN");
     });

@@ -103,13 +103,13 @@ describe.each(CASES.filter(([, { length }]) => length > 0))(
       const healthy = await measure(cluster, callers);
       const histories = POLICIES.map((policy) => followKey(cluster, policy));
 
-      const cure = afflict(cluster, ailment, "sick", others);
+      const heal = afflict(cluster, ailment, "sick", others);
       const began = cluster.now();
       await cluster.sleep("2m");
       const results = await measure(cluster, callers);
       // Ten minutes of 100 members take too long even for the nightly run.
       if (isNightly && size === 5) await cluster.sleep(began + 600_000 - cluster.now());
-      cure();
+      heal();
       await cluster.sleep("200s");
 
       expect([...healthy, ...results].filter(({ failed }) => failed >= 0.01)).toEqual([]);

@@ -7,7 +7,7 @@ import type { HearsayNode } from "../../../../hearsay/src/node/node.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const local = { preset: "local" } as const;
-const text = (words: string): Uint8Array => new TextEncoder().encode(words);
+const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 
 function queued(node: HearsayNode): number {
   return Object.values(node.stats().queues).reduce((sum, { messages }) => sum + messages, 0);
@@ -24,7 +24,7 @@ function heardBy(node: HearsayNode): string[] {
 }
 
 describe("a node that has nobody to tell", () => {
-  test("keeps no news, and is heard by the first who comes", async () => {
+  test("queues no updates, and is heard by the first node that joins", async () => {
     const cluster = new VirtualCluster({ seed: 1 });
     const a = await cluster.launch({ ...local, name: "a" });
     for (let i = 0; i < 500; i++) a.broadcast(text("silence"));
@@ -204,8 +204,8 @@ test("members that are replaced one after the other stay one cluster, however fa
       await cluster.sleep("3s");
       const names = nodes.map(({ name }) => `${name} alive`);
       for (const node of nodes) {
-        const living = rows(node, false).filter((row) => row.endsWith("alive"));
-        expect(living, `seed ${seed}`).toEqual(names);
+        const live = rows(node, false).filter((row) => row.endsWith("alive"));
+        expect(live, `seed ${seed}`).toEqual(names);
       }
     }
   }

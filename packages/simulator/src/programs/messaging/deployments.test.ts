@@ -49,7 +49,7 @@ test("a request that was on its way finds the channels still open", async () => 
   });
 });
 
-test("a node that has missed the news of a member learns it from a refused request", async () => {
+test("a node that has missed the update about a member learns it from a refused request", async () => {
   const cluster = new VirtualCluster({ seed: 1 });
   await cluster.run(async () => {
     const membership = { pushPullIntervalMs: 3_600_000, probeIntervalMs: 600_000 };

@@ -10,7 +10,7 @@ import { PresenceTable } from "../../../../hearsay/src/cluster/presence/api/pres
 import { VirtualDeployment } from "../../deployments/index.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
-/** The differences that a node sees in a room, in words. */
+/** Describes the differences that a node sees in a room. */
 function follow(node: HearsayNode, room = "lobby"): string[] {
   const told: string[] = [];
   node.presence(room).watch((diff) => {

@@ -16,7 +16,7 @@ function troublesOf(node: HearsayNode): HearsayError[] {
   return troubles;
 }
 
-describe("a broken link between two living members", () => {
+describe("a broken link between two live members", () => {
   const cuts = {
     "both ways": (cluster: VirtualCluster) => cluster.links.cut(between(["a"], ["b"])),
     "from the asker": (cluster: VirtualCluster) => cluster.links.cut(way(["a"], ["b"])),

@@ -72,7 +72,7 @@ test("the judge objects to each kind of wrong diagnosis", async () => {
   expect(kinds(FAULTS["healthy"] as Fault, right)).toEqual(["false alarm"]);
 });
 
-test("the advised size cures a small MTU", async () => {
+test("the advised size fixes a small MTU", async () => {
   const options = { composition: { packetBytes: 1000 } };
   const cluster = await struck({ ...(FAULTS["an MTU of 1,000"] as Fault), options });
   expect(findingsOf(await cluster.run(() => cluster.node("a").examine()))).toEqual([]);
@@ -82,11 +82,11 @@ test("explain names the wrong key of a dead member, and not of one that was kill
   const cluster = await struck(FAULTS["a wrong key"] as Fault);
   await cluster.kill("e");
   await cluster.sleep("2m");
-  const words = (name: string): string => cluster.node("a").explainInWords(name).join("\n");
-  expect(words("f")).toMatch(
+  const description = (name: string): string => cluster.node("a").explainInWords(name).join("\n");
+  expect(description("f")).toMatch(
     /refused traffic from the member's host 10\.1\.1\.6: none of the receiver's keys decrypts it/u,
   );
-  expect(words("e")).not.toMatch(/key/u);
+  expect(description("e")).not.toMatch(/key/u);
 });
 
 test("a member that restarts with another cluster name dies for its old cluster", async () => {

@@ -33,13 +33,13 @@ test.for(TESTED)("%s: a member's keys move away, stay away, and return", async (
       const calls = healthy.flatMap((node) => POLICIES.map((name) => node.request(name, key)));
       return new Set(await Promise.all(calls));
     };
-    const cure = afflict(cluster, ailment, "sick", ["a", "b", "c", "d"]);
+    const heal = afflict(cluster, ailment, "sick", ["a", "b", "c", "d"]);
     for (let second = 0; second < sized(150, 600); second++) {
       await cluster.sleep("1s");
       expect(nodes.filter((node) => node.ring("majority").isMine(key)).length).toBeLessThan(2);
       if (second >= 120) expect(await servers()).toEqual(new Set(["b"]));
     }
-    cure();
+    heal();
     await cluster.sleep("3m");
     expect(await servers()).toEqual(new Set(["sick"]));
     expect(Math.max(moves.all, moves.majority)).toBeLessThanOrEqual(4);
@@ -70,9 +70,9 @@ test("a degraded member keeps its vote, jobs, locks and sole rings, and gets no 
     await cluster.sleep("10s");
     expect(runners.splice(0)).toContain("sick");
 
-    const cure = afflict(cluster, "blocked", "sick", []);
+    const heal = afflict(cluster, "blocked", "sick", []);
     await cluster.sleep("90s");
-    cure();
+    heal();
     await cluster.sleep("2s");
     expect(KEYS.filter((key) => sick.ring("r").isMine(key))).toEqual([]);
     expect(a.ring("r").view.voters).toContain("sick");

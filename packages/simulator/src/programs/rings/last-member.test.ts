@@ -1,5 +1,5 @@
 /**
- * The last living member leaves a ring while the lease of a dead one still lasts.
+ * The last live member leaves a ring while the lease of a dead one still lasts.
  * @module
  */
 import { expect, test } from "vitest";

@@ -76,8 +76,8 @@ test("a notice is sent again if a relay has left members out, and then no more",
   const { cluster, coordinator, hinted } = await start();
   const { passOn } = Notices.prototype;
   const relay = vi.spyOn(Notices.prototype, "passOn");
-  relay.mockImplementation(function (this: Notices, peer, wave, context) {
-    passOn.call(this, peer, { ...wave, reach: 0 }, context);
+  relay.mockImplementation(function (this: Notices, peer, multicast, context) {
+    passOn.call(this, peer, { ...multicast, reach: 0 }, context);
   });
   const old = coordinator("a");
   await cluster.run(() => cluster.node(old).close());

@@ -88,7 +88,7 @@ describe("with evidence of exits", () => {
         await service.kill(victims);
         const killedAt = cluster.now();
         await service.runs(victims.length === 1 && names.length > 2 ? 250 : 1000);
-        // An update that is sent before the news arrives has an unknown outcome.
+        // An update that is sent before the notification arrives has an unknown outcome.
         await cluster.sleep(20);
         expect(await service.add(survivor)).toBe(2);
         expect(cluster.now() - killedAt).toBeLessThan(1000);

@@ -13,17 +13,17 @@ const CONFLICTS = ["last-writer-wins", "observed-remove"] as const;
 /** Several steps of loading. */
 const MANY = 5000;
 
-interface Story {
+interface Fixture {
   readonly cluster: VirtualCluster;
   readonly troubles: string[];
   readonly start: (name: string, maps?: object) => Promise<HearsayNode>;
   readonly file: (name: string) => Uint8Array;
 }
 
-function tell(story: (story: Story) => Promise<void>, seed = 1): Promise<void> {
+function withFixture(steps: (fixture: Fixture) => Promise<void>, seed = 1): Promise<void> {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.01, 1] } });
   const troubles: string[] = [];
-  const start: Story["start"] = async (name, options) => {
+  const start: Fixture["start"] = async (name, options) => {
     const maps = { snapshots: "data", snapshotEveryMs: 1000, ...options };
     const node = cluster.createNode({ name, discovery: "auto", maps });
     node.on("trouble", ({ error }) => troubles.push(error.message));
@@ -31,7 +31,7 @@ function tell(story: (story: Story) => Promise<void>, seed = 1): Promise<void> {
     return node;
   };
   const file = (name: string): Uint8Array => cluster.disk(name).copy().get(FILE) as Uint8Array;
-  return cluster.run(() => story({ cluster, troubles, start, file }));
+  return cluster.run(() => steps({ cluster, troubles, start, file }));
 }
 
 async function open(node: HearsayNode, options: object = {}): Promise<ReplicatedMap<unknown>> {
@@ -54,7 +54,7 @@ function contentOf(map: ReplicatedMap<unknown>): Record<string, unknown> {
 
 describe("the log of a large map", () => {
   test("grows by the changes alone, until the snapshot is rewritten", () =>
-    tell(async ({ cluster, start, file }) => {
+    withFixture(async ({ cluster, start, file }) => {
       const map = await open(await start("a"));
       await fill(map, 10, LARGE);
       await cluster.sleep("2s");
@@ -72,7 +72,7 @@ describe("the log of a large map", () => {
     }));
 
   test("may be cut off at any byte", () =>
-    tell(async ({ cluster, troubles, start, file }) => {
+    withFixture(async ({ cluster, troubles, start, file }) => {
       const map = await open(await start("a"));
       await fill(map, 10, LARGE);
       await cluster.sleep("2s");
@@ -91,7 +91,7 @@ describe("the log of a large map", () => {
     }));
 
   test("gets the changes that a full disk has refused, and survives the loss of its file", () =>
-    tell(async ({ cluster, start }) => {
+    withFixture(async ({ cluster, start }) => {
       const map = await open(await start("a"));
       const disk = cluster.disk("a");
       await fill(map, 10, LARGE);
@@ -111,7 +111,7 @@ describe("the log of a large map", () => {
 
   describe.each(CONFLICTS)("with %s", (conflict) => {
     test("has the changes that were made while the snapshot was rewritten", () =>
-      tell(async ({ cluster, troubles, start }) => {
+      withFixture(async ({ cluster, troubles, start }) => {
         let file: Buffer | undefined;
         let appends = 0;
         let onPiece = async (): Promise<unknown> => undefined;
@@ -154,7 +154,7 @@ describe("the log of a large map", () => {
       }));
 
     test.for(seeds(1, 6))("has a saved state after each crash: seed %d", (seed) =>
-      tell(async ({ cluster, troubles, start }) => {
+      withFixture(async ({ cluster, troubles, start }) => {
         let state = seed % 2_147_483_646 || 1;
         const below = (limit: number): number => (state = (state * 48_271) % 2_147_483_647) % limit;
         let map = await open(await start("a"), { conflict });
@@ -180,7 +180,7 @@ describe("the log of a large map", () => {
   });
 
   test("keeps every acknowledged update of a map with a policy", () =>
-    tell(async ({ cluster, start }) => {
+    withFixture(async ({ cluster, start }) => {
       const policy = "majority";
       let last = 0;
       for (let crash = 0; crash < 3; crash++) {
@@ -197,16 +197,16 @@ describe("the log of a large map", () => {
 });
 
 describe("a snapshot that takes several steps to load", () => {
-  async function leave({ cluster, start }: Story, name: string, maps?: object): Promise<void> {
+  async function leave({ cluster, start }: Fixture, name: string, maps?: object): Promise<void> {
     await fill(await open(await start(name, maps)), MANY, 1);
     await cluster.sleep("2s");
     await cluster.kill(name);
   }
 
   test.for(seeds(1, 6))("is complete on every node that is ready: seed %d", (seed) =>
-    tell(async (story) => {
-      await leave(story, "a");
-      const nodes = await Promise.all([..."abc"].map((name) => story.start(name)));
+    withFixture(async (fixture) => {
+      await leave(fixture, "a");
+      const nodes = await Promise.all([..."abc"].map((name) => fixture.start(name)));
       const sizes = await Promise.all(nodes.map(async (node) => (await open(node)).size));
       expect(sizes).toEqual([MANY, MANY, MANY]);
     }, seed),
@@ -214,7 +214,7 @@ describe("a snapshot that takes several steps to load", () => {
 
   /** Restarts two nodes from their snapshots. That of b has `MANY` keys that a has deleted. */
   async function restartWithOutdated(
-    { cluster, start }: Story,
+    { cluster, start }: Fixture,
     stepMs: number,
   ): Promise<[HearsayNode, HearsayNode]> {
     const [a] = [await open(await start("a")), await open(await start("b"))];
@@ -234,8 +234,8 @@ describe("a snapshot that takes several steps to load", () => {
   test.for(seeds(4, 12))(
     "is no source for an outdated replica until its last step: seed %d",
     (seed) =>
-      tell(async (story) => {
-        const nodes = await restartWithOutdated(story, 1 + (seed % 4));
+      withFixture(async (fixture) => {
+        const nodes = await restartWithOutdated(fixture, 1 + (seed % 4));
         const sizes = await Promise.all(nodes.map(async (node) => (await open(node)).size));
         expect(sizes).toEqual([MANY, MANY]);
       }, seed),
@@ -248,24 +248,24 @@ describe("a snapshot that takes several steps to load", () => {
     ["node", 1],
     ["node", 1000],
   ] as const)("is handed over whole if the %s closes after %d rows", ([what, rows]) =>
-    tell(async (story) => {
-      const [a, b] = await restartWithOutdated(story, 5);
+    withFixture(async (fixture) => {
+      const [a, b] = await restartWithOutdated(fixture, 5);
       // The snapshot is read, and then waits for the answer of b.
-      if (rows === 0) story.cluster.pause("b", "900ms");
+      if (rows === 0) fixture.cluster.pause("b", "900ms");
       const [closing, staying] = [a.map("m"), b.map("m")];
       await new Promise<void>((resolve) => {
-        if (rows === 0) void story.cluster.sleep("700ms").then(resolve);
+        if (rows === 0) void fixture.cluster.sleep("700ms").then(resolve);
         closing.watch(() => closing.size >= rows && resolve());
       });
       expect(closing.size).toBeLessThan(MANY);
       await (what === "map" ? closing : a).close();
       await staying.ready();
-      expect([staying.size, story.troubles]).toEqual([MANY, []]);
+      expect([staying.size, fixture.troubles]).toEqual([MANY, []]);
     }),
   );
 
   test("deletes the keys again that an older snapshot has brought back", () =>
-    tell(async ({ cluster, start }) => {
+    withFixture(async ({ cluster, start }) => {
       const maps = { forgetAfterMs: 20_000 };
       const [a, b] = [await open(await start("a", maps)), await open(await start("b", maps))];
       await fill(a, MANY, 1);
@@ -287,9 +287,9 @@ describe("a snapshot that takes several steps to load", () => {
   test.each(["map", "node"])(
     "keeps its rows and new writes if the %s closes between two steps",
     (what) =>
-      tell(async (story) => {
-        await leave(story, "a");
-        const node = await story.start("a");
+      withFixture(async (fixture) => {
+        await leave(fixture, "a");
+        const node = await fixture.start("a");
         const map = node.map<unknown>("m");
         await map.set("early", 1);
         let closed: Promise<unknown> | undefined;
@@ -306,7 +306,7 @@ describe("a snapshot that takes several steps to load", () => {
         await closed;
         expect(sizeThen).toBeLessThan(MANY);
         await node.stop();
-        expect((await open(await story.start("a"))).size).toBe(MANY + 1);
+        expect((await open(await fixture.start("a"))).size).toBe(MANY + 1);
       }),
   );
 });

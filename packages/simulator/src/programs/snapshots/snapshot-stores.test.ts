@@ -6,7 +6,7 @@ import { VirtualCluster } from "../index.ts";
 
 const MAJORITY = { policy: "majority" } as const;
 
-interface Story {
+interface Fixture {
   readonly cluster: VirtualCluster;
   /** Each is `node code message`. */
   readonly troubles: string[];
@@ -14,10 +14,10 @@ interface Story {
   readonly start: (name: string, snapshots?: SnapshotStore | false) => Promise<HearsayNode>;
 }
 
-function tell(story: (story: Story) => Promise<void>): Promise<void> {
+function withFixture(steps: (fixture: Fixture) => Promise<void>): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1, network: { latencyMs: 1 } });
   const troubles: string[] = [];
-  const start: Story["start"] = async (name, store) => {
+  const start: Fixture["start"] = async (name, store) => {
     const maps = store === false ? {} : { snapshots: store ?? "data" };
     const node = cluster.createNode({ name, discovery: "auto", maps });
     node.on("trouble", ({ error }) => {
@@ -26,7 +26,7 @@ function tell(story: (story: Story) => Promise<void>): Promise<void> {
     await node.start();
     return node;
   };
-  return cluster.run(() => story({ cluster, troubles, start }));
+  return cluster.run(() => steps({ cluster, troubles, start }));
 }
 
 function storeOn(rows: Map<string, Uint8Array>, isExclusive?: boolean): SnapshotStore {
@@ -47,7 +47,7 @@ function draw(node: HearsayNode): Promise<number> {
 
 describe("a store of the user's", () => {
   test.each([undefined, false])("gets no votes if isExclusive is %s", (isExclusive) =>
-    tell(async ({ cluster, troubles, start }) => {
+    withFixture(async ({ cluster, troubles, start }) => {
       const rows = new Map<string, Uint8Array>();
       const nodes = [];
       for (const name of "abc") nodes.push(await start(name, storeOn(rows, isExclusive)));
@@ -66,7 +66,7 @@ describe("a store of the user's", () => {
   );
 
   test("keeps the votes if it is exclusive", () =>
-    tell(async ({ cluster, troubles, start }) => {
+    withFixture(async ({ cluster, troubles, start }) => {
       const rows = new Map<string, Uint8Array>();
       const first = await start("a", storeOn(rows, true));
       for (let i = 0; i < 3; i++) await draw(first);
@@ -77,7 +77,7 @@ describe("a store of the user's", () => {
     }));
 
   test("that is exclusive only in name is reported, and at most one node votes with it", () =>
-    tell(async ({ cluster, troubles, start }) => {
+    withFixture(async ({ cluster, troubles, start }) => {
       const rows = new Map<string, Uint8Array>();
       const a = await start("a", storeOn(rows, true));
       await draw(a);
@@ -93,7 +93,7 @@ describe("a store of the user's", () => {
     }));
 
   test("that is shared keeps its snapshot when a replica closes the map", () =>
-    tell(async ({ cluster, start }) => {
+    withFixture(async ({ cluster, start }) => {
       const rows = new Map<string, Uint8Array>();
       const [a, b] = [
         await start("a", storeOn(rows, false)),
@@ -109,7 +109,7 @@ describe("a store of the user's", () => {
 
 describe("a replica with a policy that has left", () => {
   test("does not wait for a successor without a disk", () =>
-    tell(async ({ start, troubles }) => {
+    withFixture(async ({ start, troubles }) => {
       const [server, script] = [await start("server"), await start("script", false)];
       await Promise.all([draw(server), draw(script)]);
       await server.close();
@@ -119,7 +119,7 @@ describe("a replica with a policy that has left", () => {
     }));
 
   test("joins and reports a ring that others have bootstrapped without its updates", () =>
-    tell(async ({ cluster, start, troubles }) => {
+    withFixture(async ({ cluster, start, troubles }) => {
       const a = await start("a");
       await draw(a);
       await a.close();
@@ -135,7 +135,7 @@ describe("a replica with a policy that has left", () => {
     [undefined, 2],
     [false, 1],
   ])("with keepSnapshot %s continues with the number %i", (keepSnapshot, next) =>
-    tell(async ({ start, troubles }) => {
+    withFixture(async ({ start, troubles }) => {
       const a = await start("a");
       await draw(a);
       await a.map("numbers").close(keepSnapshot === undefined ? {} : { keepSnapshot });
@@ -147,7 +147,7 @@ describe("a replica with a policy that has left", () => {
 
 describe("after a restart of all nodes", () => {
   /** The snapshot of `a` has the number 1, and that of `b` the number 5. */
-  async function leaveSnapshots({ start }: Story): Promise<void> {
+  async function leaveSnapshots({ start }: Fixture): Promise<void> {
     const [a, b] = [await start("a"), await start("b")];
     await Promise.all([a.map("m").ready(), b.map("m").ready()]);
     await a.map<number>("m").add("key");
@@ -157,9 +157,9 @@ describe("after a restart of all nodes", () => {
   }
 
   test("a node that has not opened a map contributes its newer snapshot", () =>
-    tell(async (story) => {
-      const { cluster, start, troubles } = story;
-      await leaveSnapshots(story);
+    withFixture(async (fixture) => {
+      const { cluster, start, troubles } = fixture;
+      await leaveSnapshots(fixture);
       const [a, b] = await Promise.all([start("a"), start("b")]);
       await a.map("m").ready({ complete: true });
       expect(await a.map<number>("m").add("key")).toBe(6);
@@ -172,9 +172,9 @@ describe("after a restart of all nodes", () => {
 
   test("a program can open the map at any moment of that", async () => {
     for (let waitMs = 0; waitMs < 400; waitMs += 1 + waitMs / 2) {
-      await tell(async (story) => {
-        const { cluster, start, troubles } = story;
-        await leaveSnapshots(story);
+      await withFixture(async (fixture) => {
+        const { cluster, start, troubles } = fixture;
+        await leaveSnapshots(fixture);
         const [a, b] = await Promise.all([start("a"), start("b")]);
         await Promise.all([a.ready(), b.ready()]);
         a.map("m");
@@ -188,9 +188,9 @@ describe("after a restart of all nodes", () => {
   });
 
   test("an unreadable snapshot is a gap for every node, and its keys arrive later", () =>
-    tell(async (story) => {
-      const { cluster, start, troubles } = story;
-      await leaveSnapshots(story);
+    withFixture(async (fixture) => {
+      const { cluster, start, troubles } = fixture;
+      await leaveSnapshots(fixture);
       cluster.disk("b").isDenied = true;
       const maps = (await Promise.all([start("a"), start("b")])).map((node) => node.map("m"));
       for (const map of maps) {
@@ -204,11 +204,11 @@ describe("after a restart of all nodes", () => {
     }));
 
   test("an unreadable snapshot is no gap beside a complete replica", () =>
-    tell(async (story) => {
-      await leaveSnapshots(story);
-      await (await story.start("b")).map("m").ready();
-      story.cluster.disk("a").isDenied = true;
-      const map = (await story.start("a")).map("m");
+    withFixture(async (fixture) => {
+      await leaveSnapshots(fixture);
+      await (await fixture.start("b")).map("m").ready();
+      fixture.cluster.disk("a").isDenied = true;
+      const map = (await fixture.start("a")).map("m");
       await map.ready({ complete: true });
       expect(map.get("key")).toBe(5);
     }));

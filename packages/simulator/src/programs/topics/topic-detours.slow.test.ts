@@ -90,10 +90,10 @@ test("a degraded member relays nothing until it has recovered", () => {
     const { nodes, copies } = await subscribed(cluster, 15);
     const usual = await copies();
     const relay = usual.findLastIndex((count) => count > 0);
-    const cure = afflict(cluster, "blocked", nodes[relay]!.name, []);
+    const heal = afflict(cluster, "blocked", nodes[relay]!.name, []);
     const count = (n: number) => () => nodes.every((node) => node.degraded().length === n);
     await cluster.until(count(1), { within: "3m" });
-    cure();
+    heal();
     await cluster.sleep("2s");
     expect((await copies())[relay]).toBe(0);
     await cluster.until(count(0), { within: "5m" });

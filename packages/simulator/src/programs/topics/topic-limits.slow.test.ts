@@ -26,12 +26,12 @@ async function publishOnMany(node: HearsayNode): Promise<void> {
 }
 
 function play(
-  story: (cluster: VirtualCluster, ann: HearsayNode, bob: HearsayNode) => Promise<void>,
+  scenario: (cluster: VirtualCluster, ann: HearsayNode, bob: HearsayNode) => Promise<void>,
 ): Promise<void> {
   const cluster = new VirtualCluster({ seed: 1 });
   return cluster.run(async () => {
     const [ann, bob] = await cluster.form(["ann", "bob"], SHORT_LOG);
-    await story(cluster, ann, bob);
+    await scenario(cluster, ann, bob);
   });
 }
 

@@ -1,13 +1,13 @@
 /**
- * Topics while nodes publish at the same moment, die and return: every living subscriber gets each message once, and none late.
+ * Topics while nodes publish at the same moment, die and return: every live subscriber gets each message once, and none late.
  *
  * `HEARSAY_SEEDS` is the number of seeds for the smallest clusters; larger ones get fewer.
  */
 import { expect, test } from "vitest";
 import { SEED, seeds, sized } from "../../../../../scripts/gate.mjs";
 import { TopicCrowd } from "../../test/topic-crowd.ts";
-import { playTopics } from "../../test/topic-story.ts";
-import type { StoryEnd, TopicStage } from "../../test/topic-story.ts";
+import { playTopics } from "../../test/topic-scenario.ts";
+import type { ScenarioEnd, TopicStage } from "../../test/topic-scenario.ts";
 import { VirtualCluster } from "../virtual-cluster.ts";
 
 const SEEDS = seeds(2, 40).length;
@@ -30,7 +30,7 @@ function stageOf(cluster: VirtualCluster): TopicStage {
   };
 }
 
-function playCluster(seed: number, size: number): Promise<StoryEnd> {
+function playCluster(seed: number, size: number): Promise<ScenarioEnd> {
   const cluster = new VirtualCluster({ seed, network: { latencyMs: [0.2, 2] } });
   return cluster.run(async () => {
     await cluster.form(Array.from({ length: size }, (_, i) => `n${i}`));
@@ -38,10 +38,10 @@ function playCluster(seed: number, size: number): Promise<StoryEnd> {
   });
 }
 
-const playCrowd = (seed: number, size: number): Promise<StoryEnd> =>
+const playCrowd = (seed: number, size: number): Promise<ScenarioEnd> =>
   playTopics(new TopicCrowd(seed, size), seed);
 
-const stories = [
+const scenarios = [
   ["whole nodes", 5, SEEDS, playCluster],
   ["whole nodes", 20, Math.ceil(SEEDS / 4), playCluster],
   ["whole nodes", sized(40, 100), Math.ceil(SEEDS / 40), playCluster],
@@ -50,7 +50,7 @@ const stories = [
   ["nodes that know who lives", sized(200, 500), Math.ceil(SEEDS / 4), playCrowd],
 ] as const;
 
-test.each(stories)("%s: %i of them, in %i stories", async (_, size, count, play) => {
+test.each(scenarios)("%s: %i of them, in %i scenarios", async (_, size, count, play) => {
   for (let seed = SEED; seed < SEED + count; seed++) {
     const { wrong, latestMs } = await play(seed, size);
     expect(wrong, `seed ${seed}`).toEqual([]);

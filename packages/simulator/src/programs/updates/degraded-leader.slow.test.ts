@@ -53,7 +53,7 @@ test.each(
   seeds(1, 5).flatMap((seed) => (["all", "majority"] as const).map((policy) => ({ policy, seed }))),
 )("a blocked leader loses only its leadership ($policy, seed $seed)", async ({ policy, seed }) => {
   const { cluster, sick, healthy, runs, lock, slowestMs } = await start(policy, seed);
-  const cure = afflict(cluster, "blocked", "sick", HEALTHY);
+  const heal = afflict(cluster, "blocked", "sick", HEALTHY);
   expect(await slowestMs()).toBeGreaterThan(400);
   const sums: Promise<number>[] = [];
   for (let after = 0; after < 30 && sums.length < 1500;) {
@@ -62,7 +62,7 @@ test.each(
     after += sick.degraded().length;
   }
   expect(new Set(await cluster.run(() => Promise.all(sums))).size).toBe(sums.length);
-  cure();
+  heal();
   await cluster.sleep("7s");
   cluster.pause("sick", 500);
   expect(await slowestMs()).toBeLessThan(60);

@@ -97,7 +97,7 @@ describe.each(CASES)("%s, %s", (strategy, direction) => {
     two.talk(two.b);
     two.wallMs += 86_400;
     const { messages, bytes } = two.talk(two.a);
-    // Peeling back says the newest entries with its first words: what differs is most likely among them.
+    // Peeling back sends the newest entries in its first payload: what differs is most likely among them.
     const most = strategy === "peelBack" ? 1200 : 200;
     if (strategy !== "full") expect([messages, bytes < most]).toEqual([1, true]);
   });

@@ -83,7 +83,7 @@ export class EntryTable<V> {
   }
 
   /** Returns the node that started to spread the entry in a slot. */
-  newsOriginOf(slot: number): string {
+  updateOriginOf(slot: number): string {
     return (
       this.certificateOf.get(slot)?.by ?? (this.origins[this.originOf[slot] as number] as string)
     );

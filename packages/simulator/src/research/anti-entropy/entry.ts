@@ -64,13 +64,13 @@ export const MAX_SITES = 16;
  */
 const MAX_SENT_ENTRIES = 1 << 20;
 
-/** When an entry was last made news: its stamp, or the activation of a certificate. */
-export function newsTimeOf({ stamp, certificate }: Entry<unknown>): number {
+/** When an entry was last updated: its stamp, or the activation of a certificate. */
+export function updateTimeOf({ stamp, certificate }: Entry<unknown>): number {
   return certificate?.activation ?? stamp;
 }
 
-/** The node that made it news then. */
-export function newsOriginOf({ origin, certificate }: Entry<unknown>): string {
+/** The node that made the last update. */
+export function updateOriginOf({ origin, certificate }: Entry<unknown>): string {
   return certificate?.by ?? origin;
 }
 
@@ -78,8 +78,8 @@ export function newsOriginOf({ origin, certificate }: Entry<unknown>): string {
 export function isNewer(a: Entry<unknown>, b: Entry<unknown>): boolean {
   if (a.stamp !== b.stamp) return a.stamp > b.stamp;
   if (a.origin !== b.origin) return a.origin > b.origin;
-  if (newsTimeOf(a) !== newsTimeOf(b)) return newsTimeOf(a) > newsTimeOf(b);
-  return newsOriginOf(a) > newsOriginOf(b);
+  if (updateTimeOf(a) !== updateTimeOf(b)) return updateTimeOf(a) > updateTimeOf(b);
+  return updateOriginOf(a) > updateOriginOf(b);
 }
 
 /** Where a key lies among all others. */

@@ -122,16 +122,16 @@ export class KeyedComparison<V> implements Comparison {
   }
 
   /** @throws DecodeError */
-  answer(words: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
-    return this.#family(words).answer(words.subarray(1), turn);
+  answer(payload: Uint8Array, turn: StoreTurn): Uint8Array | undefined {
+    return this.#family(payload).answer(payload.subarray(1), turn);
   }
 
   /**
    * Counts the contents of a message, for experiments and tools.
    * @throws DecodeError
    */
-  look(words: Uint8Array): WordCounts {
-    return this.#family(words).look(words.subarray(1));
+  look(payload: Uint8Array): WordCounts {
+    return this.#family(payload).look(payload.subarray(1));
   }
 
   #family([tag]: Uint8Array): RangeComparison<Entry<V>> | TimeComparison<V> | VectorComparison<V> {

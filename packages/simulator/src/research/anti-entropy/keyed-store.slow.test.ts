@@ -215,7 +215,7 @@ describe("bad input", () => {
     expect(side.store.size).toBe(2);
   });
 
-  test("garbage for words and deltas throws nothing but what the machine counts, and answers stay small", () => {
+  test("garbage for payloads and deltas throws nothing but what the machine counts, and answers stay small", () => {
     const rng = new Sfc32(9);
     const two = new TwoStores();
     for (let i = 0; i < 500; i++) two.set(two.a, `k${i}`, "v".repeat(20));
@@ -233,9 +233,9 @@ describe("bad input", () => {
       }
       const cut = bytes.subarray(0, rng.below(4) === 0 ? rng.below(bytes.length) : bytes.length);
       try {
-        const words = two.a.comparison.answer(cut, turn);
-        if (words !== undefined) answered++;
-        expect(words?.length ?? 0).toBeLessThanOrEqual(4096);
+        const payload = two.a.comparison.answer(cut, turn);
+        if (payload !== undefined) answered++;
+        expect(payload?.length ?? 0).toBeLessThanOrEqual(4096);
       } catch (error) {
         expect((error as { code: string }).code).toBe("ERR_DECODE");
       }

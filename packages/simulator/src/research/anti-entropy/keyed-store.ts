@@ -27,7 +27,7 @@ import {
 } from "../../../../hearsay/src/core/kernel/index.ts";
 import type { Instant, NodeEvent, Rng, Saved } from "../../../../hearsay/src/core/kernel/index.ts";
 import { EntryTable } from "./entry-table.ts";
-import { entriesField, isNewer, MAX_KEY_BYTES, newsTimeOf, TICKS_PER_MS } from "./entry.ts";
+import { entriesField, isNewer, MAX_KEY_BYTES, updateTimeOf, TICKS_PER_MS } from "./entry.ts";
 import { readField, writeField } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Store, StoreTurn } from "../../../../hearsay/src/gossip/anti-entropy/index.ts";
 import type { Entry } from "./entry.ts";
@@ -172,11 +172,11 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
       if (certificate === undefined) this.#awaken(dormant, turn);
       return false;
     }
-    this.last = Math.max(this.last, newsTimeOf(entry));
+    this.last = Math.max(this.last, updateTimeOf(entry));
     this.dormant.delete(key);
     if (certificate !== undefined && turn.wallMs >= this.#expiryOf(entry)) {
       // All nodes forget the certificate by now; the old entry is removed all the same, without
-      // news.
+      // an update.
       if (known === undefined) return false;
       this.#put(entry);
       this.#expire(key, turn.wallMs);
@@ -254,7 +254,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   #expiryOf(entry: Entry<V>): Instant {
-    return (newsTimeOf(entry) / TICKS_PER_MS + this.#config.activeMs) as Instant;
+    return (updateTimeOf(entry) / TICKS_PER_MS + this.#config.activeMs) as Instant;
   }
 
   /** A certificate's time has come: to sleep, or to be forgotten. */
@@ -280,7 +280,7 @@ export class KeyedStore<V = Uint8Array | undefined> implements Store {
   }
 
   /**
-   * The certificate has met an old copy, so it is news again. Its stamp stays, or it would delete
+   * The certificate has met an old copy, so it spreads again. Its stamp stays, or it would delete
    * later writes.
    */
   #awaken(dormant: Entry<V>, turn: StoreTurn): void {

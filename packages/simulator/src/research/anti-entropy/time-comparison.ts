@@ -5,7 +5,7 @@
  *     peelBack   the newest 16, sum ──▶   ◀── theirs of that age, sum   the next 32, sum ──▶ …  until the sums agree
  *
  * If little has changed since two nodes agreed, both find it at once. `recentMs` must exceed the
- * time in which news reaches all nodes, or everything is compared too often; peeling back needs no
+ * time in which an update reaches all nodes, or everything is compared too often; peeling back needs no
  * such number.
  * @see Demers et al. 1987, section 1.3
  * @module

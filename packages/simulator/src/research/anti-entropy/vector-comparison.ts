@@ -1,6 +1,6 @@
 /**
- * Comparison by per-origin version vectors: of each origin, up to which time everything it made
- * news is here.
+ * Comparison by per-origin version vectors: for each origin, the time up to which this replica
+ * has all of its updates.
  *
  *     sum, vector ──▶                 if the sums agree, both have all that either vector says
  *     ◀── entries, up to, vector      what is newer than that vector, oldest first; a vector, if that one is ahead
@@ -149,7 +149,7 @@ export class VectorComparison<V> {
     let end = Infinity;
     for (const slot of table.times.oldest(since)) {
       const time = table.timeOf(slot);
-      if (time <= (theirs.get(table.newsOriginOf(slot)) ?? 0)) continue;
+      if (time <= (theirs.get(table.updateOriginOf(slot)) ?? 0)) continue;
       const entry = table.at(slot);
       room -= field.sizeOf([entry]);
       if (room < 0 && entries.length > 0) {

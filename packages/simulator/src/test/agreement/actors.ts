@@ -19,7 +19,7 @@ export interface Turn {
 export type Promised = "lease" | "token" | "memory";
 
 /** `sinceMs` is the time of the earlier tick or token. */
-type Offend = (promised: Promised, words: string, sinceMs?: number) => void;
+type Offend = (promised: Promised, description: string, sinceMs?: number) => void;
 
 export const KEYS: readonly string[] = Array.from({ length: 12 }, (_, i) => `key-${i}`);
 

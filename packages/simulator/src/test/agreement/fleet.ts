@@ -21,7 +21,7 @@ export interface Process extends Counted {
   isSlow: boolean;
 }
 
-interface FleetPorts {
+interface FleetDependencies {
   readonly program: Program;
   /** A process has ended, or stands still. */
   stopped(process: Process): void;
@@ -61,15 +61,15 @@ export class Fleet {
   #isPartitioned = false;
   #hasLastingFault = false;
   readonly #setup: Setup;
-  readonly #ports: FleetPorts;
+  readonly #dependencies: FleetDependencies;
   readonly #memories = new Map<string, Memory>();
   readonly #names: Set<string>;
   #cluster: VirtualCluster | undefined;
   #arbiter: VirtualArbiter | undefined;
 
-  constructor(setup: Setup, ports: FleetPorts) {
+  constructor(setup: Setup, dependencies: FleetDependencies) {
     this.#setup = setup;
-    this.#ports = ports;
+    this.#dependencies = dependencies;
     this.#names = new Set(Array.from({ length: setup.nodes }, (_, i) => `n${i + 1}`));
   }
 
@@ -145,7 +145,7 @@ export class Fleet {
     this.wasLossy ||= verb === "loss";
     this.hasWrongClock ||= verb === "clock";
     this.hasSkew ||= verb === "clock" || verb === "drift" || verb === "skew";
-    if ((verb === "calm" || verb === "repair") && this.isDisturbed) this.#ports.returned();
+    if ((verb === "calm" || verb === "repair") && this.isDisturbed) this.#dependencies.returned();
     if (verb === "calm") this.#isPartitioned = this.#hasLastingFault = false;
     if (ORDERLY.test(line)) return;
     this.isOrderly = false;
@@ -196,7 +196,7 @@ export class Fleet {
     const { node, platform } = process;
     if (tag === "role" && process.isWorker !== (value === "worker")) {
       process.isWorker = !process.isWorker;
-      this.#ports.roleChanged(process);
+      this.#dependencies.roleChanged(process);
     }
     platform.setTimeout(() => {
       if (process.isEnding) return;
@@ -209,7 +209,7 @@ export class Fleet {
   #end(process: Process, how: "leave" | "stop" | "close"): void {
     const { node, platform } = process;
     process.isEnding = true;
-    this.#ports.closing(process);
+    this.#dependencies.closing(process);
     const end = async (): Promise<void> => {
       await node[how]().catch(() => {});
       await node.stop();
@@ -231,16 +231,16 @@ export class Fleet {
     process.isOver = process.isEnding = true;
     process.memory.isLost ||= process.memory.isVolatile;
     this.running.delete(process.node.name);
-    this.#ports.exited(process, isCrash);
-    this.#ports.stopped(process);
+    this.#dependencies.exited(process, isCrash);
+    this.#dependencies.stopped(process);
   }
 
   async #launch(name: string, files?: ReadonlyMap<string, Uint8Array>): Promise<void> {
     this.#names.add(name);
     this.retired.delete(name);
-    const launched = this.cluster.launch({ ...this.options(), name }, this.#ports.program);
+    const launched = this.cluster.launch({ ...this.options(), name }, this.#dependencies.program);
     if (files !== undefined) this.cluster.disk(name).replace(files);
-    if (this.cluster.disk(name).copy().size > 0) this.#ports.returned();
+    if (this.cluster.disk(name).copy().size > 0) this.#dependencies.returned();
     await launched;
   }
 
@@ -269,14 +269,14 @@ export class Fleet {
     this.cluster.disk(name).replace();
     if (memory === undefined) return;
     memory.isLost = true;
-    this.#ports.diskErased(memory);
+    this.#dependencies.diskErased(memory);
   }
 
   #stall(process: Process, isSlow: boolean): void {
     if (isSlow && process.isSlow) return;
     process.stalls++;
     process.isSlow ||= isSlow;
-    this.#ports.stopped(process);
+    this.#dependencies.stopped(process);
     if (!isSlow) endStall(process);
   }
 

@@ -187,18 +187,18 @@ export class AgreementTrial implements Trial, Workplace {
   }
 
   /** A promise was broken: that fails the history, unless a loss since `sinceMs` excuses it. */
-  #judge(ring: string, promised: Promised, words: string, sinceMs = Infinity): void {
+  #judge(ring: string, promised: Promised, description: string, sinceMs = Infinity): void {
     const { fleet, setup } = this;
     // Without a policy, every side of a partition continues.
     if (setup.policy === "all" && !fleet.isOrderly) return;
     // An arbiter stores the tokens and the ticks. Its ticks expire by the wall clock, so they need assumption 3 of the manual.
     const isStored = setup.policy === "arbiter" && !(promised === "memory" && fleet.hasWrongClock);
-    if (promised === "lease" || isStored) return this.#offend(words);
+    if (promised === "lease" || isStored) return this.#offend(description);
     const { census, lapses } = this.#watched.get(ring) as Watched;
     const losses = census
       .lossesBetween(sinceMs, fleet.cluster.now())
       .filter((loss) => promised === "memory" || this.#mayLowerTokens(loss));
-    if (losses.length === 0) return this.#offend(words);
+    if (losses.length === 0) return this.#offend(description);
     lapses.push(losses);
     if (promised === "token" && ring === "work")
       for (const loss of losses) this.#tokenLosses.add(loss);
@@ -352,8 +352,8 @@ export class AgreementTrial implements Trial, Workplace {
     }
   }
 
-  #offend(words: string): void {
-    this.#offence ??= `at ${Math.round(this.fleet.cluster.now())} ms, ${words}`;
+  #offend(description: string): void {
+    this.#offence ??= `at ${Math.round(this.fleet.cluster.now())} ms, ${description}`;
   }
 
   #count(name: string, count = 1): void {

@@ -152,9 +152,9 @@ describe("samplers of fixed worlds", () => {
     const peers = [4, 5, 6] as PeerId[];
     const rng = new Sfc32(1);
     expect(new NeighbourSampler(peers).sample(9, NO_PEER, rng).toSorted()).toEqual(peers);
-    const living = new NeighbourSampler(peers, (peer) => peer !== 5);
-    expect(living.size).toBe(2);
-    expect(living.sample(9, NO_PEER, rng).toSorted()).toEqual([4, 6]);
+    const live = new NeighbourSampler(peers, (peer) => peer !== 5);
+    expect(live.size).toBe(2);
+    expect(live.sample(9, NO_PEER, rng).toSorted()).toEqual([4, 6]);
   });
 
   test("weights fall with the place in the list, and are shared by those equally far", () => {

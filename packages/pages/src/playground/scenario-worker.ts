@@ -19,13 +19,13 @@ export type Answer =
   | { readonly id: number; readonly value: unknown }
   | { readonly id: number; readonly failure: string };
 
-export interface StoryWorker {
+export interface ScenarioWorker {
   ask<T>(question: Question): Promise<T>;
   /** Ends the worker at once. Open questions get no answer. */
   close(): void;
 }
 
-export function openWorker(): StoryWorker {
+export function openWorker(): ScenarioWorker {
   const worker = new Worker("worker.js", { type: "module" });
   const waiting = new Map<number, (answer: Answer) => void>();
   let questions = 0;
@@ -50,12 +50,12 @@ export function openWorker(): StoryWorker {
   };
 }
 
-/** The worker for all stories. Long measurements open their own. */
+/** The worker for all scenarios. Long measurements open their own. */
 const { ask } = openWorker();
 
 /** The latest runs: users who compare scenarios switch between them. */
 const runs = new Map<string, Promise<Run>>();
-/** More than the stories of one chapter. */
+/** More than the scenarios of one chapter. */
 const MAX_RUNS = 12;
 
 export function runText(text: string): Promise<Run> {

@@ -29,9 +29,9 @@ import type { World } from "../world/world.ts";
 import type { WorldEvent } from "../world/world-options.ts";
 
 /** Commands that check a part. */
-export type StoryQuestion = "topics" | "maps" | "state" | "judgements" | "aggregates";
+export type ScenarioQuestion = "topics" | "maps" | "state" | "judgements" | "aggregates";
 
-interface StoryPart {
+interface ScenarioPart {
   readonly checker: PartChecker;
   /** The first call of `directory` adds the directory to the node. */
   tenants(
@@ -55,7 +55,7 @@ interface StoryPart {
   fine(cluster: Cluster): string;
 }
 
-const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
+const MISSING_PART: Readonly<Record<ScenarioQuestion, string>> = {
   topics: "the nodes have no topics; enable them as in: cluster a b topics=pubsub",
   maps: "the nodes share no map; enable it as in: cluster a b maps=on",
   state: "the nodes have no state; enable it as in: cluster a b state=on",
@@ -63,8 +63,8 @@ const MISSING_PART: Readonly<Record<StoryQuestion, string>> = {
   aggregates: "the nodes have no aggregate; enable it as in: cluster a b aggregates=on",
 };
 
-export class StoryParts {
-  readonly #parts: ReadonlyMap<StoryQuestion, StoryPart>;
+export class ScenarioParts {
+  readonly #parts: ReadonlyMap<ScenarioQuestion, ScenarioPart>;
   /** The map, if there is one. Commands write to it. */
   readonly maps: SharedMaps | undefined;
   readonly #topic: SharedTopic | undefined;
@@ -72,7 +72,7 @@ export class StoryParts {
   /** The parts of a new scenario. */
   constructor({ topics, maps, state, detector, aggregates }: ClusterCommand) {
     this.maps = maps && new SharedMaps(maps);
-    const parts = new Map<StoryQuestion, StoryPart>();
+    const parts = new Map<ScenarioQuestion, ScenarioPart>();
     if (topics === "pubsub") {
       this.#topic = new SharedTopic();
       parts.set("topics", pubSubPart(this.#topic));
@@ -133,7 +133,7 @@ export class StoryParts {
    * The part that a command is about.
    * @throws HearsayError `ERR_STATE` if the nodes do not have this part
    */
-  need(question: StoryQuestion): StoryPart {
+  need(question: ScenarioQuestion): ScenarioPart {
     const part = this.#parts.get(question);
     if (part === undefined) throw new HearsayError("ERR_STATE", MISSING_PART[question]);
     return part;
@@ -144,7 +144,7 @@ export class StoryParts {
    * @throws HearsayError `ERR_STATE` if the nodes do not have this part
    */
   ask(
-    question: StoryQuestion,
+    question: ScenarioQuestion,
     cluster: Cluster,
     report: (message: string, checker: string) => void,
   ): string[] {
@@ -157,7 +157,7 @@ export class StoryParts {
   }
 }
 
-function pubSubPart(topic: SharedTopic): StoryPart {
+function pubSubPart(topic: SharedTopic): ScenarioPart {
   const { checker } = topic;
   return {
     checker,
@@ -174,7 +174,7 @@ function pubSubPart(topic: SharedTopic): StoryPart {
   };
 }
 
-function plumtreePart(overlay: TopicOverlay): StoryPart {
+function plumtreePart(overlay: TopicOverlay): ScenarioPart {
   const checker = new Promises();
   return {
     checker,
@@ -189,7 +189,7 @@ function plumtreePart(overlay: TopicOverlay): StoryPart {
   };
 }
 
-function mapsPart(maps: SharedMaps): StoryPart {
+function mapsPart(maps: SharedMaps): ScenarioPart {
   const checker = maps.checker();
   return {
     checker,
@@ -209,7 +209,7 @@ function mapsPart(maps: SharedMaps): StoryPart {
   };
 }
 
-function statePart(): StoryPart {
+function statePart(): ScenarioPart {
   const checker = new Scuttlebutt();
   return {
     checker,
@@ -223,7 +223,7 @@ function statePart(): StoryPart {
   };
 }
 
-function judgementsPart(detectors: Detectors): StoryPart {
+function judgementsPart(detectors: Detectors): ScenarioPart {
   const checker = new SecondDetector(detectors.detector);
   return {
     checker,
@@ -233,7 +233,7 @@ function judgementsPart(detectors: Detectors): StoryPart {
   };
 }
 
-function aggregatesPart(aggregates: SharedAggregates): StoryPart {
+function aggregatesPart(aggregates: SharedAggregates): ScenarioPart {
   const checker = new Totals(aggregates);
   return {
     checker,

@@ -6,7 +6,7 @@ import { Cluster } from "./cluster.ts";
 
 /**
  * The members that each node knows in the end, if another cluster gets the address this long after
- * the crash, while there is always news.
+ * the crash, while there are always updates to gossip.
  */
 function meet(seed: number, afterMs: number): readonly string[] {
   const cluster = new Cluster({ seed, network: { latencyMs: [1, 10] } });
@@ -39,7 +39,7 @@ function meet(seed: number, afterMs: number): readonly string[] {
 }
 
 test.each([0, 1000, 5000])(
-  "two clusters stay two when the address is reused after %i ms, whatever news there is",
+  "two clusters stay two when the address is reused after %i ms, whatever updates there are",
   (afterMs) => {
     const results = Array.from({ length: 3 }, (_, i) => meet(i + 1, afterMs).join(" "));
     expect(new Set(results)).toEqual(new Set(["ab xy"]));

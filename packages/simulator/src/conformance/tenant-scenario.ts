@@ -1,5 +1,5 @@
 /**
- * The story that every tenant under test lives through: a small cluster in virtual time, with all
+ * The scenario that every tenant under test runs in: a small cluster in virtual time, with all
  * that can go wrong.
  *
  *     0 s   a, b, c, d, e run the protocol; f is a member that does not
@@ -8,7 +8,7 @@
  *     11 s  c stands still, cut off from all, until 15 s
  *     18 s  the end
  *
- * Everything comes from a seed, so that each story can be repeated.
+ * Everything comes from a seed, so that each scenario can be repeated.
  * @module
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -48,7 +48,7 @@ export interface TenantSubject<C extends Command = Command> {
   readonly isSavable?: boolean;
 }
 
-export interface TenantStoryOptions extends Pick<
+export interface TenantScenarioOptions extends Pick<
   TenantTrialOptions,
   "earlyTimeouts" | "failures" | "reads" | "freezes" | "poisons"
 > {
@@ -57,7 +57,7 @@ export interface TenantStoryOptions extends Pick<
   /** Writes all nodes out and reads them back, one time in so many steps. @default never */
   readonly renewals?: number;
   /** Called every 100 ms. */
-  readonly disturb?: (story: TenantStory) => void;
+  readonly disturb?: (scenario: TenantScenario) => void;
 }
 
 const RUNNERS = ["a", "b", "c", "d", "e"];
@@ -70,15 +70,15 @@ const DATAGRAM_BYTES = 1300;
 const TICK_MS = 100;
 const END_MS = 18_000;
 
-export class TenantStory {
+export class TenantScenario {
   readonly trial: TenantTrial;
   readonly cluster: Cluster;
-  readonly #options: TenantStoryOptions;
+  readonly #options: TenantScenarioOptions;
   readonly #subject: TenantSubject;
   readonly #spies = new Map<string, TenantSpy>();
   readonly #rng = new Sfc32(SEED);
 
-  constructor(subject: TenantSubject, options: TenantStoryOptions) {
+  constructor(subject: TenantSubject, options: TenantScenarioOptions) {
     const rng = new Sfc32(SEED + 1);
     const blames = (event: NodeEvent): boolean => subject.blames?.(event) ?? false;
     const trial = new TenantTrial({

@@ -1,5 +1,5 @@
 /**
- * One story for sockets and for the simulator: when nodes start, join, crash and leave.
+ * One scenario for sockets and for the simulator: when nodes start, join, crash and leave.
  *
  *     0 s      n0 starts; the others follow it, four in a second
  *     20 %     a member crashes; a second one at 45 %
@@ -9,7 +9,7 @@
  * @module
  */
 
-export interface Story {
+export interface Scenario {
   readonly n: number;
   readonly seconds: number;
   readonly steps: readonly Step[];
@@ -22,7 +22,7 @@ export interface Step {
   readonly node: string;
 }
 
-/** Counters of one run of the story. */
+/** Counters of one run of the scenario. */
 export interface RunCounts {
   /** Messages in packets, by type. */
   readonly messages: Readonly<Record<string, number>>;
@@ -38,7 +38,7 @@ export interface RunCounts {
 /** Joins do not overlap. */
 const JOIN_EVERY_MS = 250;
 
-export function storyOf(n: number, seconds: number): Story {
+export function scenarioOf(n: number, seconds: number): Scenario {
   const end = seconds * 1000;
   const joins = Array.from({ length: n - 1 }, (_, i): Step => {
     return { atMs: (i + 1) * JOIN_EVERY_MS, act: "join", node: `n${i + 1}` };

@@ -45,7 +45,7 @@ export interface CrowdMoment extends CrowdView {
 /** Receives each moment. A later one of the same round replaces the earlier one. */
 export type CrowdWatch = (moment: CrowdMoment) => void;
 
-export class CrowdStory {
+export class CrowdScenario {
   readonly #watch: CrowdWatch | undefined;
   #name: CrowdProtocolName = "rumor";
   #protocol: CrowdProtocol | undefined;
@@ -149,5 +149,5 @@ export function isCrowdScenario(text: string): boolean {
  * @throws ScenarioError for a command that cannot be read or carried out
  */
 export function runCrowdScenario(text: string, watch?: CrowdWatch): string {
-  return runScenarioWith(text, new CrowdStory(watch));
+  return runScenarioWith(text, new CrowdScenario(watch));
 }

@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
 import { momentOf, viewsOf } from "./moment.ts";
-import { loadOf, runStory } from "./run-story.ts";
+import { loadOf, runCluster } from "./run-cluster.ts";
 import { CLUSTER_CHAPTERS } from "./cluster-tour.ts";
 
-const CRASH = CLUSTER_CHAPTERS[0]?.choices[0]?.story ?? "";
+const CRASH = CLUSTER_CHAPTERS[0]?.choices[0]?.scenario ?? "";
 
 it("shows who is held for what at a time", () => {
-  const [run] = runStory(CRASH);
+  const [run] = runCluster(CRASH);
   const seen = (at: number): unknown[] => [
     viewsOf(run, "n4", at).get("n1"),
     momentOf(run, at).down.has("n4"),
@@ -17,7 +17,7 @@ it("shows who is held for what at a time", () => {
 });
 
 it("shows nothing for a node that does not know another yet, or no longer", () => {
-  const [run] = runStory(
+  const [run] = runCluster(
     "cluster a b preset=local seed=7\nrun 1s\nadd c\nrun 1s\njoin c via a\nrun 2s\nkill b\nrun 9s\nkill c\nrestart c\nrun 1s",
   );
   const seen = (about: string, at: number): unknown[] =>
@@ -30,7 +30,7 @@ it("shows nothing for a node that does not know another yet, or no longer", () =
 });
 
 it("marks the packets that are cut off", () => {
-  const [run] = runStory("cluster a b c preset=local seed=7\npartition a | b c\nrun 2s");
+  const [run] = runCluster("cluster a b c preset=local seed=7\npartition a | b c\nrun 2s");
   const between = run.packets.filter(
     ({ from, to, kind }) => kind !== "stream" && (from === "a") !== (to === "a"),
   );
@@ -39,9 +39,9 @@ it("marks the packets that are cut off", () => {
 });
 
 it.each(["cluster n1..n501 seed=1", "cluster a b seed=1\nrun 1h", "run 1s", "moon"])(
-  "refuses %j with words",
+  "refuses %j with an explanation",
   (text) => {
-    expect(() => runStory(text)).toThrow(/.{10}/);
+    expect(() => runCluster(text)).toThrow(/.{10}/);
   },
 );
 

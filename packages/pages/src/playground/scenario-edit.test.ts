@@ -1,20 +1,20 @@
 import { describe, expect, it } from "vitest";
 import { runText } from "./run.ts";
 import type { Run } from "./run.ts";
-import { editTime, optionOf, sizeOf, withCommand, withOption, withSize } from "./story-edit.ts";
+import { editTime, optionOf, sizeOf, withCommand, withOption, withSize } from "./scenario-edit.ts";
 
 const CLUSTER = "# Mine.\ncluster n1..n6 preset=local seed=7\nrun 20s";
 
-function edited(story: string, at: number, command: string): string {
-  const run = runText(story);
-  return withCommand(story, run, editTime(run, at), command);
+function edited(scenario: string, at: number, command: string): string {
+  const run = runText(scenario);
+  return withCommand(scenario, run, editTime(run, at), command);
 }
 
 describe("a command at a time", () => {
   it("divides the run around it, and changes nothing before it", () => {
-    const story = edited(CLUSTER, 4012, "kill n2");
-    expect(story).toBe("# Mine.\ncluster n1..n6 preset=local seed=7\nrun 4s\nkill n2\nrun 16s");
-    const [before, after] = [runText(CLUSTER), runText(story)];
+    const scenario = edited(CLUSTER, 4012, "kill n2");
+    expect(scenario).toBe("# Mine.\ncluster n1..n6 preset=local seed=7\nrun 4s\nkill n2\nrun 16s");
+    const [before, after] = [runText(CLUSTER), runText(scenario)];
     const until4s = (run: Run): unknown =>
       run.type === "cluster" && run.packets.filter(({ at }) => at < 4000);
     expect(until4s(after)).toEqual(until4s(before));

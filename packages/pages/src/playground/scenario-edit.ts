@@ -1,5 +1,5 @@
 /**
- * Changes the text of a story by buttons: a command at a time, or an option of the first command.
+ * Changes the text of a scenario by buttons: a command at a time, or an option of the first command.
  *
  *     run 10s      with "kill n2" at 4 s:      run 4s · kill n2 · run 6s
  *
@@ -7,11 +7,11 @@
  * @module
  */
 import type { Run } from "./run.ts";
-import { storyLines } from "./scenario-lines.ts";
+import { scenarioLines } from "./scenario-lines.ts";
 
 /** Commands take effect at multiples of this time, so that the text has short numbers. */
 const STEP_MS = 100;
-/** After a command the story goes on for this many ms or rounds, so that users see its effect. */
+/** After a command the scenario goes on for this many ms or rounds, so that users see its effect. */
 const MIN_REMAINING = { cluster: 10_000, crowd: 10 };
 
 /** The time at which a command is added that is chosen at `at`. */
@@ -21,13 +21,13 @@ export function editTime({ type, endsAt }: Run, at: number): number {
 }
 
 /** @param time from `editTime` */
-export function withCommand(story: string, run: Run, time: number, command: string): string {
+export function withCommand(scenario: string, run: Run, time: number, command: string): string {
   const passes = (length: number): string =>
     run.type === "crowd" ? `run ${length} rounds` : `run ${timeText(length)}`;
   const lines: string[] = [];
   let missing = Math.max(0, MIN_REMAINING[run.type] - (run.endsAt - time));
   let isAdded = false;
-  for (const { number, text } of storyLines(story)) {
+  for (const { number, text } of scenarioLines(scenario)) {
     const span = run.spans.find(({ line }) => line === number);
     if (isAdded || span === undefined || span.to <= time) {
       lines.push(text);
@@ -54,26 +54,26 @@ function timeText(ms: number): string {
 }
 
 /** `6` for `cluster n1..n6`, `400` for `crowd 400 rumor`; `undefined` if the nodes have other names. */
-export function sizeOf(story: string): number | undefined {
+export function sizeOf(scenario: string): number | undefined {
   const [, crowd, cluster] =
-    /^\s*(?:crowd (\d+)|cluster n1\.\.n(\d+)(?: [a-zA-Z]+=|$))/mu.exec(story) ?? [];
+    /^\s*(?:crowd (\d+)|cluster n1\.\.n(\d+)(?: [a-zA-Z]+=|$))/mu.exec(scenario) ?? [];
   const size = Number(crowd ?? cluster);
   return size > 0 ? size : undefined;
 }
 
-export function withSize(story: string, size: number): string {
-  return story.replace(/^(\s*crowd |\s*cluster n1\.\.n)\d+/mu, `$1${size}`);
+export function withSize(scenario: string, size: number): string {
+  return scenario.replace(/^(\s*crowd |\s*cluster n1\.\.n)\d+/mu, `$1${size}`);
 }
 
 /** An option of the first command, as it is written. */
-export function optionOf(story: string, name: string): string | undefined {
-  return optionIn(name).exec(story)?.[2];
+export function optionOf(scenario: string, name: string): string | undefined {
+  return optionIn(name).exec(scenario)?.[2];
 }
 
-export function withOption(story: string, name: string, value: string): string {
-  return optionOf(story, name) === undefined
-    ? story.replace(/^(\s*(?:crowd|cluster) .*)$/mu, `$1 ${name}=${value}`)
-    : story.replace(optionIn(name), `$1${value}`);
+export function withOption(scenario: string, name: string, value: string): string {
+  return optionOf(scenario, name) === undefined
+    ? scenario.replace(/^(\s*(?:crowd|cluster) .*)$/mu, `$1 ${name}=${value}`)
+    : scenario.replace(optionIn(name), `$1${value}`);
 }
 
 function optionIn(name: string): RegExp {

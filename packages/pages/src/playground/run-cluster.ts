@@ -2,7 +2,7 @@
  * Runs a scenario in the simulator and keeps the data of its picture: the packets, and the member
  * lists at each time.
  *
- *     scenario text ──▶ ScenarioRunner ──▶ packets, events, marks       times in ms since the story began
+ *     scenario text ──▶ ScenarioRunner ──▶ packets, events, marks       times in ms since the scenario began
  *
  * The same text gives the same run in each browser and in `hearsay sim run`.
  * @module
@@ -15,7 +15,7 @@ import { Explanations } from "./explanations.ts";
 import { commandLines, tooMuch } from "./scenario-lines.ts";
 import type { RunSpan } from "./scenario-lines.ts";
 
-export interface StoryPacket {
+export interface ScenarioPacket {
   readonly at: number;
   readonly from: string;
   readonly to: string;
@@ -26,7 +26,7 @@ export interface StoryPacket {
 }
 
 /** A node has changed its view of another one. */
-export interface StoryView {
+export interface ScenarioView {
   readonly at: number;
   readonly node: string;
   readonly about: string;
@@ -36,14 +36,14 @@ export interface StoryView {
 }
 
 /** A node starts. */
-export interface StoryStart {
+export interface ScenarioStart {
   /** 0 for the nodes of the first line, which know each other then. */
   readonly at: number;
   readonly node: string;
 }
 
-/** A command of the story that changes nodes or the network. */
-export interface StoryMark {
+/** A command of the scenario that changes nodes or the network. */
+export interface ScenarioMark {
   readonly at: number;
   readonly text: string;
   /** Nodes that are down after the command. */
@@ -52,21 +52,21 @@ export interface StoryMark {
 }
 
 /** A node has declared itself degraded, or has recovered. */
-interface StoryCondition {
+interface ScenarioCondition {
   readonly at: number;
   /** All nodes that are degraded from then on. */
   readonly degraded: readonly string[];
 }
 
-export interface StoryRun {
+export interface ClusterRun {
   readonly type: "cluster";
   readonly names: readonly string[];
-  readonly packets: readonly StoryPacket[];
-  /** Changes since the story began. */
-  readonly views: readonly StoryView[];
-  readonly starts: readonly StoryStart[];
-  readonly marks: readonly StoryMark[];
-  readonly conditions: readonly StoryCondition[];
+  readonly packets: readonly ScenarioPacket[];
+  /** Changes since the scenario began. */
+  readonly views: readonly ScenarioView[];
+  readonly starts: readonly ScenarioStart[];
+  readonly marks: readonly ScenarioMark[];
+  readonly conditions: readonly ScenarioCondition[];
   /** When each `run` command ran. */
   readonly spans: readonly RunSpan[];
   readonly endsAt: number;
@@ -82,14 +82,14 @@ const MAX_PACKETS = 400_000;
 /** Counters of the network that grow if the last datagram will not arrive. */
 const LOSSES = ["lost", "cut", "blocked", "overflowed", "oversized"];
 
-/** Explains in sentences which state `observer` sees of `about` at a time of the story, and why. */
+/** Explains in sentences which state `observer` sees of `about` at a time of the scenario, and why. */
 export type Explain = (at: number, observer: string, about: string) => string[];
 
 /** @throws HearsayError for a line that cannot be read or carried out, or is beyond the limits of a page */
-export function runStory(text: string): readonly [run: StoryRun, explain: Explain] {
-  const packets: StoryPacket[] = [];
-  const marks: StoryMark[] = [];
-  const conditions: StoryCondition[] = [];
+export function runCluster(text: string): readonly [run: ClusterRun, explain: Explain] {
+  const packets: ScenarioPacket[] = [];
+  const marks: ScenarioMark[] = [];
+  const conditions: ScenarioCondition[] = [];
   const spans: RunSpan[] = [];
   const names = new Map<string, string>();
   let losses = 0;
@@ -170,7 +170,7 @@ export function runStory(text: string): readonly [run: StoryRun, explain: Explai
   if (cluster === undefined) throw new HearsayError("ERR_OPTION", "begin with a cluster");
   const { world } = cluster;
   const events = world.events.slice(earlier);
-  const run: StoryRun = {
+  const run: ClusterRun = {
     type: "cluster",
     names: world.names,
     packets,
@@ -194,7 +194,7 @@ function viewsIn(
   entry: WorldEvent,
   startedAt: number,
   names: ReadonlyMap<string, string>,
-): readonly StoryView[] {
+): readonly ScenarioView[] {
   const { event, at, node } = entry;
   // The event of a broken link has a `member` too, which is only a name.
   if (!("member" in event) || typeof event.member !== "object") return [];
@@ -229,7 +229,7 @@ export function loadOf(nodes: number): Load {
   runner.run({ number: 1, text });
   const world = runner.cluster?.world;
   if (world === undefined) throw new Error("BUG: no cluster");
-  // Waits until the news of the joins has spread.
+  // Waits until the updates about the joins have spread.
   world.run(10_000);
   const { datagrams, datagramBytes } = world.counts;
   const seconds = 10;

@@ -1,7 +1,7 @@
 /**
- * One member has news: how long until all members have it?
+ * Measures how long an update from one member takes to reach all members.
  *
- * The news is a change of tags. Without gossip of its own (`gossipNodes` 0) it only travels on
+ * The update is a change of tags. Without gossip of its own (`gossipNodes` 0) it only travels on
  * pings and acks.
  * @see SWIM §4.1
  * @module
@@ -11,15 +11,15 @@ import type { Experiment } from "../experiment.ts";
 import { CLUSTER_DEFAULTS, CLUSTER_DOCS, LabCluster } from "../lab-cluster.ts";
 import type { ClusterParameters } from "../lab-cluster.ts";
 
-export interface NewsParameters extends ClusterParameters {
-  /** Pieces of news in one run, one after the other. */
+export interface DisseminationParameters extends ClusterParameters {
+  /** Updates in one run, one after the other. */
   readonly news: number;
   readonly maxMs: number;
 }
 
-export const NEWS: Experiment<NewsParameters> = {
+export const DISSEMINATION: Experiment<DisseminationParameters> = {
   name: "news",
-  story: "a member changes its tags",
+  description: "a member changes its tags",
   measures: {
     halfMs: "time until half of the others know, ms",
     allMs: "time until all others know, ms",
@@ -36,13 +36,13 @@ export const NEWS: Experiment<NewsParameters> = {
   run(parameters, seed) {
     const lab = new LabCluster({ ...parameters, seed });
     lab.form();
-    return spreadNews(lab, parameters);
+    return spreadUpdates(lab, parameters);
   },
 };
 
-export function spreadNews(
+export function spreadUpdates(
   lab: LabCluster,
-  { news, maxMs, membership }: Pick<NewsParameters, "news" | "maxMs" | "membership">,
+  { news, maxMs, membership }: Pick<DisseminationParameters, "news" | "maxMs" | "membership">,
 ): Record<"halfMs" | "allMs" | "allPeriods" | "reachedAll", number[]> {
   const { cluster, world, rng } = lab;
   const { probeIntervalMs } = resolveMembershipConfig(membership);
@@ -73,7 +73,7 @@ export function spreadNews(
       sample.allMs.push(last);
       sample.allPeriods.push(last / probeIntervalMs);
     }
-    // Messages left in the queues must not carry the next piece of news.
+    // Messages left in the queues must not carry the next update.
     world.run(10_000);
   }
   return sample;

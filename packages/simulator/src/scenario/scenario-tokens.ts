@@ -1,5 +1,5 @@
 /**
- * Reads the words of one command: names, times, shares, places.
+ * Reads the tokens of one command: names, times, shares, places.
  *
  *     latency   a b -> c   lognormal 20ms
  *       verb     place         value
@@ -42,33 +42,33 @@ const BITS_OF_UNIT: ReadonlyMap<string, number> = new Map([
   ["gbit", 1e9],
 ]);
 
-export class Words {
+export class Tokens {
   readonly verb: string;
-  /** All words after the verb. */
+  /** All tokens after the verb. */
   readonly all: readonly string[];
   readonly #line: number;
 
   constructor({ number, text }: ScenarioLine) {
-    const [verb = "", ...words] = text.trim().split(/\s+/);
+    const [verb = "", ...tokens] = text.trim().split(/\s+/);
     this.#line = number;
     this.verb = verb;
-    this.all = words;
+    this.all = tokens;
   }
 
   /**
-   * The words before `keyword` and the one after it, which must be the last; `undefined` if the
+   * The tokens before `keyword` and the one after it, which must be the last; `undefined` if the
    * keyword is missing.
    */
-  clause(words: readonly string[], keyword: string): [readonly string[], string | undefined] {
-    const at = words.indexOf(keyword);
-    if (at < 0) return [words, undefined];
-    this.expect(at === words.length - 2, `one word after ${JSON.stringify(keyword)}, at the end`);
-    return [words.slice(0, at), words[at + 1]];
+  clause(tokens: readonly string[], keyword: string): [readonly string[], string | undefined] {
+    const at = tokens.indexOf(keyword);
+    if (at < 0) return [tokens, undefined];
+    this.expect(at === tokens.length - 2, `one word after ${JSON.stringify(keyword)}, at the end`);
+    return [tokens.slice(0, at), tokens[at + 1]];
   }
 
   /** Names, and `n1..n32` for all from n1 to n32. */
-  names(words: readonly string[]): string[] {
-    const names = words.flatMap((word) => {
+  names(tokens: readonly string[]): string[] {
+    const names = tokens.flatMap((word) => {
       const [, stem, from, sameStem, to] = /^(\D+)(\d+)\.\.(\D*)(\d+)$/.exec(word) ?? [];
       if (stem === undefined) return [word];
       const count = Number(to) - Number(from) + 1;
@@ -83,9 +83,9 @@ export class Words {
     return names;
   }
 
-  name(words: readonly string[], usage: string): string {
-    this.expect(words.length === 1, usage);
-    return this.names(words)[0] as string;
+  name(tokens: readonly string[], usage: string): string {
+    this.expect(tokens.length === 1, usage);
+    return this.names(tokens)[0] as string;
   }
 
   /** At least two groups of names, separated by bars. No node can be in two of them. */
@@ -99,17 +99,17 @@ export class Words {
   }
 
   /** Nothing, `a b`, `a b -> c` or `a b <-> c`. */
-  place(words: readonly string[]): Place {
-    if (words.length === 0) return EVERYWHERE;
-    const arrow = words.findIndex((word) => word === "->" || word === "<->");
-    if (arrow < 0) return { kind: "nodes", names: this.names(words) };
-    const from = this.names(words.slice(0, arrow));
-    const to = this.names(words.slice(arrow + 1));
-    return { kind: "way", from, to, both: words[arrow] === "<->" };
+  place(tokens: readonly string[]): Place {
+    if (tokens.length === 0) return EVERYWHERE;
+    const arrow = tokens.findIndex((word) => word === "->" || word === "<->");
+    if (arrow < 0) return { kind: "nodes", names: this.names(tokens) };
+    const from = this.names(tokens.slice(0, arrow));
+    const to = this.names(tokens.slice(arrow + 1));
+    return { kind: "way", from, to, both: tokens[arrow] === "<->" };
   }
 
-  settings(words: readonly string[]): Map<string, string> {
-    const pairs = words.map((word) => {
+  settings(tokens: readonly string[]): Map<string, string> {
+    const pairs = tokens.map((word) => {
       const at = word.indexOf("=");
       this.expect(at > 0, "settings such as role=db");
       return [word.slice(0, at), word.slice(at + 1)] as const;
@@ -176,39 +176,39 @@ export class Words {
   }
 
   /** `5ms`, `1..10ms`, `exponential 5..20ms`, `lognormal 20ms 0.8`. */
-  latency(words: readonly string[]): Latency {
-    const latency = this.#latency(words);
+  latency(tokens: readonly string[]): Latency {
+    const latency = this.#latency(tokens);
     try {
       distributionOf(latency);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      throw this.error(`expected ${error.expected}, got ${words.join(" ")}`);
+      throw this.error(`expected ${error.expected}, got ${tokens.join(" ")}`);
     }
     return latency;
   }
 
-  /** How many of the last words form a latency. */
-  latencyWords(words: readonly string[]): number {
+  /** How many of the last tokens form a latency. */
+  latencyTokens(tokens: readonly string[]): number {
     const isKind = (word: string | undefined): boolean => {
       return word === "exponential" || word === "lognormal";
     };
-    if (isKind(words.at(-3))) return 3;
-    return isKind(words.at(-2)) ? 2 : Math.min(1, words.length);
+    if (isKind(tokens.at(-3))) return 3;
+    return isKind(tokens.at(-2)) ? 2 : Math.min(1, tokens.length);
   }
 
-  #latency(words: readonly string[]): Latency {
-    const [first = "", second = "", third] = words;
-    if (first === "exponential" && words.length === 2) {
+  #latency(tokens: readonly string[]): Latency {
+    const [first = "", second = "", third] = tokens;
+    if (first === "exponential" && tokens.length === 2) {
       const [leastMs, meanMs] = this.#range(second);
       return { type: "exponential", meanMs, leastMs: second.includes("..") ? leastMs : 0 };
     }
-    if (first === "lognormal" && words.length <= 3) {
+    if (first === "lognormal" && tokens.length <= 3) {
       const medianMs = this.duration(second);
       if (third === undefined) return { type: "lognormal", medianMs };
       this.expect(/^\d+(\.\d+)?$/.test(third), "a number as sigma, such as 0.5");
       return { type: "lognormal", medianMs, sigma: Number(third) };
     }
-    this.expect(words.length === 1, "a latency such as 5ms, 1..10ms or exponential 20ms");
+    this.expect(tokens.length === 1, "a latency such as 5ms, 1..10ms or exponential 20ms");
     return this.#range(first);
   }
 

@@ -27,7 +27,7 @@ interface Located {
   readonly address: Address;
 }
 
-export class Story {
+export class ClusterTranscript {
   readonly #clock: { readonly now: Instant };
   readonly #hosts: () => readonly Located[];
   readonly #lines: string[] = [];

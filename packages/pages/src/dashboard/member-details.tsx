@@ -13,7 +13,7 @@ import { visible } from "../parts/visible-text.ts";
 import { askJson } from "./api.ts";
 import { changeEntries } from "./event-entry.ts";
 
-export interface MemberStoryProps {
+export interface MemberDetailsProps {
   readonly name: string;
   /** From the events; when it changes, the page requests the history again. */
   readonly member: MemberJson | undefined;
@@ -23,8 +23,8 @@ export interface MemberStoryProps {
   readonly children?: ComponentChildren;
 }
 
-export function MemberStory({ name, member, now, onClose, children }: MemberStoryProps) {
-  const [story, setStory] = useState<ExplanationJson>();
+export function MemberDetails({ name, member, now, onClose, children }: MemberDetailsProps) {
+  const [details, setDetails] = useState<ExplanationJson>();
   const [failure, setFailure] = useState<string>();
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -36,7 +36,7 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
     askJson<ExplanationJson>(path).then(
       (answer) => {
         if (!isCurrent) return;
-        setStory(answer);
+        setDetails(answer);
         setFailure(undefined);
       },
       (error: Error) => isCurrent && setFailure(error.message),
@@ -45,7 +45,7 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
       isCurrent = false;
     };
   }, [name, member?.since, member?.state, member?.incarnation]);
-  const current = story?.name === name ? story : undefined;
+  const current = details?.name === name ? details : undefined;
   const known = member ?? current?.member;
   return (
     <section class="story" aria-labelledby="story">
@@ -68,7 +68,7 @@ export function MemberStory({ name, member, now, onClose, children }: MemberStor
       {children}
       {failure !== undefined && <p role="alert">{failure}</p>}
       {current && <TimeLine now={now} entries={changeEntries(current.history)} />}
-      {current && <Suspicion story={current} now={now} />}
+      {current && <Suspicion details={current} now={now} />}
       {current && known?.state === "dead" && (
         <p class="cure">
           If it will not come back: <code>hearsay force-leave {quoted(name)}</code>
@@ -84,8 +84,8 @@ function facts({ state, since, address, tags }: MemberJson, now: number): string
   return [`${state} for ${time}`, address, ...pairs].join(" · ");
 }
 
-function Suspicion({ story, now }: { story: ExplanationJson; now: number }) {
-  const { suspicion, observer } = story;
+function Suspicion({ details, now }: { details: ExplanationJson; now: number }) {
+  const { suspicion, observer } = details;
   if (suspicion === null) return null;
   const { by, confirmedBy, confirmationsNeeded, deadline } = suspicion;
   const left = Date.parse(deadline) - now;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { CrowdStory, isCrowdScenario, runCrowdScenario } from "./index.ts";
+import { CrowdScenario, isCrowdScenario, runCrowdScenario } from "./index.ts";
 import type { CrowdMoment } from "./index.ts";
 
 function momentsOf(text: string): readonly CrowdMoment[] {
@@ -37,11 +37,14 @@ describe("the scenario of a crowd", () => {
     expect(isCrowdScenario("")).toBe(false);
   });
 
-  it.each(["push", "pull", "pushPull"])("brings news to all by comparisons: %s", (direction) => {
-    const text = `crowd 50 anti-entropy direction=${direction} seed=3\npublish n2\nrun until over max 60 rounds`;
-    const moments = momentsOf(text);
-    expect(moments.at(-1)?.states).toEqual(Array.from({ length: 50 }, () => "infective"));
-  });
+  it.each(["push", "pull", "pushPull"])(
+    "brings an update to all nodes by comparisons: %s",
+    (direction) => {
+      const text = `crowd 50 anti-entropy direction=${direction} seed=3\npublish n2\nrun until over max 60 rounds`;
+      const moments = momentsOf(text);
+      expect(moments.at(-1)?.states).toEqual(Array.from({ length: 50 }, () => "infective"));
+    },
+  );
 
   it("keeps the mean of all numbers while they become the same", () => {
     const moments = momentsOf("crowd 50 average seed=3\nrun until over max 80 rounds");
@@ -84,7 +87,7 @@ it.each([
   ["crowd 10 rumor\nexplode", /there is no command "explode"/u],
   ["crowd 10 rumor\ncrowd 10 rumor", /a scenario can have only one crowd/u],
 ])("refuses %j with its line and what was expected", (text, message) => {
-  const story = new CrowdStory();
-  const lines = text.split("\n").map((words, i) => ({ number: i + 1, text: words }));
-  expect(() => lines.map((line) => story.run(line))).toThrow(message);
+  const scenario = new CrowdScenario();
+  const lines = text.split("\n").map((line, i) => ({ number: i + 1, text: line }));
+  expect(() => lines.map((line) => scenario.run(line))).toThrow(message);
 });

@@ -1,5 +1,5 @@
 /**
- * A story of topics: up to five nodes publish at the same moment, on new topics too, while nodes die and return. Every living
+ * A scenario of topics: up to five nodes publish at the same moment, on new topics too, while nodes die and return. Every live
  * subscriber has to get each message once.
  */
 import { Sfc32 } from "../../../hearsay/src/core/kernel/index.ts";
@@ -17,7 +17,7 @@ export interface TopicStage {
   sleep(ms: number): Promise<void>;
 }
 
-export interface StoryEnd {
+export interface ScenarioEnd {
   /** What must not be, a line each. */
   readonly wrong: readonly string[];
   /** The longest way of a message to a subscriber that was there all the time. */
@@ -46,7 +46,7 @@ const SENT_MS = 100;
 /** After which the last message must have arrived. */
 const END_MS = 5000;
 
-export async function playTopics(stage: TopicStage, seed: number): Promise<StoryEnd> {
+export async function playTopics(stage: TopicStage, seed: number): Promise<ScenarioEnd> {
   const rng = new Sfc32(seed, stage.live().length);
   const one = (): string => stage.live()[rng.below(stage.live().length)] as string;
   const wrong: string[] = [];
