@@ -132,7 +132,7 @@ export type {
 export type { CounterChange } from "../gossip/maps/api/counter.ts";
 export type { MapChange, MergeValues } from "../gossip/maps/api/map.ts";
 export type { MapOptions } from "../gossip/maps/api/open-options.ts";
-export type { MapsOptions } from "../cluster/maps/api/map-options.ts";
+export type { MapsOptions } from "../gossip/maps/api/map-options.ts";
 export type { MapView } from "../gossip/maps/api/shared-value.ts";
 export type { MetadataCodec } from "../node/options/metadata.ts";
 export type { NodeKeys } from "../node/methods/node-keys.ts";

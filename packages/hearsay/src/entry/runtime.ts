@@ -69,7 +69,7 @@ export type { LockOptions } from "../coordination/locks/api/locks.ts";
 export type { Logger } from "../runtime/host/clock.ts";
 export type { MapChange, MergeValues } from "../gossip/maps/api/map.ts";
 export type { MapOptions } from "../gossip/maps/api/open-options.ts";
-export type { MapsOptions } from "../cluster/maps/api/map-options.ts";
+export type { MapsOptions } from "../gossip/maps/api/map-options.ts";
 export type { MapView } from "../gossip/maps/api/shared-value.ts";
 export type { MetadataCodec } from "../node/options/metadata.ts";
 export type {
@@ -225,7 +225,7 @@ export {
 export {
   /** @deprecated Internal. */
   resolveMaps,
-} from "../cluster/maps/api/map-options.ts";
+} from "../gossip/maps/api/map-options.ts";
 export type {
   /** @deprecated Internal. */
   Blueprint,
@@ -243,7 +243,7 @@ export type {
 export type {
   /** @deprecated Internal. */
   ResolvedMaps,
-} from "../cluster/maps/api/map-options.ts";
+} from "../gossip/maps/api/map-options.ts";
 
 // Names that have moved to `hearsay/replication`.
 export {

@@ -139,7 +139,7 @@ const GROUPS: readonly Group[] = [
     from: [["gossip/direct-mail/config.ts", "MailConfig"]],
     defaults: resolveMailConfig(),
   },
-  { title: "maps", from: [["cluster/maps/api/map-options.ts", "MapsOptions"]] },
+  { title: "maps", from: [["gossip/maps/api/map-options.ts", "MapsOptions"]] },
   {
     title: "maps: limits",
     intro:

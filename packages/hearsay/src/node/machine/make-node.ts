@@ -23,7 +23,7 @@ import { BroadcastTenants } from "../../cluster/topics/api/broadcast-tenants.ts"
 import { ReplicaProtocol, mapMachine } from "../../gossip/maps/protocol/index.ts";
 import { DurableProtocol } from "../../coordination/database/protocol/index.ts";
 import { UpdatesProtocol } from "../../coordination/updates/protocol/index.ts";
-import { LONGEST_FORGET_MS } from "../../cluster/maps/api/map-options.ts";
+import { LONGEST_FORGET_MS } from "../../gossip/maps/api/map-options.ts";
 import { serfMembersOf } from "./serf-members.ts";
 import type { TenantContext } from "../../runtime/options/tenant-context.ts";
 import type { Blueprint, NodeHooks } from "./blueprint.ts";

@@ -30,7 +30,7 @@ import {
 import type { DiscoveryOption } from "../../runtime/options/discovery-options.ts";
 import { WIRE_OPTIONS } from "../../runtime/options/encryption-options.ts";
 import type { Filled, WireOptions } from "../../runtime/options/encryption-options.ts";
-import type { MapsOptions } from "../../cluster/maps/api/map-options.ts";
+import type { MapsOptions } from "../../gossip/maps/api/map-options.ts";
 import { jsonCodec } from "./metadata.ts";
 import type { MetadataCodec } from "./metadata.ts";
 import type { StateOptions } from "../../gossip/scuttlebutt/api/state-options.ts";

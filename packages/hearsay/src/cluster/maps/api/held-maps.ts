@@ -22,7 +22,7 @@ import type {
   MapStore,
   NodeMapHost,
 } from "../../../gossip/maps/protocol/index.ts";
-import type { ResolvedMaps } from "./map-options.ts";
+import type { ResolvedMaps } from "../../../gossip/maps/api/map-options.ts";
 import type { Snapshots } from "./snapshots.ts";
 
 export interface HeldMapsDependencies {

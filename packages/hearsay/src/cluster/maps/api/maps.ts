@@ -31,7 +31,7 @@ import {
   shownName,
   untransferredPart,
 } from "../../../gossip/maps/api/map-reports.ts";
-import type { ResolvedMaps } from "./map-options.ts";
+import type { ResolvedMaps } from "../../../gossip/maps/api/map-options.ts";
 import { mapCapacities, replicasBehind } from "./map-health.ts";
 import type { ReplicaBehind } from "./map-health.ts";
 import { MapWrites } from "../../../gossip/maps/api/map-writes.ts";

@@ -5,7 +5,7 @@ import {
   VirtualDatabase,
   VirtualDeployment,
 } from "../../../../../simulator/src/index.ts";
-import type { MapsOptions } from "./map-options.ts";
+import type { MapsOptions } from "../../../gossip/maps/api/map-options.ts";
 
 const LARGE = { limits: { maxValueBytes: 1 << 20 }, antiEntropy: { maxWordsBytes: 2 << 20 } };
 

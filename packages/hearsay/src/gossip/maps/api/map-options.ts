@@ -2,10 +2,10 @@
  * The options of maps, sets and counters.
  * @module
  */
-import { resolveAntiEntropyConfig } from "../../../gossip/anti-entropy/index.ts";
-import type { AntiEntropyConfig } from "../../../gossip/anti-entropy/index.ts";
-import { resolveCrdtLimits } from "../../../gossip/crdt/index.ts";
-import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
+import { resolveAntiEntropyConfig } from "../../anti-entropy/index.ts";
+import type { AntiEntropyConfig } from "../../anti-entropy/index.ts";
+import { resolveCrdtLimits } from "../../crdt/index.ts";
+import type { CrdtLimits } from "../../crdt/index.ts";
 import {
   DAY_MS,
   HOUR_MS,
@@ -16,7 +16,7 @@ import {
   SECOND_MS,
 } from "../../../core/kernel/index.ts";
 import type { OptionRow, OptionTable, SnapshotStore } from "../../../core/kernel/index.ts";
-import type { MapsConfig } from "../../../gossip/maps/protocol/index.ts";
+import type { MapsConfig } from "../protocol/index.ts";
 import type { Resolved } from "../../../runtime/options/option-helpers.ts";
 
 /** Options that apply to all maps, sets and counters of a node. */
