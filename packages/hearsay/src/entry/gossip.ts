@@ -10,11 +10,13 @@ import type { Tenant } from "../core/kernel/index.ts";
 /** @tier stable */
 export { bytesEncoding, jsonEncoding, textEncoding } from "../runtime/encoding/topic-encoding.ts";
 /** @tier stable */
-export { defineTopic } from "../runtime/schemas/definitions.ts";
+export { defineMap, defineTopic } from "../runtime/schemas/definitions.ts";
 /** @tier stable */
 export { GossipNode } from "../gossip/node/api/gossip.ts";
 export type { GossipEvent, GossipStats } from "../gossip/node/api/gossip.ts";
 export type { GossipOptions } from "../gossip/node/api/gossip-options.ts";
+export type { GossipMapOptions, GossipMapsOptions } from "../gossip/node/api/gossip-map-options.ts";
+export type { MapChange, ReplicatedMap } from "../gossip/maps/api/map.ts";
 export type { GossipTopicOptions } from "../gossip/node/api/gossip-topics.ts";
 export type { TenantContext } from "../runtime/options/tenant-context.ts";
 export type { TopicMessage } from "../gossip/topic/api/topic.ts";

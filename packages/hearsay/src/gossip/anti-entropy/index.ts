@@ -63,7 +63,7 @@ export type { RangeOptions, RangeReply, RangeStrategy } from "./range-comparison
 export type { RangeStore } from "./range-answer.ts";
 export { FingerprintTree, NO_SLOT } from "./fingerprint-tree.ts";
 export type { Fingerprint } from "../../core/kernel/index.ts";
-export { readField, writeField, writeTagged } from "./wire.ts";
+export { readField, sizeOfMessage, writeField, writeTagged } from "./wire.ts";
 export { HASHER } from "../../core/kernel/index.ts";
 export { RANGE_TAG, versionKey } from "./range-wire.ts";
 export { clockReadingOf, clusterMsOf, ClusterTime, LAST_WALL_MS, wholeMs } from "./cluster-time.ts";

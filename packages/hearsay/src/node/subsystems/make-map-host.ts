@@ -2,7 +2,7 @@
  * Connects the host of maps to a node's driver, clock and snapshots.
  * @module
  */
-import { later } from "../../core/kernel/index.ts";
+import { mapClocksOf } from "../../gossip/maps/api/map-clocks.ts";
 import { MAP_RING_PREFIX } from "../../coordination/agreement/protocol/index.ts";
 import { NodeMapHost } from "../../gossip/maps/protocol/index.ts";
 import type { MapNode } from "../../gossip/maps/protocol/index.ts";
@@ -19,14 +19,8 @@ export function makeMapHost(
   hasSeeds: boolean,
   storage: ReplicaStorage | undefined,
 ): NodeMapHost<Snapshots> {
-  // For platforms that only know the second of their boot.
-  const wallOrigin = 1000 * clock.epochSeconds() - clock.now();
-  const wallMs = (): number => clock.wallMs?.() ?? wallOrigin + clock.now();
   const node: MapNode = {
-    now: () => clock.now(),
-    wallMs,
-    after: (ms, callback) => clock.wake(later(clock.now(), ms), callback),
-    nextTurn: (callback) => clock.afterIo(callback, () => 0),
+    ...mapClocksOf(clock),
     machine: () => host.running?.antiEntropy,
     directory: () => host.running?.directory,
     send: (command) => host.running?.driver.command(TENANT, command),
@@ -61,7 +55,7 @@ export function makeMapHost(
         storage,
         trouble,
         crc32,
-        wallMs,
+        wallMs: node.wallMs,
         voteFiles,
         nextTurn: node.nextTurn,
       }),

@@ -12,6 +12,7 @@ import type { CrdtLimits } from "../../../gossip/crdt/index.ts";
 import {
   readStoreName,
   HostedMaps,
+  newReplicaId,
   KIND_NAMES,
   storeNameOf,
 } from "../../../gossip/maps/protocol/index.ts";
@@ -32,7 +33,8 @@ import {
   untransferredPart,
 } from "../../../gossip/maps/api/map-reports.ts";
 import type { ResolvedMaps } from "../../../gossip/maps/api/map-options.ts";
-import { mapCapacities, replicasBehind } from "./map-health.ts";
+import { mapCapacities } from "../../../gossip/maps/api/map-capacities.ts";
+import { replicasBehind } from "./map-health.ts";
 import type { ReplicaBehind } from "./map-health.ts";
 import { MapWrites } from "../../../gossip/maps/api/map-writes.ts";
 import type { ReplicatedMap } from "../../../gossip/maps/api/map.ts";
@@ -95,7 +97,7 @@ export class Maps<Services = unknown> implements Subsystem {
     this.#hosted = new HostedMaps(host, {
       config: options.config,
       everyMs: options.snapshotEveryMs,
-      replica: () => newReplica(rng),
+      replica: () => newReplicaId(rng),
       isNodeReady: () => readiness.by !== undefined && readiness.by !== "alone",
       hasNodeGivenUp: () => readiness.by === "alone",
       maxJoinMs: readiness.maxJoinMs,
@@ -432,8 +434,4 @@ export class Maps<Services = unknown> implements Subsystem {
       else this.map(name, this.#backends.announced(store) ?? { conflict: kind.label });
     });
   }
-}
-
-function newReplica(rng: Rng): string {
-  return `${rng.below(TWO_32).toString(36)}${rng.below(0x1_0000).toString(36)}`;
 }

@@ -64,7 +64,7 @@ interface Refusal {
 export interface OpenMapsDependencies extends Pick<SharedPorts, "onError" | "buffer"> {
   readonly calls: Calls;
   readonly host: WritingHost;
-  readonly hosted: HostedMaps;
+  readonly hosted: Pick<HostedMaps, "changed" | "inStep" | "loading">;
   readonly writes: MapWrites;
   readonly reports: MapReports;
   readonly backends: BackendFactory;

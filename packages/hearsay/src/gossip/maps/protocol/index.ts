@@ -40,7 +40,7 @@ export type { ReplicaEvent } from "./replica-protocol.ts";
 export type { ReplicaReference } from "./replica.ts";
 export { adviceFor } from "./shortage.ts";
 export type { Shortage } from "./shortage.ts";
-export { mapMachine, mapMaker } from "./map-machine.ts";
+export { mapMachine, mapMaker, newReplicaId } from "./map-machine.ts";
 export type { MapMachineContext, MapsConfig } from "./map-machine.ts";
 export {
   indexMapSnapshot,

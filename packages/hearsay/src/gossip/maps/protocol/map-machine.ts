@@ -4,7 +4,7 @@
  */
 import { ANTI_ENTROPY_CHANNEL, AntiEntropy, ROW_RANGES } from "../../anti-entropy/index.ts";
 import type { AntiEntropyConfig, StoreMaker } from "../../anti-entropy/index.ts";
-import type { DirectoryView, Peers, PeerSampler } from "../../../core/kernel/index.ts";
+import type { DirectoryView, Peers, PeerSampler, Rng } from "../../../core/kernel/index.ts";
 import { HYBRID_CLOCK_OPTIONS } from "../../crdt/index.ts";
 import { Speakers } from "../../overlay/index.ts";
 import { kindNamed } from "./kinds/kinds.ts";
@@ -57,4 +57,8 @@ export function mapMachine(
     config: { packetBytes, ...antiEntropy },
     capabilities: [ROW_RANGES],
   });
+}
+
+export function newReplicaId(rng: Rng): string {
+  return `${rng.below(0x1_0000_0000).toString(36)}${rng.below(0x1_0000).toString(36)}`;
 }

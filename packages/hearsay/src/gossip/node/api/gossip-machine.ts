@@ -3,6 +3,8 @@
  *
  *     plumtree               ReliableBroadcast(Plumtree)      over HyParView
  *     push, pull, pushpull   ReliableBroadcast(LargeRumors)   over PeerSampling
+ *
+ * `MapRelay` replicates maps over either overlay.
  * @module
  */
 import { hasHandshake, utf8Size } from "../../../core/codec/index.ts";
@@ -54,6 +56,10 @@ import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { datagramBytesOf } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
+import { MapRelay } from "../../map-relay/index.ts";
+import { withinHeap } from "../../maps/api/map-options.ts";
+import type { MapsConfig } from "../../maps/protocol/index.ts";
+import { resolveGossipMaps } from "./gossip-map-options.ts";
 import { ApplicationPeers } from "./application-peers.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
@@ -70,12 +76,15 @@ export interface GossipConfigs {
   readonly sampling: PeerSamplingConfig;
   readonly rumor: RumorConfig;
   readonly repair: RepairConfig;
+  readonly maps: MapsConfig;
 }
 
 interface Protocols {
   readonly overlay: Tenant;
   readonly broadcast: Tenant;
   readonly view: PeerSampler & { readonly members: readonly PeerId[] };
+  /** The peers that the overlay knows outside its view. */
+  readonly remembered: () => PeerEntry[];
   /** The machine inside `broadcast`. */
   readonly reliable: ReliableBroadcast;
 }
@@ -86,6 +95,8 @@ type CommonOptions = Omit<ReliableBroadcastOptions, "view" | "remembered" | "ove
 export interface GossipMachine extends Protocols {
   readonly machine: NodeMachine;
   readonly table: PeerTable;
+  /** `undefined` if one of the application's protocols has taken its letter. */
+  readonly maps: MapRelay | undefined;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
   readonly ownTenants: readonly string[];
@@ -94,7 +105,11 @@ export interface GossipMachine extends Protocols {
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): GossipConfigs {
+export function gossipConfigs(
+  options: CheckedGossipOptions,
+  wire: NodeWire,
+  { heapBytes }: Ports,
+): GossipConfigs {
   const { protocol } = options;
   const isTree = protocol === "plumtree";
   for (const unused of isTree
@@ -129,6 +144,7 @@ export function gossipConfigs(options: CheckedGossipOptions, wire: NodeWire): Go
       ...(!isTree && { direction: protocol }),
     }),
     repair: resolveRepairConfig({ packetBytes: namedBytes, ...options.repair }),
+    maps: withinHeap(resolveGossipMaps(options.maps), heapBytes).config,
   };
 }
 
@@ -136,9 +152,10 @@ export function makeGossipMachine(
   options: CheckedGossipOptions,
   wire: NodeWire,
   address: Address,
-  { clock, rng }: Ports,
+  ports: Ports,
 ): GossipMachine {
-  const configs = gossipConfigs(options, wire);
+  const { clock, rng } = ports;
+  const configs = gossipConfigs(options, wire, ports);
   const { datagramBytes, composition, repair } = configs;
   const origin = originOfRun(options.name ?? address, rng);
   const self = { name: options.name ?? origin, address };
@@ -153,7 +170,7 @@ export function makeGossipMachine(
     now: clock.now(),
   };
   const protocols = (options.protocol === "plumtree" ? trees : rumors)(self, common, configs);
-  const { overlay, broadcast, view, reliable } = protocols;
+  const { overlay, broadcast, view, remembered, reliable } = protocols;
   const inquiries = new PeerInquiries((inquiry, now) => ({
     type: "inquiryReply",
     ...self,
@@ -171,10 +188,21 @@ export function makeGossipMachine(
     datagramBytes,
   });
   if (!Array.isArray(own)) throw optionError("tenants", "a function that returns an array", own);
+  const relay = new MapRelay({
+    name: self.name,
+    peers,
+    view,
+    remembered,
+    overlay: options.protocol === "plumtree" ? overlay.name : undefined,
+    contact: reliable.handOver,
+    config: configs.maps,
+    epoch: clock.epochSeconds(),
+  });
+  const maps = own.some((tenant) => tenant.wire.channel === relay.wire.channel) ? undefined : relay;
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...own],
+    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...(maps ? [maps] : []), ...own],
     own,
     overlay,
     envelopeBytes: wire.envelope.overheadBytes,
@@ -185,6 +213,7 @@ export function makeGossipMachine(
     ...protocols,
     machine,
     table: peers,
+    maps,
     repair,
     maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),
@@ -227,7 +256,7 @@ function trees(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): 
     remembered,
     overlay: overlay.name,
   });
-  return { overlay, broadcast: reliable, view, reliable };
+  return { overlay, broadcast: reliable, view, remembered, reliable };
 }
 
 function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs): Protocols {
@@ -249,5 +278,5 @@ function rumors(self: PeerEntry, common: CommonOptions, configs: GossipConfigs):
   });
   const naming = { name: self.name, peers, datagramBytes: configs.datagramBytes };
   const broadcast = new Addressed(new NamedSenders(reliable, naming), naming);
-  return { overlay: new Addressed(view, naming), broadcast, view, reliable };
+  return { overlay: new Addressed(view, naming), broadcast, view, remembered, reliable };
 }

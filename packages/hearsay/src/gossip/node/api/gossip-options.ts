@@ -29,6 +29,7 @@ import {
 } from "../../../runtime/options/network-options.ts";
 import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
 import type { Logger } from "../../../runtime/host/clock.ts";
+import type { GossipMapsOptions } from "./gossip-map-options.ts";
 
 /** What `originOfRun` adds to a name. */
 const RUN_ID_LENGTH = 9;
@@ -90,6 +91,8 @@ export interface GossipOptions<
   readonly rumor?: Partial<Omit<RumorConfig, "direction">>;
   /** Limits of the log from which peers fetch the messages that they have missed. */
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
+  /** The limits of maps. */
+  readonly maps?: GossipMapsOptions;
   /** Limits of packets, queues, streams and links. */
   readonly composition?: Partial<CompositionConfig>;
   /**
@@ -103,7 +106,7 @@ export interface GossipOptions<
    */
   readonly transport?: Transport;
   /**
-   * Milliseconds that `close()` waits for a peer to confirm this node's messages.
+   * Milliseconds that `close()` waits for a peer to confirm this node's messages and maps.
    * @default 8000
    */
   readonly closeTimeoutMs?: number;
@@ -147,6 +150,7 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
     sampling: group(),
     rumor: group(),
     repair: group(),
+    maps: group(),
     composition: group(),
     tenants: NETWORK_ROWS.tenants,
     transport: NETWORK_ROWS.transport,

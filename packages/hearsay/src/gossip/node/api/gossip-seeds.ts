@@ -43,6 +43,8 @@ type Failures = JoinResult["failed"];
 export class GossipSeeds {
   /** Whether the seeds name no other node, so that this node waits to be joined. */
   isFirst = false;
+  /** Whether the node is closing after it has joined. Its seeds may then be closing too. */
+  isLeaving = false;
   readonly #node: RunningGossip;
   readonly #resolver: Resolver;
   readonly #onChange: () => void;
@@ -71,7 +73,7 @@ export class GossipSeeds {
       this.isFirst = !hasContact && failed.length === 0;
       this.#onChange();
       const waitMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
-      if (!hasContact && !this.isFirst) {
+      if (!hasContact && !this.isFirst && !this.isLeaving) {
         const describe = (): HearsayError => noSeedAnswered(failed, waitMs);
         // A new reason is reported at once, such as that of a seed which has started meanwhile.
         const reasons = [...new Set(failed.map(({ reason }) => reason))].sort().join();

@@ -1,5 +1,5 @@
 /**
- * A gossip node: topics over a partial view of the cluster, without a member list.
+ * A gossip node: topics and maps over a partial view of the cluster, without a member list.
  * @see docs/gossip.md
  * @module
  */
@@ -55,6 +55,11 @@ import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import type { MapRelayEvent } from "../../map-relay/index.ts";
+import type { ReplicatedMap } from "../../maps/api/map.ts";
+import type { GossipMapOptions } from "./gossip-map-options.ts";
+import { GossipMaps } from "./gossip-maps.ts";
 import { checkGossipOptions } from "./gossip-options.ts";
 import type { CheckedGossipOptions, GossipOptions } from "./gossip-options.ts";
 import { GossipPublications } from "./gossip-publications.ts";
@@ -82,8 +87,12 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly delivered: number;
   /** The number of messages that are lost for this node. A possible loss counts as one. */
   readonly missed: number;
-  /** The number of messages that could not be decoded. */
+  /** The number of messages and values of maps that could not be decoded. */
   readonly undecodable: number;
+  /** The number of maps that the program has open, and of those that are not ready. */
+  readonly maps: { readonly open: number; readonly loading: number };
+  /** The usage of the limits of maps. */
+  readonly capacities: readonly Capacity[];
 }
 
 const CLOSED = "the node is not running: it was closed";
@@ -102,6 +111,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #emitter: Emitter<NodeEvent>;
   readonly #troubles: Troubles;
   readonly #topics: GossipTopics;
+  readonly #maps: GossipMaps;
   readonly #inquiries = new OpenCommands();
   readonly #ready = new Latch();
   readonly #stopped = new AbortController();
@@ -117,8 +127,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#options = checkGossipOptions(options);
     this.#ports = ports;
     this.#wire = composeWire(this.#options.wire, ports);
-    // Checks the options of the protocols.
-    gossipConfigs(this.#options, this.#wire);
+    const configs = gossipConfigs(this.#options, this.#wire, ports);
     this.#calls = new Calls(ports.clock);
     const onError = (error: unknown, { type }: NodeEvent): void => {
       if (type === "trouble") this.#troubles.listenerThrew(error);
@@ -127,6 +136,14 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#emitter = new Emitter(onError, undefined, this.#calls);
     this.#troubles = new Troubles(this.#emitter, this.#options.logger, ports);
     this.#topics = this.#makeTopics();
+    this.#maps = new GossipMaps({
+      config: configs.maps,
+      maxFrameBytes: configs.composition.maxFrameBytes,
+      ports,
+      calls: this.#calls,
+      troubles: this.#troubles,
+      need: () => this.#need(),
+    });
   }
 
   /** The option `name`, or else the node's `address`. */
@@ -179,6 +196,19 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     return this.#topics.open(...nameAndOptions("topic", name, options));
   }
 
+  /**
+   * Opens a last-writer-wins map, or returns the open map with this name. Every node holds every map
+   * in memory. Await the map's `ready()` before you read. `update`, `add`, `take`, `latest` and
+   * `copies: "all"` need a member list, and reject with `ERR_OPTION`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if the cluster has too many maps
+   */
+  map<V = unknown, Input = any>(
+    name: string | ValueDefinition<"map", V, Input>,
+    options: GossipMapOptions<V> = {},
+  ): ReplicatedMap<V, Input> {
+    return this.#maps.open(...nameAndOptions("map", name, options));
+  }
+
   /** Returns the peers with which the node gossips now. */
   peers(): PeerEntry[] {
     return this.#stopped.signal.aborted ? [] : (this.#running?.peers() ?? []);
@@ -227,19 +257,22 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       published: running?.publications.count ?? 0,
       delivered: this.#topics.delivered,
       missed: this.#topics.missed,
-      undecodable: this.#undecodable,
+      undecodable: this.#undecodable + this.#maps.undecodable,
+      maps: this.#maps.stats,
+      capacities: this.#maps.capacities(),
     };
   }
 
   /**
-   * Waits until a peer has the messages that this node has published on topics or has confirmed to
-   * other publishers, and closes the sockets. After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
+   * Waits until a peer has this node's maps, and the messages that this node has published or has
+   * confirmed to other publishers. Then it closes the sockets.
+   * After `closeTimeoutMs`, the node emits `trouble` and closes anyway.
    */
   close(): Promise<void> {
     return this.#calls.run(() => (this.#closing ??= this.#calls.detached(() => this.#close())));
   }
 
-  /** Closes the sockets immediately. Messages that no peer has received are lost. */
+  /** Closes the sockets immediately. Messages and writes that no peer has received are lost. */
   stop(): Promise<void> {
     return this.#calls.run(() => this.#stop());
   }
@@ -319,6 +352,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   #begin(node: RunningGossip): void {
     const seeds = new GossipSeeds(node, () => {
       if (seeds.isFirst || node.view.size > 0) this.#ready.resolve();
+      this.#maps.onSeeds(seeds.isFirst);
     });
     const publications = new GossipPublications(
       node,
@@ -327,6 +361,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     );
     this.#running = { ...node, seeds, publications };
     node.driver.start(node.machine);
+    this.#maps.start(node);
     for (const warning of node.warnings) this.#warn(warning);
     seeds.run().catch((error: Error) => {
       if (!node.signal.aborted) this.#troubles.report(error);
@@ -362,6 +397,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       case "delivered":
         if ("origin" in event) this.#topics.deliver(event as Delivered);
         break;
+      case "mapRelay":
+        return this.#maps.deliver(event as MapRelayEvent);
       case "messagesMissed":
         this.#topics.miss(event as MessagesMissed);
         break;
@@ -400,14 +437,28 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   async #close(): Promise<void> {
     const { clock } = this.#ports;
     const { closeTimeoutMs } = this.#options;
+    const startedAt = clock.now();
+    if (this.#running?.reliable.handOver.hasHadPeer) this.#running.seeds.isLeaving = true;
+    let unconfirmed = "this node's maps, so their latest writes";
+    const maps = this.#maps.handOver().then(() => {
+      unconfirmed = "the messages that this node has published or taken over, so they";
+    });
+    // Maps go first: two closing nodes must not each refuse what the other still has to hand over.
+    const halfTime = { clock, at: later(startedAt, closeTimeoutMs / 2), onTimeout: noop };
+    const messages = Promise.all([
+      this.#topics.end(CLOSED),
+      within(maps, { deadline: halfTime }),
+    ]).then(() => this.#running?.publications.handOver());
     const onTimeout = (): void => {
-      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed the messages that this node has published or taken over, so they may be lost. Check the seeds, or raise closeTimeoutMs`;
+      const message = `close() timed out after ${closeTimeoutMs} ms: no peer has confirmed ${unconfirmed} may be lost. Check the seeds, or raise closeTimeoutMs`;
       this.#warn(new HearsayError("ERR_TIMEOUT", message));
     };
-    const flushed = this.#topics.end(CLOSED).then(() => this.#running?.publications.handOver());
-    const deadline = { clock, at: later(clock.now(), closeTimeoutMs), onTimeout };
+    const deadline = { clock, at: later(startedAt, closeTimeoutMs), onTimeout };
     // The wait rejects only if the node has stopped.
-    await within(flushed, { deadline, signal: this.#stopped.signal }).catch(noop);
+    await within<unknown>(Promise.all([maps, messages]), {
+      deadline,
+      signal: this.#stopped.signal,
+    }).catch(noop);
     await this.#stop();
   }
 
@@ -417,6 +468,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       this.#stopped.abort(error);
       void this.#topics.end(CLOSED);
       this.#running?.publications.close(error);
+      this.#maps.close(error);
       this.#ready.reject(error);
       this.#inquiries.rejectAll(error);
       await this.#driver?.stop();

@@ -1,0 +1,87 @@
+/**
+ * Decides whether a new replica must wait for a copy, or may begin as an empty map.
+ *
+ * All neighbours of a new node can be new too, so their empty replicas prove nothing. Each replica
+ * therefore announces a lower bound of its distance from a ready replica, as in distance-vector
+ * routing: 0 if it is ready, and otherwise one more than the lowest distance among its neighbours.
+ *
+ *     a ready replica exists     0 ── 1 ── 2 ── 3      the distances stop, and the copy moves outwards
+ *     no ready replica exists    8 ── 8 ── 8 ── 8      the distances count up to `HORIZON`
+ *
+ * A distance never falls, except to 0, so a node announces each map only about `HORIZON` times.
+ * @module
+ */
+import type { PeerId } from "../../core/kernel/index.ts";
+import type { MapStore } from "../maps/protocol/index.ts";
+import type { RelayContext } from "./context.ts";
+import { absent, READY, REMOVED, STATUS_ENTRIES } from "./wire.ts";
+import type { ReplicaStatus } from "./wire.ts";
+
+/** Hops within which a ready replica is found. With five neighbours, they reach 100,000 nodes. */
+export const HORIZON = 8;
+
+export interface AnnouncedReplica {
+  readonly store: MapStore;
+  /** Whether a ready replica with rows is known to exist, or to have existed. */
+  hasSource: boolean;
+}
+
+export class Distances {
+  /** What this node has announced, by store. */
+  private readonly own = new Map<string, ReplicaStatus>();
+  private readonly ofNeighbours = new Map<PeerId, Map<string, ReplicaStatus>>();
+
+  /** The status that a neighbour has announced. */
+  of(peer: PeerId, store: string): ReplicaStatus | undefined {
+    return this.ofNeighbours.get(peer)?.get(store);
+  }
+
+  /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
+  next(store: string, mayRise: boolean): number {
+    let nearest = mayRise ? HORIZON : READY;
+    for (const statuses of this.ofNeighbours.values()) {
+      nearest = Math.min(nearest, statuses.get(store)?.distance ?? READY);
+    }
+    return Math.max(nearest + 1, this.own.get(store)?.distance ?? READY);
+  }
+
+  /** Sends a neighbour the status of all replicas. */
+  greet(peer: PeerId, { effects }: RelayContext): void {
+    if (!this.ofNeighbours.has(peer)) this.ofNeighbours.set(peer, new Map());
+    effects.sendLinked(peer, { type: "status", replicas: [...this.own.values()] });
+  }
+
+  forget(peer: PeerId): void {
+    this.ofNeighbours.delete(peer);
+  }
+
+  onStatus(status: ReplicaStatus, peer: PeerId): void {
+    const { store, distance } = status;
+    const statuses = this.ofNeighbours.get(peer) as Map<string, ReplicaStatus>;
+    statuses.delete(store);
+    if (distance !== REMOVED && statuses.size < STATUS_ENTRIES) statuses.set(store, status);
+  }
+
+  /** Tells all neighbours what has changed since the last call. */
+  announce(all: Iterable<AnnouncedReplica>, mayRise: boolean, { effects }: RelayContext): void {
+    const replicas: ReplicaStatus[] = [];
+    const removed = new Set(this.own.keys());
+    for (const replica of all) {
+      const { name: store, search, index } = replica.store;
+      const distance = search.isOn ? this.next(store, mayRise) : READY;
+      const hasSource = search.isOn ? replica.hasSource : index.tree.size > 0;
+      const status = { store, distance, hasSource, isPartial: search.gap !== undefined };
+      const last = this.own.get(store);
+      if (last?.distance !== distance || last.hasSource !== hasSource) replicas.push(status);
+      this.own.set(store, status);
+      removed.delete(store);
+    }
+    for (const store of removed) {
+      this.own.delete(store);
+      replicas.push(absent(store, REMOVED));
+    }
+    if (replicas.length === 0) return;
+    const status = { type: "status", replicas } as const;
+    for (const peer of this.ofNeighbours.keys()) effects.sendLinked(peer, status);
+  }
+}

@@ -1,0 +1,443 @@
+/**
+ * Replicates maps without a member list. Every node holds every map, so the replicas that a node
+ * needs to know are simply its neighbours (neighbours.ts). `AntiEntropy` runs among them, and this
+ * machine carries its messages on their links.
+ *
+ * 1. Writes flood: a node forwards each write that is new to it. The map itself detects duplicates,
+ *    so writes need no log and no tree for each writer.
+ * 2. Repair: a node compares its maps with one neighbour in each round, and with each new neighbour.
+ *    If that brings rows, the node compares with its other neighbours at once.
+ * 3. A node opens each map that a neighbour announces, and copies it from a ready neighbour.
+ *    distances.ts decides when no such neighbour will appear.
+ * 4. A closing node hands its maps over (hand-over.ts).
+ *
+ * A node that has heard of no map sends nothing and sets no timer.
+ * @see docs/protocols/map-relay.md
+ * @module
+ */
+import { earlier, later, MINUTE_MS, NEVER, RESPONSE_MS, wiring } from "../../core/kernel/index.ts";
+import type { Instant, NodeEvent, PeerId, Rng, SessionEffects } from "../../core/kernel/index.ts";
+import type { Tenant, TenantInput, TenantWire } from "../../core/kernel/index.ts";
+import { ANTI_ENTROPY_DEFAULTS } from "../anti-entropy/index.ts";
+import type {
+  AntiEntropy,
+  AntiEntropyCommand,
+  AntiEntropyMessage,
+  News,
+  Offer,
+  Talk,
+} from "../anti-entropy/index.ts";
+import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
+import { KIND_NAMES, mapMachine, newReplicaId, readStoreName } from "../maps/protocol/index.ts";
+import type { MapsConfig, MapStore, MapStoreOptions } from "../maps/protocol/index.ts";
+import { notify } from "./context.ts";
+import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
+import { Distances, HORIZON } from "./distances.ts";
+import type { AnnouncedReplica } from "./distances.ts";
+import { MapHandOver } from "./hand-over.ts";
+import { MapNeighbours } from "./neighbours.ts";
+import type { NeighbourOptions } from "./neighbours.ts";
+import { absent, READY, RELAY_CHANNEL, RELAY_MESSAGES } from "./wire.ts";
+import type { RelayMessage, ReplicaStatus } from "./wire.ts";
+
+interface MapRelayOptions extends NeighbourOptions {
+  /** The name of this node on links. */
+  readonly name: string;
+  readonly config: MapsConfig;
+  /** The broadcast's knowledge of whether the node has met its cluster. */
+  readonly contact: { readonly hasHadPeer: boolean; readonly hasSilentSeed: boolean };
+  /** Seconds since 1970 at boot. */
+  readonly epoch: number;
+}
+
+interface Replica extends AnnouncedReplica {
+  /** Whether the application has the map open. */
+  isUsed: boolean;
+  /** When the replica was last in use, had rows, or was not ready. */
+  neededAt: Instant;
+  /** The neighbours that have become ready without a complete copy while this replica waited. */
+  readonly partialSources: Set<string>;
+  /** The neighbour from which a comparison has brought rows that the other neighbours may lack. */
+  repairedFrom: PeerId | undefined;
+}
+
+const KIND = KIND_NAMES["last-writer-wins"];
+/** The id of this machine's own commands to anti-entropy. The application's ids are positive. */
+const OWN_COMMAND = 0;
+/**
+ * The changes of this time share one status. It also makes distances count slowly enough for a
+ * node's first connections to finish.
+ */
+const REVIEW_MS = 25;
+/** An empty map that the application does not use is removed after this time. */
+const UNUSED_MS = MINUTE_MS;
+
+const WIRE: TenantWire<RelayMessage> = {
+  channel: RELAY_CHANNEL,
+  messages: RELAY_MESSAGES,
+  isPaced: true,
+};
+
+export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
+  readonly name = "hearsay.maps";
+  readonly wire: TenantWire<RelayMessage> = wiring(WIRE);
+  readonly antiEntropy: AntiEntropy;
+  readonly #options: MapRelayOptions;
+  readonly #innerEffects: LinkEffects;
+  /** Set for the current input. */
+  #context!: RelayContext;
+  /** The sender of the current input, if it is a message of a comparison. */
+  #comparing: PeerId | undefined;
+  private readonly replicas = new Map<string, Replica>();
+  private readonly neighbours: MapNeighbours;
+  private readonly distances = new Distances();
+  private handOver: MapHandOver | undefined;
+  private isFirst = false;
+  private isClosed = false;
+  private reviewAt: Instant = NEVER;
+
+  constructor(options: MapRelayOptions) {
+    const { name, peers, epoch, config } = options;
+    this.#options = options;
+    this.neighbours = new MapNeighbours(options, (peer, isUp) => this.#onNeighbour(peer, isUp));
+    this.antiEntropy = mapMachine(
+      { name, peers, epoch, sampler: this.neighbours },
+      { ...config, antiEntropy: { ...config.antiEntropy, newsFanout: Infinity } },
+      ANTI_ENTROPY_DEFAULTS.packetBytes,
+    );
+    this.#innerEffects = new LinkEffects(
+      (peer, message) => this.#send(peer, message),
+      (event) => this.#onInnerEvent(event as MapRelayEvent["event"]),
+    );
+  }
+
+  get deadline(): Instant {
+    if (this.isClosed) return NEVER;
+    return earlier(this.antiEntropy.deadline, earlier(this.reviewAt, this.neighbours.deadline));
+  }
+
+  /** The replicas on this node, whether or not the application has opened them. */
+  get stores(): MapStore[] {
+    return Array.from(this.replicas.values(), ({ store }) => store);
+  }
+
+  handle(
+    input: TenantInput<RelayMessage, MapRelayCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: RelayContext["effects"],
+  ): void {
+    const context = (this.#context = { now, rng, effects });
+    const { neighbours } = this;
+    this.#comparing = undefined;
+    switch (input.type) {
+      case "message":
+        if (input.carrier !== "link") return effects.drop("misplacedType");
+        return this.#onMessage(input.message, input.peer);
+      case "command":
+        return this.#onCommand(input.command);
+      case "timeout":
+        if (now >= this.antiEntropy.deadline) this.#toInner(input);
+        if (now >= neighbours.deadline) neighbours.sweep(context);
+        if (now >= this.reviewAt) this.#review();
+        return;
+      case "linkFree":
+        return neighbours.onLinkFree(input.peer, context);
+      case "linkUp":
+        neighbours.onLinkUp(input.peer, context);
+        return this.#reviewSoon();
+      case "linkDown":
+        neighbours.onLost(input.peer, input.reason, context);
+        return this.#reviewSoon();
+      case "signal": {
+        const { signal } = input;
+        if (!("overlay" in signal) || signal.overlay !== this.#options.overlay) return;
+        if (signal.type === "neighbourDown") neighbours.remove(signal.peer, context);
+        else neighbours.retryAll();
+        return this.#reviewSoon();
+      }
+      default:
+    }
+  }
+
+  #onCommand(command: MapRelayCommand): void {
+    switch (command.type) {
+      case "use":
+      case "release": {
+        const replica = this.#hold(command.store);
+        if (replica !== undefined) replica.isUsed = command.type === "use";
+        return;
+      }
+      case "seeds":
+        this.isFirst = command.isFirst;
+        return this.#reviewSoon();
+      case "shutDown":
+        this.handOver = new MapHandOver(this.neighbours, this.#context.now);
+        this.neighbours.retryAll();
+        return this.#review();
+      default:
+        return this.#command(command);
+    }
+  }
+
+  #onMessage(message: RelayMessage, peer: PeerId): void {
+    const context = this.#context;
+    const { neighbours } = this;
+    neighbours.onMessage(peer);
+    if (message.type === "join" && !this.isClosed) {
+      // A peer that joins again has forgotten this node's status.
+      return neighbours.has(peer) ? this.#onNeighbour(peer, true) : neighbours.add(peer, context);
+    }
+    if (!neighbours.has(peer)) {
+      if (message.type === "status") context.effects.sendLinked(peer, { type: "leave" });
+      return;
+    }
+    switch (message.type) {
+      case "news":
+      case "offer":
+        return this.#onWrite(message, peer);
+      case "talk":
+        return this.#onComparison(message, peer);
+      case "status":
+        for (const status of message.replicas) this.#onStatus(status, peer);
+        return;
+      case "handOver":
+        if (this.#takesOver(message.store, peer)) this.#deliver(message, peer);
+        return;
+      case "handOverAnswer":
+        this.handOver?.onAnswer(message, peer);
+        return this.#reviewSoon();
+      case "leave":
+        return neighbours.onLost(peer, "closed", context);
+      case "confirmed":
+      case "declined":
+        return this.#deliver(message, peer);
+      default:
+    }
+  }
+
+  #onNeighbour(peer: PeerId, isUp: boolean): void {
+    this.handOver?.forget(peer);
+    if (isUp) this.distances.greet(peer, this.#context);
+    else this.distances.forget(peer);
+    this.#toInner({
+      type: "signal",
+      signal: isUp ? { type: "peerUp", peer } : { type: "peerDown", peer, reason: "left" },
+    });
+    this.#reviewSoon();
+  }
+
+  #reviewSoon(): void {
+    if (this.replicas.size === 0) return;
+    this.reviewAt = earlier(this.reviewAt, later(this.#context.now, REVIEW_MS));
+  }
+
+  /** Acts on the changes of replicas and neighbours. */
+  #review(): void {
+    const context = this.#context;
+    const { neighbours, handOver, replicas } = this;
+    if (replicas.size > 0) neighbours.fill(handOver !== undefined, context);
+    const hasJoined = neighbours.size > 0 || neighbours.hasOldPeer || this.isFirst;
+    const mayRise = hasJoined && !neighbours.isDialing(context.now);
+    let isWaiting = handOver !== undefined;
+    for (const replica of replicas.values()) {
+      if (replica.store.search.isOn) this.#reviewSearch(replica, mayRise);
+      else this.#passOnRepair(replica);
+      isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isOn;
+      this.#removeIfUnused(replica);
+    }
+    this.distances.announce(replicas.values(), mayRise, context);
+    const pauseMs = isWaiting ? 4 * REVIEW_MS : RESPONSE_MS;
+    this.reviewAt = replicas.size === 0 ? NEVER : later(context.now, pauseMs);
+    if (handOver !== undefined) this.#reviewHandOver(handOver);
+    if (replicas.size === 0 || this.isClosed) neighbours.removeAll(context);
+  }
+
+  // 1. Writes
+
+  /** A write always has one more hop. A closing node does not count among a write's `copies`. */
+  #onWrite(write: News | Offer, peer: PeerId): void {
+    const { store, delta } = write;
+    if (this.#hold(store) === undefined) return;
+    const confirms = write.type === "offer" && this.handOver === undefined;
+    this.#deliver(confirms ? { ...write, hops: 1 } : { type: "news", store, hops: 1, delta }, peer);
+  }
+
+  // 2. Repair
+
+  #compare(store: string, peer: PeerId): void {
+    this.#command({ type: "reconcile", id: OWN_COMMAND, store, peer });
+  }
+
+  #onComparison(message: Talk, peer: PeerId): void {
+    // This node may have had no room when the neighbour announced the map.
+    for (const { store } of message.parts) {
+      if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
+    }
+    this.#comparing = peer;
+    this.#deliver(this.#comparable(message, peer), peer);
+  }
+
+  #passOnRepair(replica: Replica): void {
+    const { store, repairedFrom } = replica;
+    if (repairedFrom === undefined || store.transfer.isUnderWay(this.#context.now)) return;
+    replica.repairedFrom = undefined;
+    for (const peer of this.neighbours.members) {
+      const isReady = this.distances.of(peer, store.name)?.distance === READY;
+      if (isReady && peer !== repairedFrom) this.#compare(store.name, peer);
+    }
+  }
+
+  /**
+   * Omits comparisons between two replicas that are both not ready. If one side became ready
+   * meanwhile, the other side would take the end of the comparison for a complete copy.
+   */
+  #comparable(message: Talk, peer: PeerId): Talk {
+    const parts = message.parts.filter(({ store }) => {
+      const search = this.replicas.get(store)?.store.search;
+      return (
+        search !== undefined && (!search.isOn || this.distances.of(peer, store)?.distance === READY)
+      );
+    });
+    return { ...message, parts };
+  }
+
+  // 3. New replicas
+
+  #onStatus(status: ReplicaStatus, peer: PeerId): void {
+    const { store, distance, hasSource, isPartial } = status;
+    const wasWaiting = (this.distances.of(peer, store)?.distance ?? READY) !== READY;
+    this.distances.onStatus(status, peer);
+    this.#reviewSoon();
+    const isNeeded = distance === READY ? hasSource : distance < HORIZON;
+    const replica = isNeeded ? this.#hold(store) : this.replicas.get(store);
+    if (replica !== undefined) {
+      replica.hasSource ||= hasSource;
+      if (isPartial && wasWaiting && replica.store.search.isOn) {
+        replica.partialSources.add(this.#options.peers.nameOf(peer));
+      }
+      if (distance === READY) this.#compare(store, peer);
+    } else if (isNeeded) {
+      // The neighbour must not wait for a map that this node has no room for.
+      const replicas = [absent(store, HORIZON)];
+      this.#context.effects.sendLinked(peer, { type: "status", replicas });
+    }
+  }
+
+  /** Returns this node's replica of a map, which it opens if necessary and possible. */
+  #hold(name: string): Replica | undefined {
+    const known = this.replicas.get(name);
+    if (known !== undefined) return known;
+    const { now, rng, effects } = this.#context;
+    if (readStoreName(name)?.kind !== KIND) return void effects.drop("unknownStore");
+    const replica = newReplicaId(rng);
+    const options: MapStoreOptions = { ...this.#options.config, replica, searches: true };
+    this.#command({ type: "open", id: OWN_COMMAND, store: name, kind: KIND.name, options });
+    const store = this.antiEntropy.store(name) as MapStore | undefined;
+    if (store === undefined) return void notify(this.#context, { type: "mapSkipped", map: name });
+    const state = { isUsed: false, neededAt: now, hasSource: false, repairedFrom: undefined };
+    this.replicas.set(name, { store, ...state, partialSources: new Set() });
+    this.#reviewSoon();
+    return this.replicas.get(name);
+  }
+
+  /** Makes a replica ready that will get no complete copy. A comparison ends the other searches. */
+  #reviewSearch({ store, hasSource }: Replica, mayRise: boolean): void {
+    const { name: map, search } = store;
+    if (store.isReportedFull) search.gap = "full";
+    else if (this.distances.next(map, mayRise) < HORIZON) return;
+    else if (hasSource) this.#reportPartial(store);
+    search.end();
+    notify(this.#context, { type: "mapSearchEnded", map });
+  }
+
+  #reportPartial({ name: map, search }: MapStore): void {
+    search.gap = "lost";
+    notify(this.#context, { type: "mapPartial", map, gap: "lost", lostRows: 0 });
+  }
+
+  #removeIfUnused(replica: Replica): void {
+    const { now } = this.#context;
+    const { name, search, index } = replica.store;
+    if (replica.isUsed || search.isOn || index.tree.size > 0) replica.neededAt = now;
+    if (now - replica.neededAt < UNUSED_MS) return;
+    this.replicas.delete(name);
+    this.#command({ type: "close", id: OWN_COMMAND, store: name });
+  }
+
+  // 4. Hand-over
+
+  #takesOver(store: string, peer: PeerId): boolean {
+    const { name, peers } = this.#options;
+    const mayAnswer = this.handOver === undefined || peers.nameOf(peer) < name;
+    return mayAnswer && this.#hold(store) !== undefined;
+  }
+
+  #reviewHandOver(handOver: MapHandOver): void {
+    const { hasHadPeer, hasSilentSeed } = this.#options.contact;
+    const isLast = (this.isFirst || hasHadPeer) && !hasSilentSeed && this.neighbours.haveAllExited;
+    this.isClosed = handOver.advance(this.stores, this.#context) || isLast;
+    if (this.isClosed) notify(this.#context, { type: "mapsHandedOver" });
+  }
+
+  // The inputs and effects of anti-entropy
+
+  #command(command: AntiEntropyCommand): void {
+    this.#toInner({ type: "command", command });
+  }
+
+  #deliver(message: AntiEntropyMessage, peer: PeerId): void {
+    const from = this.#options.peers.addressOf(peer);
+    this.#toInner({ type: "message", message, from, peer, carrier: "link", isPosted: true });
+  }
+
+  #toInner(input: TenantInput<AntiEntropyMessage, AntiEntropyCommand>): void {
+    const { now, rng, effects } = this.#context;
+    this.antiEntropy.handle(input, now, rng, this.#innerEffects.to(effects));
+  }
+
+  #send(peer: PeerId, message: AntiEntropyMessage): void {
+    const sent = message.type === "talk" ? this.#comparable(message, peer) : message;
+    if (sent.type === "talk" && sent.parts.length === 0) return;
+    this.neighbours.send(peer, sent, this.#context);
+  }
+
+  #onInnerEvent(event: MapRelayEvent["event"]): void {
+    if (event.type === "mapChanged" && this.#comparing !== undefined) {
+      (this.replicas.get(event.map) as Replica).repairedFrom = this.#comparing;
+      this.#reviewSoon();
+    } else if (event.type === "mapInStep") {
+      const { store, partialSources } = this.replicas.get(event.map) as Replica;
+      if (partialSources.has(event.holder) && !store.search.gap) this.#reportPartial(store);
+      this.#reviewSoon();
+    }
+    notify(this.#context, event);
+  }
+}
+
+/** Sends anti-entropy's datagrams and session messages on the links of the neighbours. */
+class LinkEffects
+  extends InterceptedEffects<AntiEntropyMessage>
+  implements SessionEffects<AntiEntropyMessage>
+{
+  readonly post: (peer: PeerId, message: AntiEntropyMessage) => void;
+
+  constructor(post: LinkEffects["post"], onEvent: (event: NodeEvent) => void) {
+    super(onEvent);
+    this.post = post;
+  }
+
+  override send(peer: PeerId, message: AntiEntropyMessage): void {
+    this.post(peer, message);
+  }
+
+  /** Keeps large comparisons from opening connections of their own. */
+  isRelayed(): boolean {
+    return true;
+  }
+
+  // Only the multicasts between listed replicas use the other effects of sessions.
+  recall(): void {}
+  flush(): void {}
+  expect(): void {}
+}

@@ -1,0 +1,219 @@
+/**
+ * The peers with which a node exchanges its maps. The relation is symmetric, and needs a link.
+ *
+ * With HyParView, the neighbours are its active view. Peer sampling has no links, so the node links
+ * to a few peers of its view, sends heartbeats, and keeps replacing the oldest link, which also
+ * joins the sides of a healed partition. A node without maps chooses no neighbours.
+ * @module
+ */
+import { later, NEVER, NO_PEER, RESPONSE_MS, ROUND_TRIP_MS } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, Peers, PeerSampler, Rng } from "../../core/kernel/index.ts";
+import type { StreamFailure } from "../../core/kernel/index.ts";
+import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
+import { sampleOf } from "../overlay/view.ts";
+import { entryOf } from "../overlay/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+import { notify } from "./context.ts";
+import type { RelayContext } from "./context.ts";
+import { PacedLink } from "./paced-link.ts";
+import { RELAY_CHANNEL } from "./wire.ts";
+
+export interface NeighbourOptions {
+  readonly peers: Peers;
+  readonly view: PeerSampler & { readonly members: readonly PeerId[] };
+  /** The name of the overlay, if it has a link to each peer of its view. */
+  readonly overlay: string | undefined;
+  /** The peers that the overlay knows outside its view. */
+  readonly remembered: () => readonly PeerEntry[];
+}
+
+type ChangeListener = (peer: PeerId, isUp: boolean, context: RelayContext) => void;
+
+interface Neighbour {
+  readonly link: PacedLink;
+  /** Sweeps are counted instead of time, so that a pause of this process drops no neighbour. */
+  silentSweeps: number;
+}
+
+/** Neighbours without HyParView. A write crosses each link, so more would cost traffic. */
+const DEGREE = { wanted: 4, most: 12 } as const;
+/** The mean time between two replacements. Each costs a connection and a comparison. */
+const REPLACE_MS = 10 * RESPONSE_MS;
+const SWEEP_MS = RESPONSE_MS;
+const SWEEPS = { perHeartbeat: 2, untilSilent: 6 } as const;
+/** After this time, a dial no longer delays other dials or a map's readiness. */
+const DIAL_MS = 2 * ROUND_TRIP_MS;
+
+export class MapNeighbours implements PeerSampler {
+  /** Neighbours read anti-entropy's messages under another letter, so no sampler may filter them. */
+  readonly hasUnknownChannels = true;
+  deadline: Instant = NEVER;
+  readonly #options: NeighbourOptions;
+  readonly #onChange: ChangeListener;
+  /** The oldest first. */
+  private readonly linked = new Map<PeerId, Neighbour>();
+  private readonly dialedAt = new Map<PeerId, Instant>();
+  /** Peers that are not dialed again for a while, by address and name. */
+  private readonly skipped = new Map<string, "exited" | "tooOld" | "unavailable">();
+  private replaceAt = 0 as Instant;
+  private sweeps = 0;
+
+  constructor(options: NeighbourOptions, onChange: ChangeListener) {
+    this.#options = options;
+    this.#onChange = onChange;
+  }
+
+  get size(): number {
+    return this.linked.size;
+  }
+
+  get members(): PeerId[] {
+    return [...this.linked.keys()];
+  }
+
+  get hasOldPeer(): boolean {
+    return [...this.skipped.values()].includes("tooOld");
+  }
+
+  /** Whether every peer that the overlay knows has refused a connection. */
+  get haveAllExited(): boolean {
+    const { peers, view, remembered } = this.#options;
+    const known = [...view.members.map((peer) => entryOf(peer, peers)), ...remembered()];
+    return this.size === 0 && known.every((peer) => this.skipped.get(keyOf(peer)) === "exited");
+  }
+
+  has(peer: PeerId): boolean {
+    return this.linked.has(peer);
+  }
+
+  sample(count: number, except: PeerId, rng: Rng): PeerId[] {
+    return sampleOf(this.members, count, except, rng);
+  }
+
+  /** Whether a dial is likely to add a neighbour soon, or is the only hope for a neighbour. */
+  isDialing(now: Instant): boolean {
+    return this.size === 0 ? this.dialedAt.size > 0 : this.#recentDials(now) > 0;
+  }
+
+  send(peer: PeerId, message: AntiEntropyMessage, context: RelayContext): void {
+    this.linked.get(peer)?.link.send(message, context);
+  }
+
+  /** Dials the missing neighbours. A closing node without any also tries peers outside its view. */
+  fill(isClosing: boolean, context: RelayContext): void {
+    const { now, rng } = context;
+    const { peers, view, overlay, remembered } = this.#options;
+    if (this.deadline === NEVER) this.deadline = later(now, SWEEP_MS);
+    const isShort = (): boolean => this.size + this.#recentDials(now) < DEGREE.wanted;
+    let isReplacing = now >= this.replaceAt && !isClosing;
+    if (isReplacing) {
+      this.replaceAt = later(now, REPLACE_MS * (0.5 + rng.unit()));
+      this.retryAll();
+    }
+    for (const peer of view.sample(view.size, NO_PEER, rng)) {
+      if (overlay !== undefined || isShort()) this.#dial(peer, context);
+      else if (isReplacing && this.#dial(peer, context)) {
+        isReplacing = false;
+        if (this.size >= DEGREE.wanted) this.remove(this.members[0] as PeerId, context);
+      }
+    }
+    if (!isClosing || this.size > 0) return;
+    for (const { name, address } of remembered()) {
+      const peer = peers.intern(name, address);
+      if (isShort()) this.#dial(peer, context);
+      peers.release(peer);
+    }
+  }
+
+  /** Skipped peers may have restarted. */
+  retryAll(): void {
+    this.skipped.clear();
+  }
+
+  /** Sends heartbeats, and removes silent and surplus neighbours. HyParView does so for its view. */
+  sweep(context: RelayContext): void {
+    const { now, effects } = context;
+    const { view, overlay } = this.#options;
+    const isHeartbeatDue = ++this.sweeps % SWEEPS.perHeartbeat === 0;
+    for (const [key, reason] of this.skipped)
+      if (reason === "unavailable") this.skipped.delete(key);
+    for (const [peer, neighbour] of this.linked) {
+      if (overlay !== undefined && view.members.includes(peer)) continue;
+      const isSilent =
+        ++neighbour.silentSweeps > SWEEPS.untilSilent && !effects.isReceiving?.(peer);
+      if (isSilent || (overlay === undefined && this.size > DEGREE.most))
+        this.remove(peer, context);
+      else if (isHeartbeatDue) effects.sendLinked(peer, { type: "status", replicas: [] });
+    }
+    this.deadline = this.size > 0 ? later(now, SWEEP_MS) : NEVER;
+  }
+
+  add(peer: PeerId, context: RelayContext): void {
+    if (this.has(peer)) return;
+    if (!this.dialedAt.delete(peer)) context.effects.link(peer);
+    if (this.deadline === NEVER) this.deadline = later(context.now, SWEEP_MS);
+    this.skipped.delete(this.#keyOf(peer));
+    this.linked.set(peer, { link: new PacedLink(peer), silentSweeps: 0 });
+    this.#onChange(peer, true, context);
+  }
+
+  remove(peer: PeerId, context: RelayContext): void {
+    if (this.has(peer)) context.effects.sendLinked(peer, { type: "leave" });
+    this.onLost(peer, "closed", context);
+  }
+
+  removeAll(context: RelayContext): void {
+    for (const peer of [...this.members, ...this.dialedAt.keys()]) this.remove(peer, context);
+  }
+
+  onMessage(peer: PeerId): void {
+    const neighbour = this.linked.get(peer);
+    if (neighbour !== undefined) neighbour.silentSweeps = 0;
+  }
+
+  onLinkFree(peer: PeerId, context: RelayContext): void {
+    this.linked.get(peer)?.link.onFree(context);
+  }
+
+  onLinkUp(peer: PeerId, context: RelayContext): void {
+    const { peers } = this.#options;
+    if (!this.dialedAt.has(peer)) return;
+    if (peers.understands(peer, RELAY_CHANNEL)) {
+      context.effects.sendLinked(peer, { type: "join" });
+      return this.add(peer, context);
+    }
+    this.onLost(peer, "closed", context);
+    this.skipped.set(this.#keyOf(peer), "tooOld");
+    notify(context, { type: "peerTooOld", name: peers.nameOf(peer) });
+  }
+
+  onLost(peer: PeerId, reason: StreamFailure | "closed", context: RelayContext): void {
+    const wasDialed = this.dialedAt.delete(peer);
+    if (!wasDialed && !this.linked.delete(peer)) return;
+    // A dial ends as `malformed` or `undecryptable` if another node has the peer's address now.
+    const hasExited = wasDialed && ["refused", "malformed", "undecryptable"].includes(reason);
+    this.skipped.set(this.#keyOf(peer), hasExited ? "exited" : "unavailable");
+    context.effects.unlink(peer);
+    if (!wasDialed) this.#onChange(peer, false, context);
+  }
+
+  #dial(peer: PeerId, { now, effects }: RelayContext): boolean {
+    const isKnown = this.has(peer) || this.dialedAt.has(peer);
+    if (isKnown || this.skipped.has(this.#keyOf(peer))) return false;
+    this.dialedAt.set(peer, now);
+    effects.link(peer);
+    return true;
+  }
+
+  #recentDials(now: Instant): number {
+    return [...this.dialedAt.values()].filter((at) => now - at < DIAL_MS).length;
+  }
+
+  #keyOf(peer: PeerId): string {
+    return keyOf(entryOf(peer, this.#options.peers));
+  }
+}
+
+function keyOf({ name, address }: PeerEntry): string {
+  return `${address} ${name}`;
+}

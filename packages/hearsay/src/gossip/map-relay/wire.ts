@@ -1,0 +1,99 @@
+/**
+ * The messages of `MapRelay`. They travel only on links.
+ *
+ *     08 6e 01 to 05, 0c, 0d                            as in anti-entropy/wire.ts
+ *     08 6e 20 []                                       join     the sender has become a neighbour
+ *     08 6e 21 []                                       leave    the sender is no neighbour
+ *     08 6e 22 [[ReplicaStatus, …]]                     status   changed replicas; none in a heartbeat
+ * @module
+ */
+import { bool, channelMessage, list, record, text, uint8 } from "../../core/codec/index.ts";
+import { registeredChannel } from "../../core/kernel/index.ts";
+import type { Channel, MessageType } from "../../core/kernel/index.ts";
+import {
+  ANTI_ENTROPY_DEFAULTS,
+  ANTI_ENTROPY_MESSAGES,
+  MAX_STORE_NAME,
+} from "../anti-entropy/index.ts";
+import type { AntiEntropyMessage } from "../anti-entropy/index.ts";
+
+/**
+ * The letter that gossip nodes advertise since 0.6. Anti-entropy's own letter stays free, because a
+ * program can run `AntiEntropy` among its tenants.
+ */
+export const RELAY_CHANNEL: Channel = registeredChannel("addressed");
+
+/** The state of the sender's replica of one map. */
+export interface ReplicaStatus {
+  readonly store: string;
+  /** `READY`, `REMOVED`, or a lower bound of the hops to the nearest ready replica. */
+  readonly distance: number;
+  /** Whether the sender is, or has heard of, a ready replica with rows. */
+  readonly hasSource: boolean;
+  /** Whether the replica has become ready without a complete copy. */
+  readonly isPartial: boolean;
+}
+
+export const READY = 0;
+export const REMOVED = 0xff;
+
+/** The status of a map that the sender does not hold. */
+export function absent(store: string, distance: number): ReplicaStatus {
+  return { store, distance, hasSource: false, isPartial: false };
+}
+
+/** Entries of one status, and maps of one neighbour. A node holds at most half as many maps. */
+export const STATUS_ENTRIES: number = 2 * ANTI_ENTROPY_DEFAULTS.maxStores;
+
+interface Status {
+  readonly type: "status";
+  readonly replicas: readonly ReplicaStatus[];
+}
+
+export type RelayMessage =
+  | { readonly type: "join" }
+  | { readonly type: "leave" }
+  | Status
+  | AntiEntropyMessage;
+
+/** The messages of anti-entropy that need no directory. */
+const CARRIED: readonly AntiEntropyMessage["type"][] = [
+  "talk",
+  "news",
+  "offer",
+  "confirmed",
+  "declined",
+  "handOver",
+  "handOverAnswer",
+];
+
+const REPLICA_STATUS = record<ReplicaStatus>({
+  store: text(MAX_STORE_NAME),
+  distance: uint8(),
+  hasSource: bool(),
+  isPartial: bool(),
+});
+
+export const RELAY_MESSAGES: readonly MessageType<RelayMessage>[] = [
+  ...ANTI_ENTROPY_MESSAGES.filter(({ type }) => CARRIED.includes(type)).map(onRelayChannel),
+  channelMessage<{ type: "join" }>(RELAY_CHANNEL, 0x20, "join", {}),
+  channelMessage<{ type: "leave" }>(RELAY_CHANNEL, 0x21, "leave", {}),
+  channelMessage<Status>(RELAY_CHANNEL, 0x22, "status", {
+    replicas: list(REPLICA_STATUS, STATUS_ENTRIES),
+  }),
+];
+
+function onRelayChannel(codec: MessageType<AntiEntropyMessage>): MessageType<AntiEntropyMessage> {
+  const letter = RELAY_CHANNEL.charCodeAt(0);
+  return {
+    type: codec.type,
+    prefix: codec.prefix.with(1, letter),
+    sizeOf: (message) => codec.sizeOf(message),
+    encodeInto(message, target, offset) {
+      const end = codec.encodeInto(message, target, offset);
+      target[offset + 1] = letter;
+      return end;
+    },
+    decode: (bytes, start, end) => codec.decode(bytes, start, end),
+  };
+}

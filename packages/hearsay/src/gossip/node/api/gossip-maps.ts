@@ -1,0 +1,227 @@
+/**
+ * Connects the open maps of a gossip node to `MapRelay`: calls become commands, and events settle
+ * promises or become `trouble` events.
+ * @module
+ */
+import { HearsayError, Latch, nameWithoutRun } from "../../../core/kernel/index.ts";
+import { optionError, SECOND_MS } from "../../../core/kernel/index.ts";
+import type { ErrorCode } from "../../../core/kernel/index.ts";
+import type { Calls } from "../../../runtime/calls/calls.ts";
+import { EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
+import { OpenCommands } from "../../../runtime/events/open-commands.ts";
+import type { Troubles } from "../../../runtime/events/troubles.ts";
+import type { Ports } from "../../../runtime/host/clock.ts";
+import { noop } from "../../../runtime/noop.ts";
+import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
+import { resolveAntiEntropyConfig } from "../../anti-entropy/index.ts";
+import { resolveCrdtLimits } from "../../crdt/index.ts";
+import type { MapRelayCommand, MapRelayEvent } from "../../map-relay/index.ts";
+import { mapCapacities } from "../../maps/api/map-capacities.ts";
+import { mapClocksOf } from "../../maps/api/map-clocks.ts";
+import { MapReports } from "../../maps/api/map-reports.ts";
+import { MapWrites } from "../../maps/api/map-writes.ts";
+import type { ReplicatedMap } from "../../maps/api/map.ts";
+import { MAX_MAPS, OpenMaps } from "../../maps/api/open-maps.ts";
+import { NodeMapHost } from "../../maps/protocol/index.ts";
+import type { MapEvent, MapsConfig } from "../../maps/protocol/index.ts";
+import { checkGossipMapOptions } from "./gossip-map-options.ts";
+import type { GossipMapOptions } from "./gossip-map-options.ts";
+import { RelayBackend } from "./relay-backend.ts";
+import type { RunningGossip } from "./running-gossip.ts";
+
+interface GossipMapsDependencies {
+  readonly config: MapsConfig;
+  readonly maxFrameBytes: number;
+  readonly ports: Ports;
+  readonly calls: Calls;
+  readonly troubles: Troubles;
+  /** @throws HearsayError `ERR_STATE` */
+  readonly need: () => RunningGossip;
+}
+
+/** How often a node with maps passes its wall clock to the machine, which then notices a step. */
+const CLOCK_MS = 5 * SECOND_MS;
+
+export class GossipMaps {
+  /** The number of values that could not be decoded. */
+  undecodable = 0;
+  readonly #dependencies: GossipMapsDependencies;
+  readonly #commands = new OpenCommands();
+  readonly #handedOver = new Latch();
+  readonly #host: NodeMapHost;
+  readonly #writes: MapWrites;
+  readonly #open: OpenMaps;
+  #node: RunningGossip | undefined;
+  #stopClock: (() => void) | undefined;
+
+  constructor(dependencies: GossipMapsDependencies) {
+    const { config, calls, troubles } = dependencies;
+    this.#dependencies = dependencies;
+    const host = (this.#host = this.#makeHost());
+    // Confirmations travel on links, so none of an earlier process can arrive.
+    const writes = (this.#writes = new MapWrites(host, 0));
+    const trouble = (error: HearsayError): void => this.#warn(error.message, error);
+    this.#open = new OpenMaps({
+      calls,
+      host,
+      writes,
+      trouble,
+      hosted: { inStep: (store) => this.#open.storeOpened(store), changed: noop, loading: noop },
+      reports: new MapReports(trouble, host.now),
+      backends: {
+        check: (name) => this.#checkRoom(name),
+        create: (name) => new RelayBackend(name, { host, writes, command: this.#command }),
+      },
+      limits: resolveCrdtLimits(config.limits),
+      ready: noop,
+      undecodable: (map, key, cause) => {
+        this.undecodable++;
+        const message = `the value of key ${JSON.stringify(key)} in map ${map} does not decode: use the same encoding or schema on every node`;
+        this.#warn(`map ${map}`, new HearsayError("ERR_INVALID", message, { cause }));
+      },
+      onError: (error) => troubles.threw("a watcher of a map", error),
+      buffer: EVENT_BUFFER_OPTIONS.defaults,
+    });
+  }
+
+  /** @throws HearsayError `ERR_OPTION`, `ERR_QUEUE_FULL` */
+  open<V>(name: string, options: GossipMapOptions<V>): ReplicatedMap<V> {
+    checkGossipMapOptions(options);
+    return this.#open.map(name, options);
+  }
+
+  /** The maps that the application has open, and how many of them are not ready. */
+  get stats(): { readonly open: number; readonly loading: number } {
+    const open = [...this.#open.stores.values()];
+    return { open: open.length, loading: open.filter(({ backend }) => backend.isLoading).length };
+  }
+
+  /** The limits apply to all maps of the cluster, because the node holds them all. */
+  capacities(): Capacity[] {
+    const { config } = this.#dependencies;
+    const stores = this.#node?.maps?.stores ?? [];
+    const replicas = stores.map((store) => ({ shared: store, backend: { store } }));
+    const limits = { ...config, maxEntries: resolveCrdtLimits(config.limits).maxEntries };
+    const count = { kind: "maps", used: stores.length, limit: MAX_MAPS };
+    return [count, ...mapCapacities(replicas, limits, undefined)];
+  }
+
+  start(node: RunningGossip): void {
+    this.#node = node;
+    this.#command({ type: "clock", wallMs: this.#host.wallMs() });
+    for (const store of this.#open.stores.keys()) {
+      this.#checkRoom(store);
+      this.#command({ type: "use", store });
+    }
+  }
+
+  /** @param isFirst whether the seeds name no other node */
+  onSeeds(isFirst: boolean): void {
+    this.#command({ type: "seeds", isFirst });
+  }
+
+  deliver({ event }: MapRelayEvent): void {
+    switch (event.type) {
+      case "mutated":
+        return this.#commands.resolve(event.id, undefined);
+      case "storeRefused": {
+        const error = new HearsayError(event.code as ErrorCode, event.message);
+        return this.#commands.reject(event.id, error);
+      }
+      case "storeOpened":
+        if (this.#stopClock === undefined) this.#tick();
+        return;
+      case "mapSkipped":
+        this.#open.storeOpened(event.map, tooManyMaps(event.map));
+        return this.#warn("maps", tooManyMaps(event.map));
+      case "peerTooOld": {
+        const message = `the peer ${nameWithoutRun(event.name)} runs hearsay 0.5 or older, which neither holds nor relays maps, so maps may be incomplete. Finish the upgrade of all nodes first`;
+        return this.#warn("old maps", new HearsayError("ERR_OLD_VERSION", message));
+      }
+      case "mapsHandedOver":
+        return this.#handedOver.resolve();
+      default:
+        this.#open.deliver(event as MapEvent);
+    }
+  }
+
+  /** Refuses further writes, and resolves when neighbours have all maps. Rejects if the node stops. */
+  async handOver(): Promise<void> {
+    this.#open.refuse();
+    for (const { shared } of this.#open.stores.values()) {
+      if (shared.validating !== undefined) await shared.validating;
+    }
+    this.#writes.refuse();
+    this.#writes.spread();
+    this.#command({ type: "shutDown" });
+    if (this.#node?.maps !== undefined) await this.#handedOver.wait();
+  }
+
+  close(error: Error): void {
+    this.#node = undefined;
+    this.#stopClock?.();
+    this.#open.close(error);
+    this.#commands.rejectAll(error);
+    this.#handedOver.reject(error);
+  }
+
+  #makeHost(): NodeMapHost {
+    const { ports, need } = this.#dependencies;
+    return new NodeMapHost(
+      {
+        ...mapClocksOf(ports.clock),
+        machine: () => this.#node?.maps?.antiEntropy,
+        send: this.#command,
+        ask: (command, done) => {
+          try {
+            need();
+          } catch (error) {
+            return done(error as Error);
+          }
+          this.#commands.ask((id) => this.#command(command(id)), done);
+        },
+      },
+      undefined,
+    );
+  }
+
+  readonly #command = (command: MapRelayCommand): void => {
+    const { driver, maps } = this.#node ?? {};
+    if (maps !== undefined) driver?.command(maps.name, command);
+  };
+
+  #tick(): void {
+    this.#stopClock = undefined;
+    if (!this.#node?.maps?.stores.length) return;
+    this.#stopClock = this.#host.after(CLOCK_MS, () => this.#tick());
+    this.#command({ type: "clock", wallMs: this.#host.wallMs() });
+  }
+
+  /** @throws HearsayError if this node cannot hold the map */
+  #checkRoom(name: string): void {
+    const { config, maxFrameBytes, calls } = this.#dependencies;
+    if (this.#host.store(name) !== undefined) return;
+    const { maxWordsBytes } = resolveAntiEntropyConfig(config.antiEntropy);
+    if (maxFrameBytes < maxWordsBytes) {
+      const expected = `at least maps.antiEntropy.maxWordsBytes (${maxWordsBytes}), to use maps`;
+      throw optionError("composition.maxFrameBytes", expected, maxFrameBytes);
+    }
+    if (this.#node === undefined) return;
+    const { maps } = this.#node;
+    if (maps === undefined) {
+      throw optionError("tenants", 'no protocol with the letter "n", to use maps', "one");
+    }
+    if (maps.stores.length >= MAX_MAPS) throw calls.refused(tooManyMaps(name));
+  }
+
+  #warn(key: string, error: HearsayError): void {
+    const { troubles } = this.#dependencies;
+    troubles.reportThrottled(key, () => error);
+    troubles.warnIfUnheard(() => error, error.code);
+  }
+}
+
+function tooManyMaps(name: string): HearsayError {
+  const message = `this node has no room for map ${JSON.stringify(name)}, because the cluster already has ${MAX_MAPS} maps. Use prefixes of keys instead of many maps`;
+  return new HearsayError("ERR_QUEUE_FULL", message);
+}
