@@ -128,3 +128,27 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
     });
   });
 });
+
+test.each(["plumtree", "pushpull"] as const)(
+  "maps report nodes of 0.5, and converge after the upgrade: %s",
+  async (protocol) => {
+    const { cluster, start, publish, all, reports } = stage(1, { protocol });
+    await cluster.run(async () => {
+      const nodes: Instance[] = [];
+      for (let i = 0; i < 4; i++) nodes.push(await start(`n${i}`, true));
+      for (const i of nodes.keys()) {
+        await cluster.sleep("5s");
+        await nodes[i]!.gossip.close();
+        const node = (nodes[i] = await start(`n${i}`, false));
+        await node.gossip.map("m").ready();
+        await node.gossip.map("m").set(`n${i}`, i);
+        await publish(node);
+      }
+      await cluster.sleep("15s");
+      expect(nodes.map(({ gossip }) => gossip.map("m").size)).toEqual([4, 4, 4, 4]);
+      expect(nodes.map(sorted)).toEqual(nodes.map(all));
+      expect(reports).not.toEqual([]);
+      for (const report of reports) expect(report).toContain("Finish the upgrade");
+    });
+  },
+);
