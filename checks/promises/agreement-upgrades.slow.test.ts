@@ -5,11 +5,12 @@ import { upgradePlanOf } from "../../packages/simulator/src/test/agreement/plan.
 import { setupOf } from "../../packages/simulator/src/test/agreement/setup.ts";
 import { AgreementTrial } from "../../packages/simulator/src/test/agreement/trial.ts";
 import { seeds } from "../../scripts/gate.mjs";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const makeOld = await nodesOf("0.4.1");
+const makeOld = await nodesOf(PREVIOUS);
 
-test.each(seeds(1, 60))("an upgrade from 0.4.1 never has two leaders, seed %i", async (seed) => {
+test.each(seeds(1, 60))("a rolling upgrade never has two leaders, seed %i", async (seed) => {
   const setup = setupOf(seed, [3, 4]);
   const plan = upgradePlanOf(setup);
   const report = await runTrial(new AgreementTrial(setup, {}, makeOld), plan);

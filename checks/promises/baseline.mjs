@@ -25,8 +25,8 @@ export const baselinesFolder = join(dirname(fileURLToPath(import.meta.url)), "ba
 /** The versions that today's packages are held to, the oldest first. README.md has their commits. */
 export const BASELINES = ["0.1", "0.2", "0.3", "0.4", "0.4.1", "0.5"];
 
-/** The oldest version whose nodes exchange data with today's. Nodes of earlier versions are only members. */
-export const PREVIOUS = "0.3";
+/** The oldest version from which a cluster upgrades node by node. Today's nodes fail safe beside earlier versions. */
+export const PREVIOUS = "0.5";
 
 const FRAMEWORKS = [
   "express-session",

@@ -6,7 +6,6 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isNightly } from "../../scripts/gate.mjs";
 import { each } from "../programs.mjs";
 import { Assertions } from "../report.mjs";
 import { checkAdapters } from "./adapters.mjs";
@@ -47,9 +46,6 @@ const COOPERATION = new Set(["rolling", "cluster", "nodes", "adapters", "jobs"])
 /** @type {(part: string, version: string) => boolean} */
 const applies = (part, version) => {
   if (BASELINES.indexOf(version) < BASELINES.indexOf(PREVIOUS)) return !COOPERATION.has(part);
-  // The gate has time for the mixed clusters of one version, and for an upgrade from each version since 0.4.
-  const inGate = part === "rolling" ? BASELINES.slice(BASELINES.indexOf("0.4")) : ["0.4.1"];
-  if (COOPERATION.has(part)) return isNightly || inGate.includes(version);
   return part !== "members";
 };
 

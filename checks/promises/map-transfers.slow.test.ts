@@ -1,5 +1,5 @@
 /**
- * Promise: maps are copied, repaired and handed over between today's nodes and nodes of 0.4 and 0.4.1, which know no pipelines. Among
+ * Maps are copied, repaired and handed over between today's nodes and nodes of 0.4.1, which know no pipelines. Among
  * today's nodes, that takes few round trips.
  */
 import { VirtualCluster } from "hearsay/sim";
@@ -9,7 +9,6 @@ import { nodesOf } from "./simulated.mjs";
 
 const ROUND_TRIP_MS = 80;
 const makers: Record<string, MakeNode> = {
-  "0.4": await nodesOf("0.4"),
   "0.4.1": await nodesOf("0.4.1"),
 };
 /** Only comparisons transfer rows. */
@@ -49,8 +48,6 @@ function transfer(from: string, to: string, keys: number): Promise<number[]> {
 }
 
 test.each([
-  ["0.4", "today"],
-  ["today", "0.4"],
   ["0.4.1", "today"],
   ["today", "0.4.1"],
 ])("rows get from %s to %s, in turns", async (from, to) => {

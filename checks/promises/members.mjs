@@ -1,6 +1,6 @@
 /**
- * Promise: nodes of 0.1 and 0.2 remain members, and their traffic crashes no node. Each of today's nodes reports once that they must
- * go through 0.3. Jobs and rings with a policy do not act while such a node is alive, and resume afterwards.
+ * Promise: nodes before 0.5 remain members, and their traffic crashes no node. Each of today's nodes reports once that they must
+ * go through 0.5. Jobs and rings with a policy do not act while such a node is alive, and resume afterwards.
  * @module
  */
 import { offers, PREVIOUS } from "./baseline.mjs";
@@ -41,7 +41,10 @@ export async function checkMembers(comparison, assertions) {
       await one.call("set", "flags", "new", 1);
       await one.call("publish", "news", "new");
       await eventually([1, 1], () => ask("get", "flags", "new"), "the key");
-      await eventually([["new"], ["new"]], () => ask("heard", "news"), "the messages");
+      // Whether the old node's message arrives depends on its version, and is not promised.
+      const heard = async () =>
+        (await ask("heard", "news")).flat().filter((text) => text !== "old");
+      await eventually(["new", "new"], heard, "the messages");
     });
     await story.claim("all remain members, and the job and the ring stay stopped", async () => {
       const alive = { one: "alive", two: "alive", old: "alive" };

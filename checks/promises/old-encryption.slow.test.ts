@@ -92,7 +92,7 @@ test("a rolling upgrade from 0.3 stays encrypted, and upgraded nodes use the han
   expect(tap.shows(MARK)).toBe(false);
   expect(handshakes.length).toBeGreaterThan(10);
   expect(handshakes).not.toContain(false);
-  expect(complaints).toEqual([]);
+  expect(complaints.filter((line) => !line.includes("older than 0.5"))).toEqual([]);
 });
 
 test("without a secret, the wiretap sees the mark and no handshake", async () => {

@@ -1,6 +1,6 @@
 /**
  * Rings, jobs and ticks beside nodes of earlier versions, whose real code runs in today's simulator. With the previous version they
- * keep all their guarantees. Beside 0.1 and 0.2 they do not act, and they resume when the last such node is gone.
+ * keep all their guarantees. Beside older versions they do not act, and they resume when the last such node is gone.
  */
 import { once } from "node:events";
 import type { HearsayError, HearsayNode, RingOptions } from "hearsay";
@@ -13,6 +13,9 @@ import { nodesOf } from "./simulated.mjs";
 const MAKERS = {
   "0.1": await nodesOf("0.1"),
   "0.2": await nodesOf("0.2"),
+  "0.3": await nodesOf("0.3"),
+  "0.4": await nodesOf("0.4"),
+  "0.4.1": await nodesOf("0.4.1"),
   old: await nodesOf(PREVIOUS),
   new: () => undefined,
 };
@@ -77,15 +80,24 @@ function buildOf(node: HearsayNode): string | undefined {
   return node.local.tags.get("build");
 }
 
-const UPGRADES = (["leave", "kill"] as const).flatMap((how) =>
-  ["same", "new"].map((names) => ({ how, names })),
+const UPGRADES = (["leave", "kill"] as const).flatMap(
+  (how) =>
+    [
+      { from: "old", how, names: "same" },
+      { from: "old", how, names: "new" },
+      // These upgrades interrupt the work, but must be safe too.
+      { from: "0.3", how, names: "new" },
+      { from: "0.4.1", how, names: "same" },
+    ] as const,
 );
 
+/** The versions that are too old, but take part in agreement. */
+const OLD_VOTERS = ["0.3", "0.4", "0.4.1"] as const;
 const POLICIES = ["all", "majority"] as const;
 const KEYS = Array.from({ length: 50 }, (_, i) => `key ${i}`);
 
 describe.each(seeds(1, 4))("seed %i", (seed) => {
-  describe.each(["0.1", "0.2"] as const)("while a member of %s lives", (version) => {
+  describe.each(["0.1", "0.2", ...OLD_VOTERS] as const)("while a member of %s lives", (version) => {
     test.each(POLICIES)("nothing acts under %s, and each node reports it once", async (policy) => {
       const mixed = new Mixed(seed);
       const { cluster } = mixed;
@@ -124,6 +136,66 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
     await mixed.end(old, "leave");
     await mixed.cluster.until(() => mixed.running.size === 1, { within: "3s" });
     expect(mixed.faults).toEqual([]);
+  });
+
+  describe.each(OLD_VOTERS)("beside voters of %s", (version) => {
+    test.each(POLICIES)("with %s, a job moves to one old node, and back", async (policy) => {
+      const mixed = new Mixed(seed);
+      const { cluster } = mixed;
+      for (const name of "abc") mixed.offer(await mixed.start(name, "new"), { policy });
+      await cluster.until(() => mixed.running.size === 1);
+      for (const name of "de") mixed.offer(await mixed.start(name, version), { policy });
+      for (const name of "de") {
+        await cluster.sleep("15s");
+        expect([...mixed.running].map(buildOf)).toEqual([version]);
+        await mixed.end(cluster.node(name), "leave");
+      }
+      await cluster.until(() => mixed.running.size === 1, { within: "15s" });
+      expect(mixed.faults).toEqual([]);
+    });
+
+    test.each([
+      [version, "new"],
+      ["new", version],
+    ] as const)("a partition of one %s from two %s has one runner", async (minority, majority) => {
+      const mixed = new Mixed(seed);
+      const { cluster } = mixed;
+      for (const name of "abc") {
+        const node = await mixed.start(name, name === "a" ? minority : majority);
+        mixed.offer(node, { policy: "majority" });
+        await cluster.sleep("5s");
+      }
+      cluster.partition(["a"], ["b", "c"]);
+      await cluster.sleep("30s");
+      expect([...mixed.running].map(buildOf)).toEqual([majority]);
+      cluster.repair();
+      await cluster.sleep("60s");
+      expect([[...mixed.running].map(buildOf), mixed.faults]).toEqual([[version], []]);
+    });
+
+    test("a member that restarts unnoticed is judged by its new version", async () => {
+      let build: Build = "old";
+      const cluster = new VirtualCluster({
+        seed,
+        makeNode: (options, ports) => MAKERS[options.name === "b" ? build : "new"](options, ports),
+      });
+      const [a] = await cluster.form(["a", "b"], { seeds: ["a"] });
+      const job = a.single("job", () => {});
+      for (build of [version, "old", version, "new"] as const) {
+        await cluster.run(() => cluster.restart("b"));
+        await cluster.sleep("10s");
+        expect(job.isHere, build).toBe(build !== version);
+      }
+    });
+  });
+
+  test.each(["old", "new"] as const)("a bare %s node is not reported", async (build) => {
+    const mixed = new Mixed(seed);
+    mixed.offer(await mixed.start("a", "new"));
+    const bare = { topics: false, maps: false, requests: false, degradation: false } as const;
+    await mixed.cluster.launch({ name: "b", seeds: ["a"], tags: { build }, ...bare });
+    await mixed.cluster.sleep("10s");
+    expect([mixed.runners, mixed.troubles]).toEqual([["a new"], []]);
   });
 
   describe.each([
@@ -188,10 +260,10 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
     );
   });
 
-  describe.each(UPGRADES)("a rolling upgrade by $how, with $names names", ({ how, names }) => {
+  describe.each(UPGRADES)("an upgrade from $from by $how, $names names", ({ from, how, names }) => {
     async function upgrade(mixed: Mixed, open: (node: HearsayNode) => void, pause: string) {
       const olds: HearsayNode[] = [];
-      for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, "old"));
+      for (const name of ["a", "b", "c"]) olds.push(await mixed.start(name, from));
       for (const node of olds) open(node);
       await mixed.cluster.sleep("20s");
       for (const old of olds) {

@@ -1,11 +1,12 @@
-/** A map of 0.3 becomes durable by a rolling deployment, with the real code of 0.3 in the simulator. */
+/** A map becomes durable by a rolling deployment, with the real code of the previous version in the simulator. */
 import type { ReplicatedMap } from "hearsay";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { expect, test } from "vitest";
 import { seeds } from "../../scripts/gate.mjs";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const makeOld = await nodesOf("0.3");
+const makeOld = await nodesOf(PREVIOUS);
 const OLD = ["old-1", "old-2", "old-3"];
 
 test.for(seeds(1, 20))("no write is lost, and no number repeats: seed %d", async (seed) => {

@@ -1,7 +1,4 @@
-/**
- * Ticks pass between the real code of the previous version and today's. The previous version
- * transfers no ticks, so today's nodes skip the calls that waited for it.
- */
+/** Ticks pass between the real code of the previous version and today's. */
 import { describe, expect, test } from "vitest";
 import { removeMissing, TickFleet } from "../../packages/simulator/src/test/tick-fleet.ts";
 import { seeds } from "../../scripts/gate.mjs";
@@ -9,14 +6,13 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf(PREVIOUS);
-const make041 = await nodesOf("0.4.1");
 const OLD = ["old1", "old2", "old3"];
 
-function fleetOf(seed: number, make = makeOld): TickFleet {
+function fleetOf(seed: number): TickFleet {
   return new TickFleet({
     seed,
     makeNode: (options, ports) =>
-      (options.name?.startsWith("old") ? make(options, ports as never) : undefined) as never,
+      (options.name?.startsWith("old") ? makeOld(options, ports as never) : undefined) as never,
   });
 }
 
@@ -31,10 +27,10 @@ async function expectPauseOfOneTtl({ cluster, skipped }: TickFleet): Promise<voi
 }
 
 test.each(["all", "majority"] as const)(
-  "a graceful upgrade from 0.4.1 with %s to a database skips no tick",
+  "a graceful upgrade from %s to a database skips no tick",
   async (before) => {
     for (const seed of seeds(1, 5)) {
-      const fleet = fleetOf(seed, make041);
+      const fleet = fleetOf(seed);
       await fleet.start(OLD, before);
       await fleet.untilTickRuns();
       for (const name of OLD) {

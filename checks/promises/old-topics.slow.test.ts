@@ -1,30 +1,15 @@
-/** Topics between nodes of 0.3 and 0.4, with the real code of 0.3 in the simulator. */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { pathToFileURL } from "node:url";
-import type { HearsayNode, NodeOptions } from "hearsay";
+/** Topics beside nodes of earlier versions, whose real code runs in the simulator. */
+import type { NodeOptions } from "hearsay";
 import { VirtualCluster } from "hearsay/sim";
-import type { MakeNode } from "hearsay/sim";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { baselinesFolder, installOld } from "./baseline.mjs";
+import { describe, expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
+import { nodesOf } from "./simulated.mjs";
 
-const folder = mkdtempSync(join(tmpdir(), "hearsay-old-topics-"));
-const builds = new Map<string, MakeNode>();
-
-beforeAll(async () => {
-  for (const version of ["0.2", "0.3"]) {
-    await installOld(join(baselinesFolder, version), join(folder, version));
-    const dist = join(folder, version, "node_modules", "hearsay", "dist");
-    const load = (file: string) => import(pathToFileURL(join(dist, file)).href);
-    // It loads all protocols at once, which a node would do outside of virtual time.
-    await load("sim.js");
-    const { HearsayNode, resolveNodeOptions } = await load("runtime.js");
-    builds.set(version, (options, ports) => new HearsayNode(resolveNodeOptions(options), ports));
-  }
-}, 120_000);
-
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const builds = new Map([
+  ["0.2", await nodesOf("0.2")],
+  ["0.3", await nodesOf("0.3")],
+  ["old", await nodesOf(PREVIOUS)],
+]);
 
 /** Each name begins with the version of its node. */
 async function form(names: readonly string[], options: Partial<NodeOptions> = {}) {
@@ -41,17 +26,17 @@ const named = (version: string, count: number): string[] =>
 
 describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
   describe.each([
-    ["0.3", 1, 7],
-    ["0.4", 1, 7],
-    ["0.3", 4, 4],
-    ["0.4", 4, 4],
-  ])("a publisher of %s, among %i of its version and %i others,", (version, alike, unlike) => {
+    ["old", 1, 7],
+    ["new", 1, 7],
+    ["old", 4, 4],
+    ["new", 4, 4],
+  ])("the %s publisher, among %i of its version and %i others,", (version, alike, unlike) => {
     test.each(["tree", "flood", "rumor", "mail"] as const)(
       "reaches all by %s",
       async (delivery) => {
         const names = [
           ...named(version, alike),
-          ...named(version === "0.3" ? "0.4" : "0.3", unlike),
+          ...named(version === "old" ? "new" : "old", unlike),
         ];
         const { cluster, nodes } = await form(names, { topics: { overlay, rumor: { k: 20 } } });
         const heard: string[] = [];
@@ -73,43 +58,16 @@ describe.each(["randomLinks", "hyparview"] as const)("with %s", (overlay) => {
   });
 });
 
-test("a 0.3 node is greeted at once, and publishes only to the subscribers among 0.4 nodes", async () => {
-  const { cluster, nodes } = await form(["0.3-0", ...named("0.4", 4)]);
-  const [old, subscriber, ...others] = nodes as [HearsayNode, HearsayNode, ...HearsayNode[]];
-  const heard: unknown[] = [];
+test.each(["0.2", "0.3"])("the Plumtree of %s is dropped, and closes no link", async (version) => {
+  const { cluster, nodes } = await form([version, "new"]);
   await cluster.run(async () => {
-    const began = cluster.now();
-    await old.topic("t").ready();
-    // Without a greeting, it would wait for 100 ms after its first link.
-    expect(cluster.now() - began).toBeLessThan(100);
-    subscriber.topic("t").subscribe(({ value }) => heard.push(value));
-    await subscriber.topic("t").ready();
-    await old.topic("t").publish(1);
-    await cluster.sleep("3s");
-  });
-  expect(heard).toEqual([1]);
-  // If it took a member for 0.2, it would send to all nodes.
-  for (const node of others) expect(node.topics()).toMatchObject([{ name: "t", delivered: 0 }]);
-});
-
-test("0.4 nodes drop what a 0.2 node publishes, and get what 0.3 nodes publish before and after it has left", async () => {
-  const { cluster, nodes } = await form(["0.2-0", ...named("0.3", 3), ...named("0.4", 5)]);
-  const [oldest, publisher] = nodes as [HearsayNode, HearsayNode, ...HearsayNode[]];
-  const heard = new Map(nodes.map(({ name }) => [name, [] as unknown[]]));
-  await cluster.run(async () => {
-    for (const node of nodes) {
-      node.topic("t").subscribe(({ value }) => heard.get(node.name)?.push(value));
-    }
+    for (const node of nodes) node.topic("t").subscribe(() => {});
     await cluster.sleep("2s");
-    await oldest.topic("t").publish("of 0.2");
-    for (let i = 0; i < 20; i++) {
-      if (i === 10) await oldest.leave().then(() => oldest.stop());
-      await publisher.topic("t").publish(i);
-      await cluster.sleep("500ms");
-    }
+    await cluster.node(version).topic("t").publish(1);
+    await cluster.sleep("10s");
   });
-  const current = nodes.filter(({ name }) => name.startsWith("0.4"));
-  const numbers = Array.from({ length: 20 }, (_, i) => i);
-  for (const { name } of current) expect(heard.get(name)).toEqual(numbers);
-  expect(current.some((node) => (node.stats().drops["oldVersion"] ?? 0) > 0)).toBe(true);
+  const { drops } = cluster.node("new").stats();
+  expect(drops["oldVersion"]).toBeGreaterThan(0);
+  expect(drops).not.toHaveProperty("unclaimed");
+  expect(cluster.node("new").overlay()?.neighbours).toMatchObject([{ name: version }]);
 });

@@ -1,4 +1,4 @@
-/** Silent and slow connections, between today's nodes and with the real code of earlier versions. */
+/** Silent and slow connections, between today's nodes and with the real code of 0.5. */
 import type { NodeOptions } from "hearsay";
 import { nodePorts } from "hearsay/node";
 import { HearsayNode, resolveNodeOptions } from "hearsay/runtime";
@@ -10,7 +10,7 @@ import { Firewall } from "../../packages/simulator/src/test/firewall.ts";
 import { nodesOf } from "./simulated.mjs";
 
 const today: MakeNode = (options, ports) => new HearsayNode(resolveNodeOptions(options), ports);
-const VERSIONS = { today, "0.4": await nodesOf("0.4"), "0.4.1": await nodesOf("0.4.1") };
+const VERSIONS = { today, "0.5": await nodesOf("0.5") };
 const SECRET = "c2VjcmV0LW9mLXRoZS11cGdyYWRlLTAxMjM0NTY3ODk";
 
 /** The node "a" runs today's code, and the other nodes run `version`. */
@@ -49,7 +49,7 @@ async function form(
   return { cluster, firewall, ask, replaced };
 }
 
-describe.each(["today", "0.4", "0.4.1"] as const)("with a peer of %s", (version) => {
+describe.each(["today", "0.5"] as const)("with a peer of %s", (version) => {
   test.each([
     ["between two nodes", {}, "a b", "a b"],
     ["when the relay is silent too", {}, "a b c", "a b c"],

@@ -1,50 +1,49 @@
-/** Nodes of 0.4 know no placeholders, and must count the same quorums in a view that has one. */
+/** Nodes of the previous version and today's count the same quorums in a view that has a placeholder. */
 import { HearsayNode } from "hearsay";
 import { resolveNodeOptions } from "hearsay/runtime";
 import { VirtualCluster } from "hearsay/sim";
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
-const builds = { "0.4": await nodesOf("0.4"), "0.4.1": await nodesOf("0.4.1") };
+const makeOld = await nodesOf(PREVIOUS);
 const KEYS = Array.from({ length: 12 }, (_, i) => `key-${i}`);
 
-describe.each(["0.4", "0.4.1"] as const)("with nodes of %s", (version) => {
-  test.each(["b", "c", "bc"])(
-    "an evicted voter helps to replace the leader (old: %s)",
-    async (old) => {
-      const cluster = new VirtualCluster({
-        seed: 1,
-        makeNode: (options, ports) =>
-          old.includes(options.name!)
-            ? builds[version](options, ports)
-            : new HearsayNode(resolveNodeOptions(options), ports),
-      });
-      const nodes = await cluster.form(["a", "b", "c"]);
-      const ringOf = (node: HearsayNode) => node.ring("work", { policy: "majority" });
-      for (const node of nodes) await cluster.run(() => ringOf(node).ready());
-      const ownersOf = (key: string) => nodes.filter((node) => ringOf(node).isMine(key));
-      /** Waits until these nodes own all keys. No key may have two owners meanwhile. */
-      async function ownedBy(names: string): Promise<void> {
-        let most = 0;
-        const isOwned = (): boolean => {
-          const owners = KEYS.map(ownersOf);
-          most = Math.max(most, ...owners.map(({ length }) => length));
-          const acting = new Set(owners.map(([owner]) => owner?.name ?? "?"));
-          return [...acting].toSorted().join("") === names;
-        };
-        await cluster.until(isOwned, { within: "60s" });
-        expect(most).toBe(1);
-      }
+test.each(["b", "c", "bc"])(
+  "an evicted voter helps to replace the leader (old: %s)",
+  async (old) => {
+    const cluster = new VirtualCluster({
+      seed: 1,
+      makeNode: (options, ports) =>
+        old.includes(options.name!)
+          ? makeOld(options, ports)
+          : new HearsayNode(resolveNodeOptions(options), ports),
+    });
+    const nodes = await cluster.form(["a", "b", "c"]);
+    const ringOf = (node: HearsayNode) => node.ring("work", { policy: "majority" });
+    for (const node of nodes) await cluster.run(() => ringOf(node).ready());
+    const ownersOf = (key: string) => nodes.filter((node) => ringOf(node).isMine(key));
+    /** Waits until these nodes own all keys. No key may have two owners meanwhile. */
+    async function ownedBy(names: string): Promise<void> {
+      let most = 0;
+      const isOwned = (): boolean => {
+        const owners = KEYS.map(ownersOf);
+        most = Math.max(most, ...owners.map(({ length }) => length));
+        const acting = new Set(owners.map(([owner]) => owner?.name ?? "?"));
+        return [...acting].toSorted().join("") === names;
+      };
+      await cluster.until(isOwned, { within: "60s" });
+      expect(most).toBe(1);
+    }
 
-      await ownedBy("abc");
-      cluster.partition(["a", "b"], ["c"]);
-      await ownedBy("ab");
-      expect(nodes[1].rings()[0]?.voters).toEqual(["a", "b", "c"]);
-      cluster.repair();
-      cluster.partition(["a"], ["b", "c"]);
-      await ownedBy("bc");
-      cluster.repair();
-      await ownedBy("abc");
-    },
-  );
-});
+    await ownedBy("abc");
+    cluster.partition(["a", "b"], ["c"]);
+    await ownedBy("ab");
+    expect(nodes[1].rings()[0]?.voters).toEqual(["a", "b", "c"]);
+    cluster.repair();
+    cluster.partition(["a"], ["b", "c"]);
+    await ownedBy("bc");
+    cluster.repair();
+    await ownedBy("abc");
+  },
+);
