@@ -6,13 +6,14 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf(PREVIOUS);
+const make03 = await nodesOf("0.3");
 const OLD = ["old1", "old2", "old3"];
 
-function fleetOf(seed: number): TickFleet {
+function fleetOf(seed: number, make = makeOld): TickFleet {
   return new TickFleet({
     seed,
     makeNode: (options, ports) =>
-      (options.name?.startsWith("old") ? makeOld(options, ports as never) : undefined) as never,
+      (options.name?.startsWith("old") ? make(options, ports as never) : undefined) as never,
   });
 }
 
@@ -65,7 +66,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
       await fleet.untilTickRuns();
       await fleet.sleep(3000);
       expect(fleet.repeated, `seed ${seed}`).toEqual([]);
-      expect(fleet.skipped.size > 0, `seed ${seed}`).toBe(before !== after);
+      expect(fleet.skipped.size > 0, `seed ${seed}`).toBe(how === "kill" && before !== after);
     }
   });
 
@@ -81,7 +82,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
           await fleet.sleep(5000);
           await fleet.end([name], how);
         }
-        if (before === "all") await expectPauseOfOneTtl(fleet);
+        if (how === "kill" && before === "all") await expectPauseOfOneTtl(fleet);
         else await fleet.untilTickRuns();
         await fleet.sleep(3000);
         expect(fleet.repeated, `seed ${seed}`).toEqual([]);
@@ -89,9 +90,10 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
     },
   );
 
+  // Blue is another cluster, so green cannot see its version. The records of 0.3 list no ticks.
   test("green skips the calls that waited for the record of an old blue", async () => {
     for (const seed of seeds(1, 5)) {
-      const fleet = fleetOf(seed);
+      const fleet = fleetOf(seed, make03);
       await fleet.start(OLD, "arbiter");
       await fleet.sleep(2000);
       await fleet.start(["new"], "arbiter", { seeds: [] });

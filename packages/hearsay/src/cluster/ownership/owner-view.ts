@@ -19,7 +19,7 @@ export type SideRefusal =
   | "memberMissing"
   /** No coordinator has renewed its lease. */
   | "noLease"
-  /** A member that runs hearsay 0.1 or 0.2 is alive, and may own keys by rules of its own. */
+  /** A member that runs a version before 0.5 is alive, and may own keys by rules of its own. */
   | "olderMember";
 
 export interface Refused<Why> {

@@ -145,8 +145,8 @@ export type ErrorCode =
    */
   | "ERR_HALTED"
   /**
-   * Some members run hearsay 0.1 or 0.2, and `received` has their names. Upgrade those members to
-   * 0.3 first; see docs/upgrading.md.
+   * Some members run a version before 0.5, and `received` has their names. Upgrade those members to
+   * 0.5 first; see docs/upgrading.md.
    */
   | "ERR_OLD_VERSION"
   /**

@@ -7,4 +7,4 @@ export type { PlumtreeConfig } from "./config.ts";
 export { Plumtree } from "./plumtree.ts";
 export type { HeldPublication } from "./payloads.ts";
 export type { PlumtreeOptions } from "./plumtree.ts";
-export { PlumtreeRelay } from "./plumtree-of-0.3.ts";
+export { PlumtreeSink } from "./plumtree-of-0.3.ts";

@@ -45,6 +45,7 @@ export {
   encodeTags,
   MAX_CLUSTER_BYTES,
   MAX_META_BYTES,
+  predatesDraining,
 } from "./tags.ts";
 export type { DegradedReason, Tags } from "./tags.ts";
 export type { Conflict } from "./claims/claims.ts";

@@ -13,6 +13,7 @@ import { decodeUtf8, Reader, textMap, Writer } from "../../core/codec/index.ts";
 import type { Field } from "../../core/codec/index.ts";
 import {
   channelBit,
+  HAS_DIRECTORY,
   IS_FORMING,
   DecodeError,
   HearsayError,
@@ -121,6 +122,15 @@ export function drainStateIn(meta: Uint8Array | undefined): DrainState | undefin
   const letters = ownTag(meta, CAPABILITY_TAG) ?? "";
   if (letters.includes(DRAIN_LETTERS.draining)) return "draining";
   return letters.includes(DRAIN_LETTERS.serving) ? "serving" : undefined;
+}
+
+/**
+ * Whether the member runs hearsay 0.3 to 0.4.1. Only `createNode` makes nodes with a directory, and
+ * since 0.5 each of them has a drain letter, whatever its options. @internal
+ */
+export function predatesDraining(meta: Uint8Array | undefined): boolean {
+  const hasDirectory = ownTag(meta, CAPABILITY_TAG)?.includes(HAS_DIRECTORY) === true;
+  return hasDirectory && drainStateIn(meta) === undefined;
 }
 
 /** What a member declares, or `undefined` if it does not support degradation. A drain letter implies that support. */

@@ -150,7 +150,7 @@ export class Group {
     return this.#claims.size >= MAX_CLAIMS;
   }
 
-  /** Whether a member of hearsay 0.1 or 0.2 is alive. This node then acts in no group. */
+  /** Whether a member of a version before 0.5 is alive. This node then acts in no group. */
   get isBlocked(): boolean {
     return this.#groups.oldMembers.length > 0;
   }

@@ -98,7 +98,7 @@ export class Groups implements Subsystem {
     return [...this.#entries.values()].flatMap(({ group }) => group.capacities());
   }
 
-  /** The live members that run hearsay 0.1 or 0.2. */
+  /** The live members that run a version before 0.5. */
   get oldMembers(): readonly string[] {
     return this.host.running?.agreement.cluster.oldMembers ?? [];
   }
@@ -394,8 +394,8 @@ export class Groups implements Subsystem {
     if (names.length === 0 || this.#hasReportedOldMembers) return;
     this.#hasReportedOldMembers = true;
     const message =
-      `members with hearsay 0.1 or 0.2 are in the cluster: ${listed(names)}. Upgrade them to 0.3 first. ` +
-      "Until then, this node exchanges no data with them, and its jobs, locks, ticks, map updates " +
+      `members with a hearsay version older than 0.5 are in the cluster: ${listed(names)}. Upgrade them to 0.5 first. ` +
+      "Until then, this node may miss their data, and its jobs, locks, ticks, map updates " +
       "and rings with a policy are stopped. See docs/upgrading.md";
     this.host.trouble(new HearsayError("ERR_OLD_VERSION", message, { received: [...names] }));
   }

@@ -28,7 +28,7 @@ test("old members are reported once, and nodes without features are not", async 
     await cluster.launch({ name, seeds: ["a"] });
     await cluster.sleep("3s");
   }
-  expect(troubles).toEqual([expect.stringMatching(/^ERR_OLD_VERSION: .*old-1\. .*to 0\.3 first/u)]);
+  expect(troubles).toEqual([expect.stringMatching(/^ERR_OLD_VERSION: .*old-1\. .*to 0\.5 first/u)]);
 });
 
 test("nothing acts while an old member is alive, and all resumes when it has gone", async () => {

@@ -97,6 +97,8 @@ export interface AgreementParts {
   /** Whether the node has the option `database`, which it then advertises. */
   readonly hasDatabase?: boolean | undefined;
   readonly degraded?: DegradedMembers | undefined;
+  /** Whether a member runs hearsay 0.3 to 0.4.1, which its channels do not show. */
+  readonly isOldParticipant?: ((name: string) => boolean) | undefined;
 }
 
 interface Context {
@@ -135,6 +137,7 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     hasExternalWork = false,
     hasDatabase = false,
     degraded,
+    isOldParticipant,
   }: AgreementParts) {
     this.wire = wiring({
       messages: AGREEMENT_MESSAGES,
@@ -145,7 +148,13 @@ export class AgreementProtocol implements Tenant<AgreementMessage, AgreementComm
     this.#self = name;
     this.#peers = peers;
     this.#timing = timingOf(probeIntervalMs);
-    this.cluster = new ClusterState(peers, hasExternalWork, hasDatabase, degraded);
+    this.cluster = new ClusterState(
+      peers,
+      hasExternalWork,
+      hasDatabase,
+      degraded,
+      isOldParticipant,
+    );
     this.notices = new Notices({
       self: name,
       peers,

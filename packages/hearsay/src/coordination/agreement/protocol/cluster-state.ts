@@ -49,8 +49,8 @@ const REFUTATION_MS = 6 * CONVERGENCE_MS;
 
 export class ClusterState {
   /**
-   * The live members that run hearsay 0.1 or 0.2, sorted. The array is replaced, never changed.
-   * @see docs/upgrading.md
+   * The live members that run a version before 0.5, sorted. The array is replaced, never changed.
+   * @see docs/protocols/agreement.md#old-members
    */
   oldMembers: readonly string[] = [];
   startedAt: Instant = 0 as Instant;
@@ -68,6 +68,7 @@ export class ClusterState {
   readonly #peers: Peers;
   readonly #hasDatabase: boolean;
   readonly #degraded: DegradedMembers | undefined;
+  readonly #isOldParticipant: ((name: string) => boolean) | undefined;
   /** All other members that the failure detector counts as alive. */
   readonly live: Map<string, PeerId> = new Map();
   /** Senders of messages, which membership may not list yet. */
@@ -91,7 +92,9 @@ export class ClusterState {
     hasExternalWork = false,
     hasDatabase = false,
     degraded?: DegradedMembers,
+    isOldParticipant?: (name: string) => boolean,
   ) {
+    this.#isOldParticipant = isOldParticipant;
     this.#degraded = degraded;
     this.#hasDatabase = hasDatabase;
     this.hasExternalWork = hasExternalWork;
@@ -101,6 +104,11 @@ export class ClusterState {
   /** The live members that take part in agreement. */
   get participants(): string[] {
     return [...this.live.keys()].filter((name) => this.participates(name));
+  }
+
+  /** The old members that take no part in agreement: those of 0.1 and 0.2. */
+  get oldNonParticipants(): string[] {
+    return this.oldMembers.filter((name) => !this.participates(name));
   }
 
   /** Whether this node has a database, and a live participant has none. */
@@ -328,8 +336,9 @@ export class ClusterState {
   #checkVersion(name: string): void {
     const peer = this.live.get(name);
     const isHearsay = peer !== undefined && this.#peers.understands(peer, AGREEMENT_CHANNEL);
-    const isOld =
-      isHearsay && !this.participates(name) && !this.#peers.understands(peer, OMITS_DIRECTORY);
+    const isOld = this.participates(name)
+      ? this.#isOldParticipant?.(name) === true
+      : isHearsay && !this.#peers.understands(peer, OMITS_DIRECTORY);
     if (isOld === this.oldMembers.includes(name)) return;
     const others = this.oldMembers.filter((other) => other !== name);
     this.oldMembers = isOld ? [...others, name].toSorted() : others;

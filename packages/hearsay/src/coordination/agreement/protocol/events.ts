@@ -126,7 +126,7 @@ export type ClaimEnd =
   /** This node lacks the tags, or closes the ring. */
   | "ineligible"
   | "leaseEnded"
-  /** A member that runs hearsay 0.1 or 0.2 is alive, and may do the same work. */
+  /** A member that runs a version before 0.5 is alive, and may do the same work. */
   | "olderMember"
   /** The claim has `isTry`, and another claim holds the lock. */
   | "held"
@@ -180,6 +180,6 @@ export type RingEvent =
 export type AgreementEvent =
   | (RingEvent & { readonly ring: string })
   | ({ readonly type: "votesNeeded" } & HeldAnswer)
-  /** A member that runs hearsay 0.1 or 0.2 has joined, has gone, or was upgraded. */
+  /** A member that runs a version before 0.5 has joined, has gone, or was upgraded. */
   | { readonly type: "oldMembersChanged" }
   | { readonly type: "memberDismissed"; readonly id: number; readonly isKnown: boolean };

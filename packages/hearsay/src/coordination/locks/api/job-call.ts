@@ -79,6 +79,7 @@ export function reasonOf(name: string, why: ClaimEnd): HearsayError {
   }
   let detail = "it moves to another member";
   if (why === "leaseEnded") detail = "the lease of this node has expired";
-  if (why === "olderMember") detail = "a member with hearsay 0.1 or 0.2 has joined the cluster";
+  if (why === "olderMember")
+    detail = "a member with a hearsay version older than 0.5 has joined the cluster";
   return new HearsayError("ERR_LEASE_LOST", `${name}: ${detail}`, { received: why });
 }

@@ -172,7 +172,7 @@ export class Ring {
    * `"report:2026-12-24"`. The call waits while the policy does not let this node work.
    *
    * If the ring cannot tell whether the tick has run, the result is `false` and the node emits
-   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs hearsay 0.1 or 0.2, every call resolves
+   * `trouble` with `ERR_TICK_SKIPPED`. While a member runs a version before 0.5, every call resolves
    * with `false`. With the node option `database` and no `policy`, a tick is a row in the database
    * and needs no leader.
    * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many calls wait, or the ring has no

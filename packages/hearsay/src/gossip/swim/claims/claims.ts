@@ -60,7 +60,7 @@ import type { LocalHealth } from "../probing/local-health.ts";
 import type { Pinger } from "../probing/pinger.ts";
 import type { ProbeRound } from "../probing/prober.ts";
 import type { ClaimSource, Informant, Reason } from "../reasons.ts";
-import { channelsIn, clusterIn } from "../tags.ts";
+import { channelsIn, clusterIn, predatesDraining } from "../tags.ts";
 import { areValidVersions, equalBytes, knowsChecksums } from "../versions.ts";
 import type { Alive, Dead, PushNodeState, Suspect } from "../wire.ts";
 import { Suspicions } from "./suspicion.ts";
@@ -634,7 +634,11 @@ export class Claims implements SuspicionEffects {
     const aliveClaim = this.#table.internClaim(claim, member.peer);
     const meta = aliveClaim.meta ?? NO_META;
     const hasNewTags = !equalBytes(meta, member.meta) && !isSilentChange(member.meta, meta);
-    const hasNewChannels = hasNewTags && channelsIn(meta) !== channelsIn(member.meta);
+    // A member that restarts with another version can keep all its channels.
+    const hasNewCapabilities =
+      hasNewTags &&
+      (channelsIn(meta) !== channelsIn(member.meta) ||
+        predatesDraining(meta) !== predatesDraining(member.meta));
     this.suspicions.cancel(member);
     this.#countEvicted(this.history.beforeChange(member));
     member.setClaim(aliveClaim);
@@ -652,7 +656,7 @@ export class Claims implements SuspicionEffects {
       return this.#emit("join", member, reason);
     }
     if (hasMoved) this.#call.effects.signal({ type: "peerUp", peer: member.peer });
-    else if (hasNewChannels)
+    else if (hasNewCapabilities)
       this.#call.effects.signal({ type: "channelsLearnt", peer: member.peer });
     if (previous === "suspect") this.#emit("alive", member, reason);
     if (hasMoved && previous === "alive") this.#emit("update", member, reason);

@@ -49,10 +49,10 @@ export function mayAct(ring: Readonly<RingState>, now: Instant): boolean {
   return !isLeased(ring.rule) || (ring.leaseUntil !== undefined && now < ring.leaseUntil);
 }
 
-/** Nodes of 0.1 and 0.2 take no part in agreement, and may act by rules of their own. */
+/** Nodes before 0.5 may act by rules of their own. */
 export function oldMembersHalt(names: readonly string[]): Halt {
-  const words = `${listed(names)} must be upgraded from hearsay 0.1 or 0.2`;
-  const cure = "Upgrade them to 0.3 first: see docs/upgrading.md";
+  const words = `${listed(names)} must be upgraded from a version before hearsay 0.5`;
+  const cure = "Upgrade them to 0.5 first: see docs/upgrading.md";
   return { why: "olderMember", words, cure, missing: [] };
 }
 

@@ -138,7 +138,6 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   const isMine = grant?.run === ring.run && grant.claim === claim.id;
   const hasLease = !isLeased(ring.rule) || ring.leaseUntil !== undefined;
   if (claim.phase === "waiting") {
-    if (claim.isTry === true && grant !== undefined && !isMine && isLedBy03(ring)) return "held";
     if (!isMine || !hasLease || !ring.isCommitted) return undefined;
     take(step, claim, grant.token);
   }
@@ -148,14 +147,6 @@ function reviewHolding(step: RingStep, claim: OwnClaim): ClaimEnd | undefined {
   // When a partition heals, the run with the greater token goes on. With equal tokens, the replicated state
   // decides.
   return (isMine ? grant.isRecalled : grant.token >= claim.token) ? "moved" : undefined;
-}
-
-/** A leader of 0.3 queues every claim, so the follower must judge by its own replicated state. */
-function isLedBy03(ring: RingState): boolean {
-  const { replicated, isCommitted, told } = ring;
-  const leader = replicated?.members.find(({ name }) => name === ring.role.leader);
-  if (leader === undefined || told.process === undefined) return false;
-  return isCommitted && leader.process === undefined;
 }
 
 /** A tick needs no lease: its grant never moves unless this node returns it. */
