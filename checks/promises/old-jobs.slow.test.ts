@@ -173,6 +173,30 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
       expect([[...mixed.running].map(buildOf), mixed.faults]).toEqual([[version], []]);
     });
 
+    test.each(["new", version] as const)(
+      "no number repeats in a map that %s began",
+      async (first) => {
+        const mixed = new Mixed(seed);
+        const numbers: number[] = [];
+        const countEverywhere = async (): Promise<void> => {
+          for (const node of mixed.cluster.nodes) {
+            const map = node.map<number>("m", { policy: "majority" });
+            const [added] = await mixed.cluster.run(() => Promise.allSettled([map.add("n")]));
+            if (added.status === "fulfilled") numbers.push(added.value);
+          }
+        };
+        for (const build of [first, first === "new" ? version : "new"] as const) {
+          await mixed.start(build, build);
+          await countEverywhere();
+        }
+        await mixed.cluster.run(() => mixed.cluster.node(version).close());
+        const before = numbers.length;
+        await countEverywhere();
+        expect(before).toBeGreaterThan(0);
+        expect(numbers).toEqual(Array.from({ length: before + 1 }, (_, i) => i + 1));
+      },
+    );
+
     test("a member that restarts unnoticed is judged by its new version", async () => {
       let build: Build = "old";
       const cluster = new VirtualCluster({
