@@ -205,11 +205,14 @@ describe.each(seeds(1, 4))("seed %i", (seed) => {
       });
       const [a] = await cluster.form(["a", "b"], { seeds: ["a"] });
       const job = a.single("job", () => {});
+      let rejoins = 0;
+      a.on("join", () => void rejoins++);
       for (build of [version, "old", version, "new"] as const) {
         await cluster.run(() => cluster.restart("b"));
         await cluster.sleep("10s");
         expect(job.isHere, build).toBe(build !== version);
       }
+      expect(rejoins).toBe(0);
     });
   });
 
