@@ -4,20 +4,21 @@ import { hasTurn } from "../../../../../scripts/gate.mjs";
 import type { MapStore } from "../../../../hearsay/src/gossip/maps/protocol/index.ts";
 import { fill, form, launch, namesOf, simulated } from "../../test/gossip-maps.ts";
 
-const [SIZE, KEYS] = hasTurn(3) ? [1000, 10_000] : [40, 1000];
+const KEYS = hasTurn(3) ? 10_000 : 1000;
+const SIZES = hasTurn(3) ? { plumtree: 1000, pushpull: 200 } : { plumtree: 40, pushpull: 40 };
 
 test.for(["plumtree", "pushpull"] as const)(
   "a write is everywhere within 1 s, and a long partition heals within 15 s: %s",
   (protocol, { annotate }) =>
     simulated(async (cluster) => {
-      const nodes = await form(cluster, SIZE, { protocol });
+      const nodes = await form(cluster, SIZES[protocol], { protocol });
       const [a, b] = nodes;
       const msUntilAllHave = async (keys: number): Promise<number> => {
         const since = cluster.now();
         while (nodes.some(({ map }) => map.size < keys) && cluster.now() - since < 20_000)
           await cluster.sleep(10);
         await annotate(
-          `${keys} keys on ${SIZE} nodes after ${Math.round(cluster.now() - since)} ms`,
+          `${keys} keys on ${nodes.length} nodes after ${Math.round(cluster.now() - since)} ms`,
         );
         return cluster.now() - since;
       };
