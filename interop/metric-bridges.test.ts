@@ -4,6 +4,7 @@ import { observeMetrics, registerMetrics } from "@hearsay/agent/handler";
 import { MeterProvider, MetricReader } from "@opentelemetry/sdk-metrics";
 import { createNode } from "hearsay";
 import type { HearsayNode } from "hearsay";
+import { createGossip } from "hearsay/gossip";
 import * as prom from "prom-client";
 import { expect, onTestFinished, test } from "vitest";
 import { LOOPBACK } from "../scripts/gate.mjs";
@@ -27,7 +28,10 @@ test("the bridges have each metric that an alert reads", () => {
   const names = readFileSync(alerts, "utf8").match(/hearsay_\w+/gu) ?? [];
   const { registry } = observedNode("a");
   expect(names).toContain("hearsay_halt_seconds");
-  expect(names.filter((name) => registry.getSingleMetric(name) === undefined)).toEqual([]);
+  const ofGossip = new prom.Registry();
+  registerMetrics(createGossip(), prom, ofGossip);
+  const registryOf = (name: string) => (name.startsWith("hearsay_gossip_") ? ofGossip : registry);
+  expect(names.filter((name) => registryOf(name).getSingleMetric(name) === undefined)).toEqual([]);
 });
 
 test("both bridges show a halt while it lasts", async () => {

@@ -200,3 +200,28 @@ tests:
         exp_samples:
           - labels: '{alertname="HearsayClusterNotFormed", cluster="two"}'
             value: 1
+  - name: a gossip node is isolated and loses messages, and another cluster has one instance
+    interval: 1m
+    input_series:
+      - series: 'hearsay_gossip_peers{job="app", instance="a"}'
+        values: "0 5+0x14"
+      - series: 'hearsay_gossip_peers{job="app", instance="b"}'
+        values: "5 0+0x3 5+0x10"
+      - series: 'hearsay_gossip_missed_total{job="app", instance="b"}'
+        values: "0+0x4 7+0x10"
+      - series: 'hearsay_gossip_peers{job="app", cluster="staging", instance="c"}'
+        values: "0+0x15"
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - labels: '{alertname="HearsayGossipIsolated", instance="b"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - labels: '{alertname="HearsayGossipMessagesLost"}'
+            value: 1
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: []

@@ -116,3 +116,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is degraded: {{ $labels.reason }}"
           description: "The member is alive, but its network is unreliable or its event loop is blocked. Run hearsay doctor, then repair or replace the member."
+      - alert: HearsayGossipIsolated
+        # The only instance of a cluster has no peer to find.
+        expr: hearsay_gossip_peers == 0 and on (job, namespace, cluster) count by (job, namespace, cluster) (hearsay_gossip_peers) > 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The gossip node {{ $labels.instance }} has no peer"
+          description: "The node receives no messages and no writes. Check its network, its discovery or seeds, and its secret. Its trouble events name the addresses that do not answer."
+      - alert: HearsayGossipMessagesLost
+        # One alert for a cluster, because a loss can affect thousands of nodes.
+        expr: count by (job, namespace, cluster) (increase(hearsay_gossip_missed_total[5m]) > 0)
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} gossip node(s) lost messages"
+          description: "The nodes were partitioned or slow for longer than their peers keep messages. Reload the affected data, and raise the limits of the option repair."

@@ -4,6 +4,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
+import type { ObservedGossip } from "../http/routes/metrics.ts";
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkArgument(
@@ -20,6 +21,11 @@ export function checkArgument(
 }
 
 /** @throws HearsayError `ERR_OPTION` */
-export function checkNode(node: HearsayNode): void {
+export function checkNode(node: HearsayNode | ObservedGossip): void {
   checkArgument(typeof node?.stats === "function", "node", "a node, such as sharedNode()", node);
+}
+
+/** Not `instanceof`, because a bundle can have its own copy of the library. */
+export function isGossip(node: HearsayNode | ObservedGossip): node is ObservedGossip {
+  return !("members" in node);
 }

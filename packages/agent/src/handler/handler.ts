@@ -8,7 +8,9 @@ import type { HearsayNode } from "hearsay";
 import { fromFetch, toResponse } from "../http/server/exchange.ts";
 import type { Answer, ApiRequest } from "../http/server/exchange.ts";
 import { respond } from "../http/server/server.ts";
-import { checkArgument, checkNode } from "./arguments.ts";
+import type { ObservedGossip } from "../http/routes/metrics.ts";
+import { checkArgument, checkNode, isGossip } from "./arguments.ts";
+import { gossipApi } from "./gossip-api.ts";
 import { readOnlyApi } from "./read-only-api.ts";
 
 export { observeMetrics, registerMetrics } from "./metric-bridges.ts";
@@ -38,10 +40,11 @@ export interface Handler {
 /**
  * Creates a handler that serves `/ready`, `/health`, `/metrics`, and the dashboard at `/`. The
  * handler is read-only and has no authentication, so put your own authentication in front of it.
- * Create the handler before the node starts, so that the dashboard has the whole history.
+ * Create the handler before the node starts, so that the dashboard has the whole history. A node of
+ * `createGossip` has no dashboard.
  * @throws HearsayError `ERR_OPTION`
  */
-export function createHandler(node: HearsayNode, options: HandlerOptions = {}): Handler {
+export function createHandler(node: HearsayNode | ObservedGossip, options: HandlerOptions = {}): Handler {
   checkNode(node);
   const known = "an object with only `base` and `showValues`";
   checkArgument(typeof options === "object" && options !== null, "options", known, options);
@@ -51,7 +54,7 @@ export function createHandler(node: HearsayNode, options: HandlerOptions = {}): 
   checkArgument(typeof showValues === "boolean", "showValues", "true or false", showValues);
   const isPath = typeof base === "string" && /^(?:\/[^?#]*)?$/u.test(base);
   checkArgument(isPath, "base", 'a path such as "/hearsay"', base);
-  const serve = readOnlyApi(node, showValues);
+  const serve = isGossip(node) ? gossipApi(node, showValues) : readOnlyApi(node, showValues);
   const prefix = base.replace(/\/$/u, "");
   const handle = (request: ApiRequest, wholeUrl = request.url): Promise<Answer> | Answer => {
     const url = request.url.replace(/^https?:\/\/[^/]*/u, "");

@@ -4,9 +4,9 @@
  */
 import type { HearsayNode } from "hearsay";
 import { latestHalts } from "../http/routes/coordination/latest-halts.ts";
-import { LABEL_NAMES, nodeFamilies } from "../http/routes/metrics.ts";
-import type { Family } from "../http/routes/metrics.ts";
-import { checkArgument, checkNode } from "./arguments.ts";
+import { gossipFamilies, LABEL_NAMES, nodeFamilies } from "../http/routes/metrics.ts";
+import type { Family, ObservedGossip } from "../http/routes/metrics.ts";
+import { checkArgument, checkNode, isGossip } from "./arguments.ts";
 
 type Labels = Record<string, string>;
 
@@ -53,7 +53,7 @@ export interface Meter {
  * @example registerMetrics(node, promClient);
  * @param registry @default its global one
  */
-export function registerMetrics(node: HearsayNode, client: PromClient, registry?: object): void {
+export function registerMetrics(node: HearsayNode | ObservedGossip, client: PromClient, registry?: object): void {
   checkArgument(typeof client?.Counter === "function", "client", "the module prom-client", client);
   const read = readerOf(node);
   for (const { name, type, help } of read().values()) {
@@ -73,7 +73,7 @@ export function registerMetrics(node: HearsayNode, client: PromClient, registry?
  * `_total`, because Prometheus exporters add that suffix. @example observeMetrics(node,
  * metrics.getMeter("hearsay"));
  */
-export function observeMetrics(node: HearsayNode, meter: Meter): void {
+export function observeMetrics(node: HearsayNode | ObservedGossip, meter: Meter): void {
   const isMeter = typeof meter?.createObservableGauge === "function";
   checkArgument(isMeter, "meter", "what metrics.getMeter() returns", meter);
   const read = readerOf(node);
@@ -97,8 +97,18 @@ export function observeMetrics(node: HearsayNode, meter: Meter): void {
 }
 
 /** One collection reads the node once. */
-function readerOf(node: HearsayNode): () => ReadonlyMap<string, Family> {
+function readerOf(node: HearsayNode | ObservedGossip): () => ReadonlyMap<string, Family> {
   checkNode(node);
+  const read = isGossip(node) ? () => gossipFamilies(node) : memberReaderOf(node);
+  let families: ReadonlyMap<string, Family> | undefined;
+  return () => {
+    if (families !== undefined) return families;
+    process.nextTick(() => (families = undefined));
+    return (families = new Map(read().map((family) => [family.name, family])));
+  };
+}
+
+function memberReaderOf(node: HearsayNode): () => readonly Family[] {
   const events = new Map<string, number>();
   void (async () => {
     for await (const { type } of node.events({}, { isPassive: true })) {
@@ -106,13 +116,9 @@ function readerOf(node: HearsayNode): () => ReadonlyMap<string, Family> {
     }
   })();
   const halts = latestHalts(node);
-  let families: ReadonlyMap<string, Family> | undefined;
   return () => {
-    if (families !== undefined) return families;
     const [stats, name] = [node.stats(), node.name];
     const localHealth = stats.members.alive === 0 ? 0 : (node.explain(name)?.localHealth ?? 0);
-    const all = nodeFamilies({ stats, name, events, localHealth, halts: halts() });
-    process.nextTick(() => (families = undefined));
-    return (families = new Map(all.map((family) => [family.name, family])));
+    return nodeFamilies({ stats, name, events, localHealth, halts: halts() });
   };
 }

@@ -10,9 +10,10 @@ import { CommandContext } from "../commands/command.ts";
 import { loadCommands } from "../commands/index.ts";
 import { AGENT_OPTIONS } from "../configuration/agent-options.ts";
 import { CLIENT_OPTIONS } from "../configuration/options.ts";
+import { createGossip } from "hearsay/gossip";
 import { createApi } from "../http/api.ts";
 import { statusOf } from "../http/server/errors.ts";
-import { metricsText } from "../http/routes/metrics.ts";
+import { gossipFamilies, metricsText } from "../http/routes/metrics.ts";
 import { openApiDocument } from "../http/openapi.ts";
 import type { RouteErrorCode } from "../http/server/route.ts";
 import { FAKE_STATS, FakeNode } from "./fake-node.ts";
@@ -40,6 +41,8 @@ export async function referencePage(): Promise<string> {
     "## Metrics",
     "`GET /metrics` returns these in the text format of Prometheus.",
     metricsTable(),
+    "A [gossip node](gossip.md#production) has the metrics of traffic, timers, capacities, `trouble` events and the process, and these:",
+    gossipMetricsTable(),
   ];
   return `${sections.join("\n\n")}\n`;
 }
@@ -133,6 +136,12 @@ function metricsTable(): string {
     const { name = "", help = "", type = "", label } = groups;
     return [code(label === undefined ? name : `${name}{${label}}`), type, help];
   });
+  return table(["Metric", "Type", "Meaning"], rows);
+}
+
+function gossipMetricsTable(): string {
+  const own = gossipFamilies(createGossip()).filter(({ name }) => name.includes("_gossip_"));
+  const rows = own.map(({ name, type, help }) => [code(name), type, help]);
   return table(["Metric", "Type", "Meaning"], rows);
 }
 

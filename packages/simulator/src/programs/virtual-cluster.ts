@@ -19,6 +19,7 @@
 import { HearsayError, optionError } from "../../../hearsay/src/core/kernel/index.ts";
 import type { Database, Rng, Tenant } from "../../../hearsay/src/core/kernel/index.ts";
 import { GossipNode } from "../../../hearsay/src/gossip/node/api/gossip.ts";
+import { withProvider } from "../../../hearsay/src/gossip/node/api/gossip-discovery.ts";
 import { HearsayNode } from "../../../hearsay/src/node/node.ts";
 import { noop } from "../../../hearsay/src/runtime/noop.ts";
 import { resolveNodeOptions } from "../../../hearsay/src/node/lifecycle/engine.ts";
@@ -198,7 +199,8 @@ export class VirtualCluster {
 
   /**
    * Creates a node of `hearsay/gossip` on a virtual machine with the same name, without starting
-   * it. Seeds may be names of nodes. To restart the node, `kill` it and create it again.
+   * it. Seeds may be names of nodes, and a string as `discovery`, such as `"kubernetes"`, lists all
+   * running nodes. To restart the node, `kill` it and create it again.
    * @throws HearsayError `ERR_STATE` if a node with this name is running, and any error of
    *   `createGossip`
    */
@@ -584,7 +586,9 @@ export class VirtualCluster {
   ): GossipNode<Tenants> {
     refuseTransport(options.transport);
     const { host, globals } = hosted;
-    const gossip = runIn(globals, () => new GossipNode(options, this.#portsOf(hosted, noop)));
+    const provider = { ...this.#registry.providerFor(host.name), isRegistry: false };
+    const virtual = withProvider(options, () => provider);
+    const gossip = runIn(globals, () => new GossipNode(virtual, this.#portsOf(hosted, noop)));
     if (globals !== undefined) bindTo(globals, gossip);
     hosted.gossip = new WeakRef(gossip);
     this.#machines.set(gossip, host.name);

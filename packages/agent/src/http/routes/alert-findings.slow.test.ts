@@ -10,7 +10,8 @@ const RULES = readFileSync(
   new URL("../../../../../deploy/prometheus/hearsay-alerts.yaml", import.meta.url),
   "utf8",
 );
-const ALERTS = Array.from(RULES.matchAll(/- alert: (\w+)/gu), ([, name]) => name as string);
+/** The doctor needs a member list, so it has no findings for gossip nodes. */
+const ALERTS = Array.from(RULES.matchAll(/- alert: (?!HearsayGossip)(\w+)/gu), ([, name]) => name as string);
 
 class Scene {
   readonly cluster = new VirtualCluster({ seed: 1 });

@@ -2,14 +2,15 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
+import { createGossip } from "hearsay/gossip";
 import { expect, test } from "vitest";
 import { lacksProgram } from "../../../../../scripts/gate.mjs";
 import { FAKE_HALT, FAKE_STATS } from "../../test/fake-node.ts";
-import { metricsText } from "./metrics.ts";
+import { gossipMetricsText, metricsText } from "./metrics.ts";
 
 const folder = fileURLToPath(new URL("../../../../../deploy/prometheus/", import.meta.url));
 
-test("a new agent has each counter and label that the rules name", () => {
+test("a new agent or gossip node has each counter and label that the rules name", () => {
   const stats = {
     ...FAKE_STATS,
     envelopeDrops: {},
@@ -18,6 +19,7 @@ test("a new agent has each counter and label that the rules name", () => {
   };
   const started = { stats, localHealth: 0, name: "a", events: new Map(), requests: new Map() };
   const samples = metricsText({ ...started, eventStreams: 0, halts: [FAKE_HALT] }).split("\n");
+  samples.push(...gossipMetricsText(createGossip()).split("\n"));
   const rules = readFileSync(`${folder}hearsay-alerts.yaml`, "utf8");
   const expressions = rules.split("\n").filter((line) => line.includes("expr:"));
   expect(expressions.length).toBeGreaterThan(5);

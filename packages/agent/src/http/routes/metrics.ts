@@ -3,6 +3,7 @@
  * @module
  */
 import type { HearsayStats, ReportedHalt } from "hearsay";
+import type { GossipNode, GossipStats } from "hearsay/gossip";
 
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -67,6 +68,9 @@ const NO_ENVELOPE_DROPS = zeros(
   "badChecksum",
 );
 
+/** What is used of a node of `createGossip`. */
+export type ObservedGossip = Pick<GossipNode, "addressError" | "name" | "state" | "stats">;
+
 export interface Family {
   readonly name: string;
   readonly type: "counter" | "gauge";
@@ -81,6 +85,11 @@ interface Sample {
 
 type NodeFigures = Pick<AgentFigures, "stats" | "localHealth" | "name" | "events" | "halts">;
 
+/** What both kinds of node count. */
+interface CommonFigures {
+  readonly stats: HearsayStats | GossipStats;
+}
+
 /** All that `nodeFamilies` uses. */
 export const LABEL_NAMES: readonly string[] = [
   "code",
@@ -93,8 +102,34 @@ export const LABEL_NAMES: readonly string[] = [
 ];
 
 export function metricsText(figures: AgentFigures): string {
-  const families = [...nodeFamilies(figures), ...processOf(figures)];
+  const families = [...nodeFamilies(figures), ...httpOf(figures), ...processFamilies()];
   return families.map(familyText).join("");
+}
+
+export function gossipMetricsText(gossip: ObservedGossip): string {
+  return [...gossipFamilies(gossip), ...processFamilies()].map(familyText).join("");
+}
+
+/** Without the metrics of members, whose alerts would take a partial view for a partition. */
+export function gossipFamilies(gossip: ObservedGossip): readonly Family[] {
+  const stats = gossip.stats();
+  // A node that is named after its address has no name unless it has started.
+  const isRunning = gossip.state !== "new" && gossip.state !== "closed";
+  return [
+    gauge("hearsay_gossip_peers", "Peers in the partial view.", stats.peers),
+    gauge("hearsay_gossip_known_peers", "Peers whose addresses are known.", stats.knownPeers),
+    counter("hearsay_gossip_published_total", "Messages published.", stats.published),
+    counter("hearsay_gossip_delivered_total", "Messages delivered.", stats.delivered),
+    counter("hearsay_gossip_missed_total", "Messages lost for this node.", stats.missed),
+    counter("hearsay_gossip_undecodable_total", "Values that did not decode.", stats.undecodable),
+    gauge("hearsay_gossip_maps", "Open maps.", stats.maps.open),
+    gauge("hearsay_gossip_maps_loading", "Open maps that are not ready.", stats.maps.loading),
+    nodeInfo(isRunning ? [gossip.name] : []),
+    troublesOf({ stats }),
+    ...trafficOf({ stats }),
+    ...timersOf({ stats }),
+    ...capacitiesOf({ stats }),
+  ];
 }
 
 /** The metrics that need no agent. */
@@ -110,7 +145,7 @@ export function nodeFamilies(figures: NodeFigures): readonly Family[] {
   ];
 }
 
-function capacitiesOf({ stats: { capacities = [] } }: NodeFigures): readonly Family[] {
+function capacitiesOf({ stats: { capacities = [] } }: CommonFigures): readonly Family[] {
   const samples = (field: "used" | "limit"): Sample[] =>
     capacities.map(({ kind, name, [field]: value }) => ({
       labels: name === undefined ? { kind } : { kind, name },
@@ -126,13 +161,20 @@ function capacitiesOf({ stats: { capacities = [] } }: NodeFigures): readonly Fam
   ];
 }
 
+function nodeInfo(names: readonly string[]): Family {
+  const samples = names.map((name) => ({ labels: { name }, value: 1 }));
+  return gauge("hearsay_node_info", "Always 1; the label is the name of the node.", samples);
+}
+
+function troublesOf({ stats }: CommonFigures): Family {
+  const counts = { ...NO_TROUBLES, ...stats.troubles };
+  return counters("hearsay_troubles_total", "`trouble` events, by error code.", "code", counts);
+}
+
 function failuresOf({ stats }: NodeFigures): readonly Family[] {
-  const { troubles, isDatabaseFailing = false, replicasBehind = [] } = stats;
+  const { isDatabaseFailing = false, replicasBehind = [] } = stats;
   return [
-    counters("hearsay_troubles_total", "`trouble` events, by error code.", "code", {
-      ...NO_TROUBLES,
-      ...troubles,
-    }),
+    troublesOf({ stats }),
     gauge(
       "hearsay_database_failing",
       "1 if database statements have failed in the last 30 s.",
@@ -196,7 +238,7 @@ function workOf({ stats: { requests, jobs, leases, channels } }: NodeFigures): r
   ];
 }
 
-function trafficOf({ stats }: NodeFigures): readonly Family[] {
+function trafficOf({ stats }: CommonFigures): readonly Family[] {
   const queues = Object.entries(stats.queues);
   const ofQueues = (field: "messages" | "bytes" | "dropped"): Sample[] => {
     return queues.map(([tenant, queue]) => ({ labels: { tenant }, value: queue[field] }));
@@ -260,9 +302,7 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
   const byState = { alive, suspect, dead: dead + stats.gone.dead, left: left + stats.gone.left };
   const members = Object.entries(byState).map(([state, value]) => ({ labels: { state }, value }));
   return [
-    gauge("hearsay_node_info", "Always 1; the label is the name of the node.", [
-      { labels: { name }, value: 1 },
-    ]),
+    nodeInfo([name]),
     gauge(
       "hearsay_members",
       "Members by state, including this node and members that died or left in the last 24 hours.",
@@ -293,6 +333,12 @@ function membershipOf({ stats, localHealth, name, events }: NodeFigures): readon
       "Maps whose snapshot currently cannot be read or written.",
       stats.snapshots.failing,
     ),
+    ...timersOf({ stats }),
+  ];
+}
+
+function timersOf({ stats }: CommonFigures): readonly Family[] {
+  return [
     counter(
       "hearsay_late_wake_ups_total",
       "Timers that fired more than 2 ms late.",
@@ -333,9 +379,7 @@ function haltsOf({ halts = [] }: NodeFigures): readonly Family[] {
 /** Read once: the wall clock may be set later, which must not look like a new process. */
 const STARTED_AT: number = Math.round(Date.now() / 1000 - process.uptime());
 
-function processOf({ requests, eventStreams }: AgentFigures): readonly Family[] {
-  const { user, system } = process.cpuUsage();
-  const { rss, heapUsed } = process.memoryUsage();
+function httpOf({ requests, eventStreams }: AgentFigures): readonly Family[] {
   const byStatus = Object.fromEntries(
     [...requests].map(([status, count]) => [String(status), count]),
   );
@@ -345,6 +389,13 @@ function processOf({ requests, eventStreams }: AgentFigures): readonly Family[] 
       ...byStatus,
     }),
     gauge("hearsay_http_event_streams", "Open event streams.", eventStreams),
+  ];
+}
+
+function processFamilies(): readonly Family[] {
+  const { user, system } = process.cpuUsage();
+  const { rss, heapUsed } = process.memoryUsage();
+  return [
     counter("process_cpu_seconds_total", "CPU time, user and system.", (user + system) / 1e6),
     gauge("process_resident_memory_bytes", "Resident memory.", rss),
     gauge("process_heap_bytes", "JavaScript heap in use.", heapUsed),

@@ -19,6 +19,8 @@ export interface DiscoveryQuery {
    * How long a registry must list the node. The node queries again well before this time expires.
    */
   readonly ttlMs: number;
+  /** Set if the node needs only this many instances, and no reports of exits. @internal */
+  readonly enough?: number;
   /** Aborts when the node stops waiting for the answer. */
   readonly signal: AbortSignalLike;
 }

@@ -4,12 +4,10 @@
  */
 import {
   CONVERGENCE_MS,
-  describeThrown,
   HearsayError,
   Latch,
   later,
   MINUTE_MS,
-  optionError,
   RESPONSE_MS,
   ROUND_TRIP_MS,
   within,
@@ -17,22 +15,21 @@ import {
 import type { Address } from "../../../core/kernel/index.ts";
 import type { Contact, Inquired, PeerEntry } from "../../overlay/index.ts";
 import {
+  describeFailure,
   noSeedAnswered,
   QUIET_START_MS,
   resolveAll,
   seedDelayMs,
 } from "../../bootstrap/api/seeds.ts";
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
-import { timedResolver } from "../../../runtime/discovery/timed-resolver.ts";
-import type { Resolver } from "../../../runtime/host/clock.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { checkSeeds } from "../../../runtime/options/network-options.ts";
 import { commandBroadcast, pause } from "./running-gossip.ts";
 import type { RunningGossip } from "./running-gossip.ts";
+import { SeedList } from "./seed-list.ts";
 
 /** Seeds that a gossip node uses at a time. It chooses at random from a longer list. */
 const MAX_GOSSIP_SEEDS = 8;
-const LIST_TIMEOUT_MS = 10 * RESPONSE_MS;
+const POLL_MS = 20;
 /** A silent seed does not delay the next attempt any longer. Its late answer still counts. */
 const ATTEMPT_MS = 2 * RESPONSE_MS;
 /** The time from a seed's answer to the first peer, including the fallback to TCP. */
@@ -41,24 +38,31 @@ const JOIN_MS = 2 * CONVERGENCE_MS;
 type Failures = JoinResult["failed"];
 
 export class GossipSeeds {
-  /** Whether the seeds name no other node, so that this node waits to be joined. */
-  isFirst = false;
+  readonly list: SeedList;
   /** Whether the node is closing after it has joined. Its seeds may then be closing too. */
   isLeaving = false;
   readonly #node: RunningGossip;
-  readonly #resolver: Resolver;
   readonly #onChange: () => void;
   /** By the seed's address, which may differ from the address that the seed advertises. */
   readonly #answers = new Map<Address, Contact>();
   /** The seeds that have neither answered nor refused, and may be alive behind a partition. */
   readonly #silent = new Set<Address>();
+  /** The latest addresses that have answered `join`. They count as seeds. */
+  #joined: readonly Address[] = [];
+  #openJoins = 0;
+  #hasFoundNobody = false;
   #replaced = new Latch();
   #isAwaitingJoin = false;
 
   constructor(node: RunningGossip, onChange: () => void) {
     this.#node = node;
-    this.#resolver = timedResolver(node.ports, node.signal);
+    this.list = new SeedList(node);
     this.#onChange = onChange;
+  }
+
+  /** Whether the seeds name no other node, so that this node waits to be joined. */
+  get isFirst(): boolean {
+    return this.#hasFoundNobody && this.#openJoins === 0;
   }
 
   /** Rejects when the node stops. */
@@ -66,14 +70,15 @@ export class GossipSeeds {
     const node = this.#node;
     const { options, troubles, ports, view, signal } = node;
     const startedAt = ports.clock.now();
+    if (options.discovery !== undefined) this.#noteSilentSeeds();
     for (let tries = 1; ; tries++) {
       const failed = await within(this.#contactAll(), { signal });
-      this.#noteSilentSeeds();
       const hasContact = this.#contacts().length > 0;
-      this.isFirst = !hasContact && failed.length === 0;
+      this.#hasFoundNobody = !hasContact && failed.every((one) => this.#isAbsent(one));
+      this.#noteSilentSeeds();
       this.#onChange();
       const waitMs = seedDelayMs(options.seedRetryMs, tries, ports.rng);
-      if (!hasContact && !this.isFirst && !this.isLeaving) {
+      if (!hasContact && !this.#hasFoundNobody && !this.isLeaving) {
         const describe = (): HearsayError => noSeedAnswered(failed, waitMs);
         // A new reason is reported at once, such as that of a seed which has started meanwhile.
         const reasons = [...new Set(failed.map(({ reason }) => reason))].sort().join();
@@ -82,10 +87,32 @@ export class GossipSeeds {
         if (isLost) troubles.warnIfUnheard(describe, `seeds ${reasons}`);
       }
       if ((await this.#rest(waitMs)) || !hasContact) continue;
-      for (let ms = 0; ms < MINUTE_MS && view.size > 0; ms += RESPONSE_MS) {
+      const restMs = this.#answers.size >= MAX_GOSSIP_SEEDS ? this.list.restMs() : MINUTE_MS;
+      for (let ms = 0; ms < restMs && view.size > 0; ms += RESPONSE_MS) {
         tries = 0;
         if (await this.#rest(RESPONSE_MS)) break;
       }
+    }
+  }
+
+  /** See `GossipNode.join`. */
+  async join(targets: readonly string[]): Promise<JoinResult> {
+    const node = this.#node;
+    this.#countJoin(1);
+    try {
+      const result = await within(this.#contactTargets(targets), { signal: node.signal });
+      const hasAnswer = result.contacted.length > 0;
+      for (let ms = 0; hasAnswer && ms < JOIN_MS; ms += POLL_MS) {
+        if (node.view.size > 0) return result;
+        await pause(node, POLL_MS);
+      }
+      const reasons = result.failed.slice(0, MAX_GOSSIP_SEEDS).map(describeFailure).join("; ");
+      const message = hasAnswer
+        ? `${result.contacted[0]} answered, but this node has no peer after ${JOIN_MS / 1000} s. Check the firewall, and the address that the other node advertises`
+        : `no node answered (${reasons || "no address given"}). Check the addresses, the firewall, the label and the secret`;
+      throw new HearsayError("ERR_JOIN", message, { received: targets });
+    } finally {
+      this.#countJoin(-1);
     }
   }
 
@@ -111,21 +138,58 @@ export class GossipSeeds {
     return true;
   }
 
+  #countJoin(change: number): void {
+    if (this.#node.signal.aborted) return;
+    this.#openJoins += change;
+    this.#noteSilentSeeds();
+    this.#onChange();
+  }
+
+  async #contactTargets(targets: readonly string[]): Promise<JoinResult> {
+    const { addresses, unresolved: failed } = await resolveAll(targets, this.#node.ports.resolver);
+    const contacted: Address[] = [];
+    const contact = async (address: Address): Promise<void> => {
+      const failures = await this.#contact(address, () => {
+        contacted.push(address);
+        const joined = [...new Set([address, ...this.#joined])];
+        for (const oldest of joined.splice(MAX_GOSSIP_SEEDS)) this.#answers.delete(oldest);
+        this.#joined = joined;
+      });
+      if (!contacted.includes(address))
+        failed.push(failures[0] ?? { address, reason: "is this node" });
+    };
+    while (addresses.length > 0 && contacted.length === 0)
+      await Promise.all(addresses.splice(0, MAX_GOSSIP_SEEDS).map(contact));
+    return { contacted, failed };
+  }
+
+  /** A provider also lists instances that have exited or not started, whereas a seed must answer. */
+  #isAbsent({ reason }: Failures[number]): boolean {
+    return reason === "refused" && this.#node.options.discovery !== undefined;
+  }
+
   async #contactAll(): Promise<Failures> {
-    const { ports, machine, view } = this.#node;
-    let seeds: readonly string[];
-    try {
-      seeds = await this.#list();
-    } catch (error) {
-      return [{ address: "seeds()", reason: describeThrown(error).message }];
-    }
-    const { addresses, unresolved } = await resolveAll(seeds, this.#resolver);
+    const { machine, view } = this.#node;
+    const { addresses: listed, unresolved } = await this.list.lookUp();
+    if (listed === undefined && (view.size > 0 || this.#joined.length === 0)) return unresolved;
+    const addresses = [...new Set([...(listed ?? []), ...this.#joined])];
     // A node with peers does not ask a known seed again, so that a large cluster spares its seeds.
     for (const known of this.#answers.keys()) {
       if (view.size === 0 || !addresses.includes(known)) this.#answers.delete(known);
     }
     for (const seed of this.#silent) if (!addresses.includes(seed)) this.#silent.delete(seed);
     const unknown = addresses.filter((one) => one !== machine.address && !this.#answers.has(one));
+    for (;;) {
+      const failed = await this.#contactSome(unknown);
+      // The node is the first only if every listed instance is absent.
+      const mayBeFirst = this.#answers.size === 0 && failed.every((one) => this.#isAbsent(one));
+      if (!mayBeFirst || unknown.length === 0) return [...unresolved, ...failed];
+    }
+  }
+
+  /** Removes the addresses that it tries from `unknown`. */
+  async #contactSome(unknown: Address[]): Promise<Failures> {
+    const { ports } = this.#node;
     const chosen: Address[] = [];
     while (unknown.length > 0 && this.#answers.size + chosen.length < MAX_GOSSIP_SEEDS) {
       chosen.push(...unknown.splice(ports.rng.below(unknown.length), 1));
@@ -140,26 +204,10 @@ export class GossipSeeds {
         return within(contacted, { deadline: { clock, at, onTimeout } });
       }),
     );
-    return [...unresolved, ...failures.flat()];
+    return failures.flat();
   }
 
-  async #list(): Promise<readonly string[]> {
-    const {
-      options: { seeds },
-      ports: { clock },
-      signal,
-    } = this.#node;
-    if (typeof seeds !== "function") return seeds;
-    const onTimeout = (): never => {
-      throw new HearsayError("ERR_TIMEOUT", `no result within ${LIST_TIMEOUT_MS} ms`);
-    };
-    const deadline = { clock, at: later(clock.now(), LIST_TIMEOUT_MS), onTimeout };
-    const listed = await within<unknown>(Promise.resolve(seeds()), { signal, deadline });
-    if (Array.isArray(listed)) return checkSeeds(listed);
-    throw optionError("seeds", "an array of host[:port]", listed);
-  }
-
-  async #contact(address: Address): Promise<Failures> {
+  async #contact(address: Address, onAnswer: () => void = noop): Promise<Failures> {
     const { inquire, overlay, driver, machine, options, ports } = this.#node;
     const askedAt = ports.clock.now();
     const reply = await inquire(address);
@@ -179,6 +227,8 @@ export class GossipSeeds {
     }
     if (name === machine.name) return [{ address, reason: "has the same name as this node" }];
     if (reply.overlay !== overlay.name) return [{ address, reason: "uses another protocol" }];
+    onAnswer();
+    this.#hasFoundNobody = false;
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
     const needsName = options.composition?.streamsOnly === true;
     this.#answers.set(address, {
@@ -238,7 +288,12 @@ export class GossipSeeds {
   }
 
   #noteSilentSeeds(): void {
-    commandBroadcast(this.#node, { type: "seedsTried", hasSilentSeed: this.#silent.size > 0 });
+    const { options, reliable } = this.#node;
+    // A node without the option `seeds` must not close as the only node while it looks for others.
+    const hasResult = this.#hasFoundNobody || this.#answers.size > 0 || reliable.handOver.hasHadPeer;
+    const isLooking = this.#openJoins > 0 || (options.discovery !== undefined && !hasResult);
+    const hasSilentSeed = isLooking || this.#silent.size > 0;
+    commandBroadcast(this.#node, { type: "seedsTried", hasSilentSeed });
   }
 
   #contacts(): Contact[] {

@@ -5,6 +5,7 @@
 import { later, waitFor } from "../../../core/kernel/index.ts";
 import type { AbortSignalLike, Address } from "../../../core/kernel/index.ts";
 import type { ReliableCommand } from "../../reliable-broadcast/index.ts";
+import type { OwnAddress } from "../../bootstrap/api/own-address.ts";
 import type { Inquired } from "../../overlay/index.ts";
 import type { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
@@ -13,7 +14,7 @@ import type { GossipMachine } from "./gossip-machine.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
 
 export interface RunningGossip extends GossipMachine {
-  readonly options: CheckedGossipOptions;
+  readonly options: CheckedGossipOptions & Pick<OwnAddress, "checkList">;
   readonly ports: Ports;
   readonly driver: MachineDriver;
   readonly troubles: Troubles;

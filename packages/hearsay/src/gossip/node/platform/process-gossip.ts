@@ -6,6 +6,8 @@ import { checkOptions } from "../../../core/kernel/index.ts";
 import type { Tenant } from "../../../core/kernel/index.ts";
 import { GossipNode } from "../api/gossip.ts";
 import type { GossipOptions } from "../api/gossip-options.ts";
+import { withProvider } from "../api/gossip-discovery.ts";
+import { providerFromText } from "../../../runtime/platform/discovery/provider-text.ts";
 import { withNetworkDefaults } from "../../../runtime/platform/network-defaults.ts";
 import { socketPorts } from "../../../runtime/platform/ports.ts";
 import { warnOfWeakSecret } from "../../../runtime/platform/weak-secret.ts";
@@ -21,7 +23,8 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
     Symbol.for("hearsay.simulator"),
   );
   if (simulated !== undefined) return simulated.createGossip(options);
-  const gossip = new GossipNode(withNetworkDefaults(options), socketPorts());
+  const complete = withNetworkDefaults(withProvider(options, providerFromText));
+  const gossip = new GossipNode(complete, socketPorts());
   warnOfWeakSecret(options);
   return gossip;
 }

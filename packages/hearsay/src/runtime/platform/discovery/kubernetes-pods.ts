@@ -70,6 +70,19 @@ export class Pods {
     }
   }
 
+  /** Reads pages only until `count` pods are usable, and watches nothing. */
+  async first(count: number, isUsable: (pod: Pod) => boolean, labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
+    const pods: Pod[] = [];
+    const query = new URLSearchParams({ labelSelector });
+    for (;;) {
+      const { items, metadata } = await this.#page(query, abort);
+      if (!Array.isArray(items)) throw this.#failure(200, "no list");
+      pods.push(...(items as readonly Pod[]).filter(isUsable));
+      if (pods.length >= count || !metadata?.continue) return pods;
+      query.set("continue", metadata.continue);
+    }
+  }
+
   async get(name: string, abort: AbortOptions): Promise<Pod> {
     const pod = (await this.#get(`/${encodeURIComponent(name)}`, abort)) as Pod;
     this.#observe(pod);

@@ -39,6 +39,13 @@ test("large pods are listed in smaller pages, whose size is remembered", async (
   expect(limits).toEqual([50, 25, 25, 25, 25]);
 });
 
+test("for a gossip node, it reads only the pages that it needs", async () => {
+  const { options, calls } = await serveLargePods(250, 0);
+  const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });
+  expect(await provider.find({ ...queryOf(), enough: 60 })).toHaveLength(100);
+  expect(calls).toHaveLength(2);
+});
+
 test("a single pod that fits no answer is a failure that names the size", async () => {
   const { options } = await serveLargePods(1, 2_200_000);
   const provider = kubernetesDiscovery({ ...options, selector: "app=shop" });

@@ -93,9 +93,14 @@ export function kubernetesDiscovery(options: KubernetesDiscoveryOptions = {}): D
     name: `the Kubernetes API (${given ?? "pods with this pod's labels"})`,
     listsAll: true,
     isExact: true,
-    async find({ signal, address }) {
+    async find({ signal, address, enough }) {
       pods ??= new Pods(target, (pod) => history.observe(pod));
       selector ??= selectorOf(await pods.get(podName(), { signal }));
+      if (enough !== undefined) {
+        const isUsable = (pod: Pod): boolean =>
+          Boolean(pod.status?.podIP) && !hasEnded(pod) && mayRun(pod, container) && !isOverdue(pod);
+        return addressesOf(await pods.first(enough, isUsable, selector, { signal }));
+      }
       const all = await pods.list(selector, { signal });
       uid ??= all.find((pod) => isOwn(pod, address))?.metadata?.uid;
       mayDescribe = true;
