@@ -152,6 +152,11 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
     return this.#find(aggregate)?.mean;
   }
 
+  /** Whether an on-demand aggregate is idle, because no node wants its results. */
+  isAsleep(aggregate: string): boolean {
+    return this.#find(aggregate)?.isAsleep === true;
+  }
+
   save(): Saved {
     return saveState(this);
   }

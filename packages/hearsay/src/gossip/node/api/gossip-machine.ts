@@ -4,7 +4,7 @@
  *     plumtree               ReliableBroadcast(Plumtree)      over HyParView
  *     push, pull, pushpull   ReliableBroadcast(LargeRumors)   over PeerSampling
  *
- * `MapRelay` replicates maps over either overlay.
+ * `MapRelay` and `AggregateRelay` add maps and aggregates to either overlay.
  * @module
  */
 import { hasHandshake, utf8Size } from "../../../core/codec/index.ts";
@@ -56,6 +56,9 @@ import type { PeerSamplingConfig } from "../../peer-sampling/index.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
 import { datagramBytesOf } from "../../../runtime/driver/node-wire.ts";
 import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
+import { AggregateRelay, enveloped } from "../../aggregate-relay/index.ts";
+import { resolveAveragingConfig } from "../../aggregation/protocol/index.ts";
+import type { AveragingConfig } from "../../aggregation/protocol/index.ts";
 import { MapRelay } from "../../map-relay/index.ts";
 import { withinHeap } from "../../maps/api/map-options.ts";
 import type { MapsConfig } from "../../maps/protocol/index.ts";
@@ -77,6 +80,7 @@ export interface GossipConfigs {
   readonly rumor: RumorConfig;
   readonly repair: RepairConfig;
   readonly maps: MapsConfig;
+  readonly aggregates: AveragingConfig;
 }
 
 interface Protocols {
@@ -97,6 +101,8 @@ export interface GossipMachine extends Protocols {
   readonly table: PeerTable;
   /** `undefined` if one of the application's protocols has taken its letter. */
   readonly maps: MapRelay | undefined;
+  /** It shares the letter of `maps`. */
+  readonly aggregates: AggregateRelay | undefined;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
   readonly ownTenants: readonly string[];
@@ -145,6 +151,7 @@ export function gossipConfigs(
     }),
     repair: resolveRepairConfig({ packetBytes: namedBytes, ...options.repair }),
     maps: withinHeap(resolveGossipMaps(options.maps), heapBytes).config,
+    aggregates: resolveAveragingConfig({ quantiles: true, ...options.aggregates }),
   };
 }
 
@@ -199,10 +206,13 @@ export function makeGossipMachine(
     epoch: clock.epochSeconds(),
   });
   const maps = own.some((tenant) => tenant.wire.channel === relay.wire.channel) ? undefined : relay;
+  const naming = { name: self.name, peers, datagramBytes };
+  const aggregates = maps && new AggregateRelay({ ...naming, view, config: configs.aggregates });
+  const relays = aggregates ? [relay, enveloped(aggregates, naming)] : [];
   const machine = new NodeMachine({
     ...self,
     peers,
-    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...(maps ? [maps] : []), ...own],
+    tenants: [overlay, broadcast, inquiries, new MemberNodes(own), ...relays, ...own],
     own,
     overlay,
     envelopeBytes: wire.envelope.overheadBytes,
@@ -214,6 +224,7 @@ export function makeGossipMachine(
     machine,
     table: peers,
     maps,
+    aggregates,
     repair,
     maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),

@@ -5,6 +5,7 @@
 import type { CompositionConfig } from "../../../core/composition/index.ts";
 import { MAX_NAME_BYTES, option, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionRow, OptionTable, Tenant } from "../../../core/kernel/index.ts";
+import type { AggregatesOptions } from "../../aggregation/api/aggregates-options.ts";
 import type { PlumtreeConfig } from "../../plumtree/index.ts";
 import type { RepairOptions } from "../../repair/index.ts";
 import type { RumorConfig } from "../../rumor-mongering/index.ts";
@@ -93,6 +94,11 @@ export interface GossipOptions<
   readonly repair?: Omit<RepairOptions, "sampler" | "overlay">;
   /** The limits of maps. */
   readonly maps?: GossipMapsOptions;
+  /**
+   * Options of all aggregates. Use the same options on every node.
+   * @default a result every 6 seconds, with quantiles
+   */
+  readonly aggregates?: AggregatesOptions;
   /** Limits of packets, queues, streams and links. */
   readonly composition?: Partial<CompositionConfig>;
   /**
@@ -151,6 +157,7 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
     rumor: group(),
     repair: group(),
     maps: group(),
+    aggregates: group(),
     composition: group(),
     tenants: NETWORK_ROWS.tenants,
     transport: NETWORK_ROWS.transport,

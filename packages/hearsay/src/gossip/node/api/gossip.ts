@@ -1,5 +1,5 @@
 /**
- * A gossip node: topics and maps over a partial view of the cluster, without a member list.
+ * A gossip node: topics, maps and aggregates over a partial view, without a member list.
  * @see docs/gossip.md
  * @module
  */
@@ -20,6 +20,9 @@ import type {
   NodeEvent,
   Tenant,
 } from "../../../core/kernel/index.ts";
+import type { AggregateRelayEvent } from "../../aggregate-relay/index.ts";
+import type { Aggregate } from "../../aggregation/api/aggregate.ts";
+import type { AggregateOptions, AggregateValue } from "../../aggregation/api/aggregates.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import type { InquiryWanted, MessagesMissed } from "../../reliable-broadcast/index.ts";
 import type {
@@ -54,6 +57,7 @@ import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/noop.ts";
 import { advertisedAddress } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
+import { GossipAggregates } from "./gossip-aggregates.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapRelayEvent } from "../../map-relay/index.ts";
@@ -91,7 +95,7 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly undecodable: number;
   /** The number of maps that the program has open, and of those that are not ready. */
   readonly maps: { readonly open: number; readonly loading: number };
-  /** The usage of the limits of maps. */
+  /** The usage of the limits of maps and aggregates. */
   readonly capacities: readonly Capacity[];
 }
 
@@ -112,6 +116,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #troubles: Troubles;
   readonly #topics: GossipTopics;
   readonly #maps: GossipMaps;
+  readonly #aggregates: GossipAggregates;
   readonly #inquiries = new OpenCommands();
   readonly #ready = new Latch();
   readonly #stopped = new AbortController();
@@ -136,6 +141,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#emitter = new Emitter(onError, undefined, this.#calls);
     this.#troubles = new Troubles(this.#emitter, this.#options.logger, ports);
     this.#topics = this.#makeTopics();
+    this.#aggregates = new GossipAggregates(this.#calls, this.#troubles);
     this.#maps = new GossipMaps({
       config: configs.maps,
       maxFrameBytes: configs.composition.maxFrameBytes,
@@ -209,6 +215,15 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     return this.#maps.open(...nameAndOptions("map", name, options));
   }
 
+  /**
+   * Defines an aggregate: statistics over one number from each node that defines it. The node calls
+   * `value` once in each epoch. To only read the results, return `undefined`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many aggregates are defined
+   */
+  aggregate(name: string, value: AggregateValue, options: AggregateOptions = {}): Aggregate {
+    return this.#aggregates.define(name, value, options);
+  }
+
   /** Returns the peers with which the node gossips now. */
   peers(): PeerEntry[] {
     return this.#stopped.signal.aborted ? [] : (this.#running?.peers() ?? []);
@@ -259,7 +274,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       missed: this.#topics.missed,
       undecodable: this.#undecodable + this.#maps.undecodable,
       maps: this.#maps.stats,
-      capacities: this.#maps.capacities(),
+      capacities: [...this.#maps.capacities(), ...this.#aggregates.capacities()],
     };
   }
 
@@ -362,6 +377,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#running = { ...node, seeds, publications };
     node.driver.start(node.machine);
     this.#maps.start(node);
+    this.#aggregates.start(node);
     for (const warning of node.warnings) this.#warn(warning);
     seeds.run().catch((error: Error) => {
       if (!node.signal.aborted) this.#troubles.report(error);
@@ -399,6 +415,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         break;
       case "mapRelay":
         return this.#maps.deliver(event as MapRelayEvent);
+      case "aggregateRelay":
+        return this.#aggregates.deliver(event as AggregateRelayEvent);
       case "messagesMissed":
         this.#topics.miss(event as MessagesMissed);
         break;
@@ -469,6 +487,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       void this.#topics.end(CLOSED);
       this.#running?.publications.close(error);
       this.#maps.close(error);
+      this.#aggregates.close(error);
       this.#ready.reject(error);
       this.#inquiries.rejectAll(error);
       await this.#driver?.stop();

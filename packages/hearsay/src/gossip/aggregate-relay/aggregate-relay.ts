@@ -1,0 +1,187 @@
+/**
+ * Runs `Averaging` without a member list. The nodes that open an aggregate may not know each other,
+ * so every other node takes part too, without a value and only while some node wants results.
+ *
+ * An aggregate that begins to run floods a `wake`. Its first epoch has no result, because nodes are
+ * still joining. A node that has heard of no aggregate sends nothing and sets no timer.
+ * @see docs/protocols/aggregation.md
+ * @module
+ */
+import { NO_PEER, wiring } from "../../core/kernel/index.ts";
+import type { Instant, PeerId, Peers, PeerSampler, Rng, Tenant } from "../../core/kernel/index.ts";
+import type { TenantEffects, TenantInput, TenantWire } from "../../core/kernel/index.ts";
+import { Averaging, MAX_AGGREGATES } from "../aggregation/protocol/index.ts";
+import type {
+  Aggregated,
+  AveragingCommand,
+  AveragingConfig,
+  AveragingMessage,
+  ValueWanted,
+} from "../aggregation/protocol/index.ts";
+import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
+import { Partners } from "./partners.ts";
+import { VersionProbe } from "./version-probe.ts";
+import { AGGREGATE_WIRE, SHARED_CHANNEL } from "./wire.ts";
+import type { AggregateMessage } from "./wire.ts";
+
+interface AggregateRelayOptions {
+  /** The name of this node on the wire. */
+  readonly name: string;
+  readonly peers: Peers;
+  readonly view: PeerSampler;
+  readonly config: AveragingConfig;
+}
+
+/** Events are wrapped, because the application's own protocols can emit the same types. */
+export interface AggregateRelayEvent {
+  readonly type: "aggregateRelay";
+  readonly event:
+    | Aggregated
+    | ValueWanted
+    /** The node has no room to take part in an aggregate of other nodes. */
+    | { readonly type: "aggregateSkipped"; readonly aggregate: string }
+    /** A peer's version has no aggregates. */
+    | { readonly type: "peerTooOld"; readonly name: string };
+}
+
+type Effects = TenantEffects<AggregateMessage>;
+
+/** The flood misses one node in e^8, which the exchanges then wake. */
+const WAKE_FANOUT = 8;
+
+export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand> {
+  readonly name = "hearsay.aggregates";
+  readonly wire: TenantWire<AggregateMessage> = wiring(AGGREGATE_WIRE);
+  readonly averaging: Averaging;
+  readonly #options: AggregateRelayOptions;
+  readonly #innerEffects: ObservedEffects;
+  /** Set for the current input. */
+  #context!: { readonly now: Instant; readonly rng: Rng; readonly effects: Effects };
+  private readonly partners: Partners;
+  private readonly probe: VersionProbe;
+  /** The aggregates that the application has open. */
+  private readonly opened = new Set<string>();
+
+  constructor(options: AggregateRelayOptions) {
+    const { peers, view, config } = options;
+    this.#options = options;
+    this.partners = new Partners(peers, view);
+    this.probe = new VersionProbe(peers);
+    this.averaging = new Averaging({ sampler: this.partners, config });
+    this.#innerEffects = new ObservedEffects((event) => this.#notify(event as Aggregated));
+    this.#innerEffects.onRequest = (peer) =>
+      this.probe.onRequestSent(peer, this.#context.now, this.#context.effects);
+  }
+
+  get deadline(): Instant {
+    return this.averaging.deadline;
+  }
+
+  handle(
+    input: TenantInput<AggregateMessage, AveragingCommand>,
+    now: Instant,
+    rng: Rng,
+    effects: Effects,
+  ): void {
+    const { peers } = this.#options;
+    this.#context = { now, rng, effects };
+    switch (input.type) {
+      case "message":
+        return this.#onMessage(input);
+      case "command":
+        return this.#onCommand(input.command);
+      case "timeout":
+        return this.#toInner(input);
+      case "linkUp":
+        if (!peers.understands(input.peer, SHARED_CHANNEL)) {
+          this.#notify({ type: "peerTooOld", name: peers.nameOf(input.peer) });
+        }
+        return this.probe.end(input.peer, effects);
+      case "linkDown":
+        return this.probe.end(input.peer, effects);
+      default:
+    }
+  }
+
+  #onCommand(command: AveragingCommand): void {
+    const { aggregate } = command;
+    if (command.type === "withdraw") {
+      this.opened.delete(aggregate);
+      // The node holds a share of the other nodes' values, so it must finish the epoch.
+      return this.#command({ type: "contribute", aggregate, onDemand: true });
+    }
+    if (command.type === "contribute") this.opened.add(aggregate);
+    if (!this.#hold(aggregate)) return;
+    if (command.type === "want" || command.onDemand !== true) this.#wake(aggregate, NO_PEER);
+    this.#command(command);
+  }
+
+  #onMessage(input: TenantInput<AggregateMessage> & { readonly type: "message" }): void {
+    const { message, peer } = input;
+    const { effects } = this.#context;
+    switch (message.type) {
+      case "wake":
+        if (this.#hold(message.aggregate)) this.#wake(message.aggregate, peer);
+        return;
+      case "referral":
+        if (message.peer.name !== this.#options.name) this.partners.onReferral(message.peer);
+        return this.probe.end(peer, effects);
+      case "exchange":
+        effects.send(peer, { type: "referral", peer: this.partners.refer(peer) });
+        if (!this.#hold(message.aggregate)) return;
+        break;
+      default:
+    }
+    this.#toInner({ ...input, message });
+  }
+
+  /** Adds an unknown aggregate, asleep and without a value. Returns false if there is no room. */
+  #hold(aggregate: string): boolean {
+    const { averaging, opened } = this;
+    const held = averaging.aggregates;
+    if (held.includes(aggregate)) return true;
+    if (held.length >= MAX_AGGREGATES) {
+      const relayed = held.filter((name) => !opened.has(name));
+      const idle = relayed.find((name) => averaging.isAsleep(name));
+      const evicted = idle ?? (opened.has(aggregate) ? relayed[0] : undefined);
+      if (idle === undefined) {
+        this.#notify({ type: "aggregateSkipped", aggregate: evicted ?? aggregate });
+      }
+      if (evicted === undefined) return false;
+      this.#command({ type: "withdraw", aggregate: evicted });
+    }
+    this.#command({ type: "contribute", aggregate, onDemand: true });
+    return true;
+  }
+
+  #wake(aggregate: string, from: PeerId): void {
+    if (!this.averaging.isAsleep(aggregate)) return;
+    const { rng, effects } = this.#context;
+    this.#command({ type: "want", aggregate });
+    for (const peer of this.#options.view.sample(WAKE_FANOUT, from, rng)) {
+      effects.send(peer, { type: "wake", aggregate });
+    }
+  }
+
+  #command(command: AveragingCommand): void {
+    this.#toInner({ type: "command", command });
+  }
+
+  #toInner(input: TenantInput<AveragingMessage, AveragingCommand>): void {
+    const { now, rng, effects } = this.#context;
+    this.averaging.handle(input, now, rng, this.#innerEffects.to(effects));
+  }
+
+  #notify(event: AggregateRelayEvent["event"]): void {
+    this.#context.effects.notify<AggregateRelayEvent>({ type: "aggregateRelay", event });
+  }
+}
+
+class ObservedEffects extends InterceptedEffects<AveragingMessage> {
+  onRequest!: (peer: PeerId) => void;
+
+  override send(peer: PeerId, message: AveragingMessage): void {
+    super.send(peer, message);
+    if (message.type === "exchange") this.onRequest(peer);
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Chooses the partners of exchanges. Averaging needs partners from the whole cluster, but a partial
+ * view can be small, fixed, and biased towards nearby nodes.
+ *
+ * So a node answers each request with a referral to its previous requester. As in Cyclon, a request
+ * uses up one reference and creates one to the requester. Every live node is therefore chosen equally
+ * often, crashed nodes drop out, and each exchange between two distant groups leads to two more.
+ * @see Voulgaris, Gavidia, van Steen 2005, CYCLON
+ * @module
+ */
+import type { PeerId, Peers, PeerSampler, Rng } from "../../core/kernel/index.ts";
+import { MAX_AGGREGATES } from "../aggregation/protocol/index.ts";
+import { entryOf } from "../overlay/index.ts";
+import type { PeerEntry } from "../overlay/index.ts";
+
+/** The newest referrals wait, because their nodes have just averaged with this node's partner. */
+const WAITING_REFERRALS = 2;
+/** Some partners come from the view, which is how new nodes and healed partitions are found. */
+const VIEW_ONE_IN = 8;
+
+export class Partners implements PeerSampler {
+  readonly #peers: Peers;
+  readonly #view: PeerSampler;
+  private readonly referrals: PeerEntry[] = [];
+  /** Recent partners stay in the table of peers, so that their answers have the same `PeerId`. */
+  private readonly retained: PeerId[] = [];
+  private lastRequester: PeerEntry | undefined;
+
+  constructor(peers: Peers, view: PeerSampler) {
+    this.#peers = peers;
+    this.#view = view;
+  }
+
+  get size(): number {
+    return this.#view.size;
+  }
+
+  /** Returns at most one peer. */
+  sample(_count: number, except: PeerId, rng: Rng): PeerId[] {
+    const { referrals, retained } = this;
+    let entry = referrals.length > WAITING_REFERRALS ? referrals.shift() : undefined;
+    if (entry === undefined || rng.below(VIEW_ONE_IN) === 0) {
+      const [neighbour] = this.#view.sample(1, except, rng);
+      if (neighbour === undefined) return [];
+      entry = entryOf(neighbour, this.#peers);
+    }
+    const peer = this.#peers.intern(entry.name, entry.address);
+    if (retained.push(peer) > MAX_AGGREGATES) this.#peers.release(retained.shift() as PeerId);
+    return [peer];
+  }
+
+  /** Returns the referral for a requester. The first requester is referred to itself. */
+  refer(requester: PeerId): PeerEntry {
+    const previous = this.lastRequester;
+    this.lastRequester = entryOf(requester, this.#peers);
+    return previous ?? this.lastRequester;
+  }
+
+  onReferral(peer: PeerEntry): void {
+    if (this.referrals.push(peer) > MAX_AGGREGATES) this.referrals.shift();
+  }
+}
