@@ -11,7 +11,10 @@ import type { Answer, ApiRequest } from "../http/server/exchange.ts";
 import { pathOf } from "../http/server/router.ts";
 
 /** @throws HearsayError `ERR_OPTION` */
-export function gossipApi(gossip: ObservedGossip, showValues: boolean): (request: ApiRequest) => Answer {
+export function gossipApi(
+  gossip: ObservedGossip,
+  showValues: boolean,
+): (request: ApiRequest) => Answer {
   if (showValues) {
     const message = "showValues: a gossip node has no dashboard, so omit this option";
     throw new HearsayError("ERR_OPTION", message, { option: "showValues" });

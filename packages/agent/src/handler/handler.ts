@@ -44,7 +44,10 @@ export interface Handler {
  * `createGossip` has no dashboard.
  * @throws HearsayError `ERR_OPTION`
  */
-export function createHandler(node: HearsayNode | ObservedGossip, options: HandlerOptions = {}): Handler {
+export function createHandler(
+  node: HearsayNode | ObservedGossip,
+  options: HandlerOptions = {},
+): Handler {
   checkNode(node);
   const known = "an object with only `base` and `showValues`";
   checkArgument(typeof options === "object" && options !== null, "options", known, options);

@@ -53,7 +53,11 @@ export interface Meter {
  * @example registerMetrics(node, promClient);
  * @param registry @default its global one
  */
-export function registerMetrics(node: HearsayNode | ObservedGossip, client: PromClient, registry?: object): void {
+export function registerMetrics(
+  node: HearsayNode | ObservedGossip,
+  client: PromClient,
+  registry?: object,
+): void {
   checkArgument(typeof client?.Counter === "function", "client", "the module prom-client", client);
   const read = readerOf(node);
   for (const { name, type, help } of read().values()) {

@@ -11,7 +11,10 @@ const RULES = readFileSync(
   "utf8",
 );
 /** The doctor needs a member list, so it has no findings for gossip nodes. */
-const ALERTS = Array.from(RULES.matchAll(/- alert: (?!HearsayGossip)(\w+)/gu), ([, name]) => name as string);
+const ALERTS = Array.from(
+  RULES.matchAll(/- alert: (?!HearsayGossip)(\w+)/gu),
+  ([, name]) => name as string,
+);
 
 class Scene {
   readonly cluster = new VirtualCluster({ seed: 1 });

@@ -5,10 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { HearsayNode, NodeOptions } from "hearsay";
+import type { GossipNode, GossipOptions } from "hearsay/gossip";
 import { VirtualCluster, VirtualDatabase } from "hearsay/sim";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { lacksProgram } from "../../../../../scripts/gate.mjs";
-import { nodeFamilies } from "./metrics.ts";
+import { gossipFamilies, nodeFamilies } from "./metrics.ts";
+import type { Family } from "./metrics.ts";
 
 const RULES = fileURLToPath(
   new URL("../../../../../deploy/prometheus/hearsay-alerts.yaml", import.meta.url),
@@ -18,6 +20,7 @@ const RULES = fileURLToPath(
 class Monitor {
   readonly cluster = new VirtualCluster({ seed: 1 });
   readonly #nodes: HearsayNode[] = [];
+  readonly #gossips: GossipNode[] = [];
   readonly #series = new Map<string, number[]>();
   readonly #expectations: object[] = [];
   #minute = 0;
@@ -31,6 +34,15 @@ class Monitor {
     return node;
   }
 
+  async launchGossip(name: string, options: GossipOptions<[]>): Promise<GossipNode> {
+    const gossip = this.cluster.createGossip({ name, discovery: "dns:app", ...options });
+    gossip.on("trouble", () => {});
+    gossip.map("users");
+    this.#gossips.push(gossip);
+    await this.cluster.run(() => gossip.start());
+    return gossip;
+  }
+
   /** Lets time pass. Exactly these alerts must fire then, and `verify` checks that. */
   async after(
     minutes: number,
@@ -40,6 +52,7 @@ class Monitor {
     for (let i = 0; i < minutes; i++, this.#minute++) {
       await this.cluster.sleep(60_000);
       for (const node of this.#nodes) this.#scrape(node);
+      for (const gossip of this.#gossips) this.#record(gossip.name, gossipFamilies(gossip));
     }
     this.#expectations.push({
       expr: `group by (alertname) (${firing})`,
@@ -68,9 +81,13 @@ class Monitor {
   #scrape(node: HearsayNode): void {
     const localHealth = node.explain(node.name)?.localHealth ?? 0;
     const figures = { stats: node.stats(), name: node.name, localHealth, events: new Map() };
-    for (const { name, samples } of nodeFamilies(figures)) {
+    this.#record(node.name, nodeFamilies(figures));
+  }
+
+  #record(instance: string, families: readonly Family[]): void {
+    for (const { name, samples } of families) {
       for (const { labels, value } of samples) {
-        const pairs = Object.entries({ job: "app", instance: node.name, ...labels });
+        const pairs = Object.entries({ job: "app", instance, ...labels });
         const series = `${name}{${pairs.map(([key, text]) => `${key}="${text}"`).join(",")}}`;
         const values = this.#series.get(series) ?? [];
         values[this.#minute] = value;
@@ -100,6 +117,25 @@ describe.skipIf(lacksProgram("promtool", "prometheus"))("the alerts", () => {
     await monitor.after(3, [], "count_over_time(ALERTS[1h])");
     expect(monitor.verify()).toBe("");
   });
+
+  test.each(["plumtree", "pushpull"] as const)(
+    "fire for a gossip node only if it is isolated or has lost messages: %s",
+    async (protocol) => {
+      const monitor = new Monitor();
+      const options = { protocol, repair: { maxCount: 16 } };
+      const a = await monitor.launchGossip("a", options);
+      await monitor.after(3, []);
+      for (const name of ["b", "c"]) await monitor.launchGossip(name, options);
+      await monitor.after(2, [], "count_over_time(ALERTS[1h])");
+      monitor.cluster.partition(["a", "b"], ["c"]);
+      await monitor.after(4, ["GossipIsolated"]);
+      for (let i = 0; i < 40; i++) await monitor.cluster.run(() => a.topic("news").publish(i));
+      await monitor.after(1, ["GossipIsolated"]);
+      monitor.cluster.repair();
+      await monitor.after(2, ["GossipMessagesLost"]);
+      expect(monitor.verify()).toBe("");
+    },
+  );
 
   test("fire while a job keeps failing", async () => {
     const monitor = new Monitor();

@@ -23,7 +23,13 @@ import type { Ports } from "../../../runtime/host/clock.ts";
 import { noSeedAnswered } from "./seeds.ts";
 import type { JoinResult, SeedSource } from "./seeds.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { askProvider, providerHangs, providerListsNothing, withdrawalFailed } from "./listing.ts";
+import {
+  askProvider,
+  providerHangs,
+  providerListsNothing,
+  WITHDRAW_MS,
+  withdrawalFailed,
+} from "./listing.ts";
 import type { Listing } from "./listing.ts";
 
 export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "resolver"> {
@@ -52,11 +58,6 @@ export interface BootstrapRunnerOptions extends Pick<Ports, "clock" | "rng" | "r
   trouble(key: string, error: HearsayError): void;
 }
 
-/**
- * How long a node that shuts down waits for a running lookup, for its abort, and for its withdrawal. An entry
- * that stays expires by itself.
- */
-const WITHDRAW_MS = 500;
 /** Addresses that a trouble names. A message of one line. */
 const NAMED_FAILURES = 5;
 

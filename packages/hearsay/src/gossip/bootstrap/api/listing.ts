@@ -21,6 +21,11 @@ export interface Listing {
 
 /** Entries in one answer of a discovery provider. A longer answer counts as a failure. */
 const MAX_LISTED = 16_384;
+/**
+ * How long a node that shuts down waits for a running lookup, for its abort, and for its withdrawal. An entry
+ * that stays expires by itself.
+ */
+export const WITHDRAW_MS = 500;
 const EXPECTED = "an array of strings such as 10.0.0.7:7946";
 
 /** @throws HearsayError `ERR_DISCOVERY` */
@@ -77,8 +82,8 @@ export function withdrawalFailed({ name }: Discovery, cause: unknown): HearsayEr
   return new HearsayError("ERR_DISCOVERY", message, { cause });
 }
 
-export function providerHangs({ name }: Discovery): HearsayError {
-  const expected = `an answer within ${ANSWER_MS} ms`;
+export function providerHangs({ name }: Discovery, timeoutMs: number = ANSWER_MS): HearsayError {
+  const expected = `an answer within ${timeoutMs} ms`;
   const message = `discovery by ${name}: expected ${expected}, got none. Check that this machine reaches it; the node keeps its members, and asks again`;
   return new HearsayError("ERR_DISCOVERY", message, { expected });
 }

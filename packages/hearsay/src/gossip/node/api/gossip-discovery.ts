@@ -16,12 +16,12 @@ export const ENOUGH_INSTANCES = 16;
  */
 export function withProvider<Options extends { readonly discovery?: DiscoveryOption }>(
   options: Options,
-  fromText: (text: string, option: string) => Discovery,
+  fromText: (text: string) => Discovery,
 ): Options {
   const { discovery } = options;
   if (discovery === "auto" || discovery === "local") throw registryRefused(`"${discovery}"`);
   if (typeof discovery !== "string") return options;
-  return { ...options, discovery: fromText(discovery, "discovery") };
+  return { ...options, discovery: fromText(discovery) };
 }
 
 /** @throws HearsayError `ERR_OPTION` */

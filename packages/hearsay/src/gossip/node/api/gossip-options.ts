@@ -3,7 +3,7 @@
  * @module
  */
 import type { CompositionConfig } from "../../../core/composition/index.ts";
-import { MAX_NAME_BYTES, option, optionTable } from "../../../core/kernel/index.ts";
+import { MAX_NAME_BYTES, option, optionError, optionTable } from "../../../core/kernel/index.ts";
 import type { OptionRow, OptionTable, Tenant } from "../../../core/kernel/index.ts";
 import type { AggregatesOptions } from "../../aggregation/api/aggregates-options.ts";
 import type { PlumtreeConfig } from "../../plumtree/index.ts";
@@ -30,6 +30,8 @@ import {
 } from "../../../runtime/options/network-options.ts";
 import type { CheckedNetworkOptions } from "../../../runtime/options/network-options.ts";
 import type { Logger } from "../../../runtime/host/clock.ts";
+import type { DiscoveryOption } from "../../../runtime/options/discovery-options.ts";
+import { checkGossipDiscovery } from "./gossip-discovery.ts";
 import type { GossipMapsOptions } from "./gossip-map-options.ts";
 
 /** What `originOfRun` adds to a name. */
@@ -76,6 +78,12 @@ export interface GossipOptions<
    * @default []
    */
   readonly seeds?: readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
+  /**
+   * Finds the other nodes, instead of `seeds`: a string such as `"dns:app.internal"` or
+   * `"kubernetes"`, a list, a function, or a provider that is not a registry.
+   * @default none
+   */
+  readonly discovery?: DiscoveryOption;
   /**
    * How messages spread: along Plumtree's trees over HyParView, or as rumors over peer sampling.
    * Use the same protocol on every node.
@@ -124,8 +132,8 @@ type FilledGossipOptions = FilledWireOptions &
     "bind" | "seeds" | "protocol" | "tenants" | "logger" | "seedRetryMs" | "closeTimeoutMs"
   >;
 
-export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise"> &
-  Pick<CheckedNetworkOptions, "bind" | "advertise" | "wire">;
+export type CheckedGossipOptions = Omit<FilledGossipOptions, "bind" | "advertise" | "discovery"> &
+  Pick<CheckedNetworkOptions, "bind" | "advertise" | "discovery" | "wire">;
 
 /** The protocol's own table checks the contents. */
 function group(): OptionRow<undefined> {
@@ -150,6 +158,11 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
       (value) => Array.isArray(value) || typeof value === "function",
       [],
     ),
+    discovery: option.rule(
+      "a string, a list, a function, or a provider",
+      (value) => ["string", "object", "function"].includes(typeof value),
+      undefined,
+    ),
     protocol: option.oneOf(["plumtree", "push", "pull", "pushpull"], "plumtree"),
     hyparview: group(),
     plumtree: group(),
@@ -172,12 +185,15 @@ export const GOSSIP_OPTIONS: OptionTable<FilledGossipOptions> = optionTable<Fill
 /** @throws HearsayError `ERR_OPTION` or `ERR_KEY` */
 export function checkGossipOptions(given: GossipOptions): CheckedGossipOptions {
   const options = GOSSIP_OPTIONS.resolve(given);
-  const { bind, advertise, seeds, logger, transport } = options;
+  const { bind, advertise, seeds, discovery, logger, transport } = options;
+  if (discovery !== undefined && (typeof seeds === "function" || seeds.length > 0))
+    throw optionError("seeds", "none beside `discovery`", seeds);
   return {
     ...options,
     bind: checkBind(bind, transport === undefined),
     advertise: advertise === undefined ? undefined : checkAdvertise(advertise),
     seeds: typeof seeds === "function" ? seeds : checkSeeds(seeds),
+    discovery: discovery === undefined ? undefined : checkGossipDiscovery(discovery),
     logger: logger === SILENT ? SILENT : new GuardedLogger(logger),
     wire: resolveWireOptions(options),
   };

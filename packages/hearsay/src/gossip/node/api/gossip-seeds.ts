@@ -290,7 +290,8 @@ export class GossipSeeds {
   #noteSilentSeeds(): void {
     const { options, reliable } = this.#node;
     // A node without the option `seeds` must not close as the only node while it looks for others.
-    const hasResult = this.#hasFoundNobody || this.#answers.size > 0 || reliable.handOver.hasHadPeer;
+    const hasResult =
+      this.#hasFoundNobody || this.#answers.size > 0 || reliable.handOver.hasHadPeer;
     const isLooking = this.#openJoins > 0 || (options.discovery !== undefined && !hasResult);
     const hasSilentSeed = isLooking || this.#silent.size > 0;
     commandBroadcast(this.#node, { type: "seedsTried", hasSilentSeed });

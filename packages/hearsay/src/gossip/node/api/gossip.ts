@@ -37,6 +37,7 @@ import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
 import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
 import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
+import type { JoinResult } from "../../bootstrap/api/seeds.ts";
 import { Emitter, EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
@@ -55,7 +56,7 @@ import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
 import { reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { advertisedAddress } from "../../../runtime/options/network-options.ts";
+import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
 import { GossipAggregates } from "./gossip-aggregates.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
@@ -97,6 +98,8 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly maps: { readonly open: number; readonly loading: number };
   /** The usage of the limits of maps and aggregates. */
   readonly capacities: readonly Capacity[];
+  /** The number of `trouble` events, by error code. */
+  readonly troubles: Readonly<Record<string, number>>;
 }
 
 const CLOSED = "the node is not running: it was closed";
@@ -121,6 +124,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #ready = new Latch();
   readonly #stopped = new AbortController();
   #driver: MachineDriver | undefined;
+  #guard: AddressGuard | undefined;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -166,6 +170,25 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
+   * `"new"` until `start()` resolves, `"joining"` until `ready()` resolves, and then `"ready"`,
+   * `"closing"` and `"closed"`. A node that loses its peers stays `"ready"`.
+   */
+  get state(): "new" | "joining" | "ready" | "closing" | "closed" {
+    if (this.#stopped.signal.aborted) return "closed";
+    if (this.#running === undefined) return "new";
+    if (this.#closing !== undefined) return "closing";
+    return this.#ready.isSettled ? "ready" : "joining";
+  }
+
+  /**
+   * Why other hosts cannot reach `address`, for a liveness check. Otherwise `undefined`.
+   * @advanced
+   */
+  get addressError(): HearsayError | undefined {
+    return this.#guard?.error;
+  }
+
+  /**
    * Opens the sockets. The node joins its seeds in the background, and you can publish immediately.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`; `ERR_STATE` if the node was started or closed before
    */
@@ -183,11 +206,27 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Resolves when the node has a peer, or has found that its seeds name no other node.
+   * Resolves when the node has a peer, or has found that its seeds or its discovery name no other node.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return this.#calls.run(() => this.#ready.wait(options), options);
+  }
+
+  /**
+   * Joins the nodes at these addresses, which merges their cluster with this node's cluster. Resolves
+   * when one of them has answered and this node has a peer. The latest eight addresses that have
+   * answered count as seeds.
+   * @param targets addresses as `host[:port]`, which the node tries eight at a time
+   * @param options a `signal` cancels the wait, but the join continues
+   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OPTION`; `ERR_STATE`
+   */
+  join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
+    return this.#calls.abortable(async () => {
+      const texts = typeof targets === "string" ? [targets] : targets;
+      if (!Array.isArray(texts)) throw optionError("targets", "an array of host[:port]", targets);
+      return this.#calls.detached(() => this.#need().seeds.join(checkSeeds(texts)));
+    }, options);
   }
 
   /**
@@ -273,6 +312,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       delivered: this.#topics.delivered,
       missed: this.#topics.missed,
       undecodable: this.#undecodable + this.#maps.undecodable,
+      troubles: { ...this.#troubles.counts },
       maps: this.#maps.stats,
       capacities: [...this.#maps.capacities(), ...this.#aggregates.capacities()],
     };
@@ -335,7 +375,6 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       composition,
       seeds: typeof seeds === "function" ? [] : seeds,
       cluster: undefined,
-      discovery: undefined,
       aloneAfterMs: Infinity,
     };
     const options = {
@@ -354,6 +393,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       (event) => this.#onEvent(event),
     );
     this.#driver = driver;
+    this.#guard = guard;
     const bound = await driver.bind();
     if (signal.aborted) throw signal.reason;
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
@@ -477,6 +517,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       deadline,
       signal: this.#stopped.signal,
     }).catch(noop);
+    if (this.#options.discovery !== undefined) await this.#running?.seeds.list.withdraw();
     await this.#stop();
   }
 

@@ -2,9 +2,23 @@
  * Looks up the addresses that a gossip node's option `seeds` or `discovery` names.
  * @module
  */
-import { describeThrown, HearsayError, later, MINUTE_MS, optionError, RESPONSE_MS, within } from "../../../core/kernel/index.ts";
+import {
+  describeThrown,
+  HearsayError,
+  later,
+  MINUTE_MS,
+  optionError,
+  RESPONSE_MS,
+  within,
+} from "../../../core/kernel/index.ts";
 import type { Address, Discovery, DiscoveryQuery } from "../../../core/kernel/index.ts";
-import { askProvider, providerHangs, providerListsNothing, withdrawalFailed } from "../../bootstrap/api/listing.ts";
+import {
+  askProvider,
+  providerHangs,
+  providerListsNothing,
+  WITHDRAW_MS,
+  withdrawalFailed,
+} from "../../bootstrap/api/listing.ts";
 import { resolveAll } from "../../bootstrap/api/seeds.ts";
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
 import { ANSWER_MS } from "../../bootstrap/protocol/index.ts";
@@ -58,13 +72,17 @@ export class SeedList {
   async withdraw(): Promise<void> {
     const { discovery } = this.#node.options;
     if (discovery === undefined) return;
-    await this.#call(discovery, async (query) => discovery.withdraw?.({ ...query, ttlMs: 0 })).catch(
-      (cause: unknown) => this.#report("withdraw", withdrawalFailed(discovery, cause)),
-    );
+    await this.#call(discovery, WITHDRAW_MS, async (query) =>
+      discovery.withdraw?.({ ...query, ttlMs: 0 }),
+    ).catch((cause: unknown) => this.#report("withdraw", withdrawalFailed(discovery, cause)));
   }
 
   async #seeds(): Promise<readonly string[]> {
-    const { options: { seeds }, ports: { clock }, signal } = this.#node;
+    const {
+      options: { seeds },
+      ports: { clock },
+      signal,
+    } = this.#node;
     if (typeof seeds !== "function") return seeds;
     const onTimeout = (): never => {
       throw new HearsayError("ERR_TIMEOUT", `no result within ${LIST_TIMEOUT_MS} ms`);
@@ -77,7 +95,7 @@ export class SeedList {
 
   async #discover(provider: Discovery): Promise<Listed> {
     const { options, ports, view } = this.#node;
-    const { addresses, malformed, unresolved } = await this.#call(provider, (query) =>
+    const { addresses, malformed, unresolved } = await this.#call(provider, ANSWER_MS, (query) =>
       askProvider(provider, query, this.#resolver, options.bind.port || DEFAULT_PORT),
     );
     this.#isLarge = addresses.length >= ENOUGH_INSTANCES;
@@ -88,16 +106,28 @@ export class SeedList {
     if (mustListSelf && addresses.length === 0 && view.size === 0)
       this.#report("nothing", providerListsNothing(provider));
     const reason = (malformed ?? unresolved)?.message;
-    return { addresses, unresolved: reason === undefined ? [] : [{ address: "discovery", reason }] };
+    return {
+      addresses,
+      unresolved: reason === undefined ? [] : [{ address: "discovery", reason }],
+    };
   }
 
-  async #call<T>(provider: Discovery, ask: (query: DiscoveryQuery) => Promise<T>): Promise<T> {
-    const { options, machine: { address }, ports: { clock }, signal } = this.#node;
+  async #call<T>(
+    provider: Discovery,
+    timeoutMs: number,
+    ask: (query: DiscoveryQuery) => Promise<T>,
+  ): Promise<T> {
+    const {
+      options,
+      machine: { address },
+      ports: { clock },
+      signal,
+    } = this.#node;
     const call = new AbortController();
     const onTimeout = (): never => {
-      throw providerHangs(provider);
+      throw providerHangs(provider, timeoutMs);
     };
-    const deadline = { clock, at: later(clock.now(), ANSWER_MS), onTimeout };
+    const deadline = { clock, at: later(clock.now(), timeoutMs), onTimeout };
     const self = { name: options.name ?? address, address, cluster: undefined };
     try {
       const answer = ask({ ...self, ttlMs: 2 * RARE_LOOKUP_MS, signal: call.signal });

@@ -23,7 +23,9 @@ export function makeProcessGossip<Tenants extends readonly Tenant[]>(
     Symbol.for("hearsay.simulator"),
   );
   if (simulated !== undefined) return simulated.createGossip(options);
-  const complete = withNetworkDefaults(withProvider(options, providerFromText));
+  const complete = withNetworkDefaults(
+    withProvider(options, (text) => providerFromText(text, "discovery", "")),
+  );
   const gossip = new GossipNode(complete, socketPorts());
   warnOfWeakSecret(options);
   return gossip;

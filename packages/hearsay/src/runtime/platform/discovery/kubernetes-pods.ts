@@ -71,7 +71,12 @@ export class Pods {
   }
 
   /** Reads pages only until `count` pods are usable, and watches nothing. */
-  async first(count: number, isUsable: (pod: Pod) => boolean, labelSelector: string, abort: AbortOptions): Promise<Pod[]> {
+  async first(
+    count: number,
+    isUsable: (pod: Pod) => boolean,
+    labelSelector: string,
+    abort: AbortOptions,
+  ): Promise<Pod[]> {
     const pods: Pod[] = [];
     const query = new URLSearchParams({ labelSelector });
     for (;;) {

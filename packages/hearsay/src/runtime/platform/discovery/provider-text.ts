@@ -10,14 +10,19 @@ import { fileDiscovery } from "./file.ts";
 import { kubernetesDiscovery } from "./kubernetes.ts";
 
 const EXPECTED =
-  "auto, local, dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…";
+  "dns:NAME[:PORT], srv:NAME, file:PATH, kubernetes[:SELECTOR] or list:HOST[:PORT],…";
 
 /**
  * All but `auto` and `local`, which depend on the program.
  * @param option names the text in errors
+ * @param others what else the caller accepts, for errors
  * @throws HearsayError `ERR_OPTION`
  */
-export function providerFromText(text: string, option: string): Discovery {
+export function providerFromText(
+  text: string,
+  option: string,
+  others = "auto, local, ",
+): Discovery {
   const [, kind, rest] = /^([a-z]+)(?::(.+))?$/u.exec(text) ?? [];
   if (kind === "kubernetes") return kubernetesDiscovery({ selector: rest });
   if (rest !== undefined) {
@@ -26,5 +31,5 @@ export function providerFromText(text: string, option: string): Discovery {
     if (kind === "list") return providerOf(rest.trim().split(/[\s,]+/u), option);
   }
   // A connection string has a password.
-  throw optionError(option, EXPECTED, text.replace(/\/\/.*@/su, "//…@"));
+  throw optionError(option, others + EXPECTED, text.replace(/\/\/.*@/su, "//…@"));
 }

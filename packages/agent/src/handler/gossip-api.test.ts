@@ -1,0 +1,54 @@
+import { createGossip } from "hearsay/gossip";
+import { VirtualCluster } from "hearsay/sim";
+import { expect, test } from "vitest";
+import { createHandler } from "./handler.ts";
+import type { Handler } from "./handler.ts";
+
+const get = (handler: Handler, path: string) =>
+  handler.fetch(new Request(`http://app.example${path}`));
+
+async function statusesOf(handler: Handler): Promise<number[]> {
+  const answers = await Promise.all(
+    ["/health", "/ready", "/metrics"].map((path) => get(handler, path)),
+  );
+  return answers.map(({ status }) => status);
+}
+
+test("a gossip node is ready from when it has its maps until it closes", async () => {
+  const cluster = new VirtualCluster({ seed: 1 });
+  const a = cluster.createGossip({ name: "a" });
+  const b = cluster.createGossip({ name: "b", seeds: ["a"] });
+  const [handler, flags] = [createHandler(b), b.map("flags")];
+  await cluster.run(() => b.start());
+  expect(await statusesOf(handler)).toEqual([200, 503, 200]);
+  await cluster.run(() => Promise.all([a.start(), b.ready()]));
+  expect(await (await get(handler, "/ready")).text()).toContain("has not loaded 1 of its maps");
+  await cluster.run(() => flags.ready());
+  expect(await statusesOf(handler)).toEqual([200, 200, 200]);
+  expect(await (await get(handler, "/metrics")).text()).toContain("\nhearsay_gossip_peers 1\n");
+
+  cluster.partition(["a"], ["b"]);
+  await cluster.until(() => b.peers().length === 0);
+  expect(await statusesOf(handler)).toEqual([200, 200, 200]);
+  await cluster.run(() => b.topic("news").publish(1));
+  const closed = b.close();
+  expect(await statusesOf(handler)).toEqual([200, 503, 200]);
+  await cluster.run(() => closed);
+  expect(await statusesOf(handler)).toEqual([503, 503, 200]);
+});
+
+test("a node without a name has metrics before it starts", async () => {
+  expect(await statusesOf(createHandler(createGossip()))).toEqual([503, 503, 200]);
+});
+
+test("the dashboard, its routes and its option are refused with the reason", async () => {
+  const handler = createHandler(createGossip(), { base: "/ops" });
+  for (const path of ["/ops/", "/ops/v1/members"]) {
+    const answer = await get(handler, path);
+    expect([answer.status, await answer.text()]).toEqual([
+      404,
+      expect.stringContaining("need a member list"),
+    ]);
+  }
+  expect(() => createHandler(createGossip(), { showValues: true })).toThrow("has no dashboard");
+});
