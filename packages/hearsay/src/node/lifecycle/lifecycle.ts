@@ -17,7 +17,7 @@ import { AddressGuard } from "../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../gossip/bootstrap/api/own-address.ts";
 import type { MachineDriver } from "../../runtime/driver/driver.ts";
 import type { UnreferencedHandles } from "../../runtime/host/managed-node.ts";
-import { NodeEmitter } from "../events/node-emitter.ts";
+import { NodeEmitter } from "../../runtime/events/node-emitter.ts";
 import { Subsystems } from "../subsystems/subsystems.ts";
 import { asHearsayEvent, payloadBytes } from "../events/node-events.ts";
 import type { HearsayEvent } from "../events/node-events.ts";
@@ -49,7 +49,7 @@ type Options = Omit<ResolvedNodeOptions, "metadataCodec">;
 export class Lifecycle implements ShutdownNode {
   readonly calls: Calls;
   readonly wire: NodeWire;
-  readonly emitter: NodeEmitter;
+  readonly emitter: NodeEmitter<HearsayEvent>;
   readonly subsystems: Subsystems;
   readonly shutdown: Shutdown;
   addressGuard: AddressGuard | undefined;

@@ -38,6 +38,7 @@ describe.each([
   test("a node without seeds that joins loads maps, hands over, and finds its peer after a restart", () =>
     GossipStage.run({ ...options, seeds: [] }, async (stage) => {
       const [a, b, c] = [await stage.start("a"), await stage.start("b"), await stage.start("c")];
+      await a.gossip.map("flags").ready();
       await a.gossip.map("flags").set("dark", true);
       await Promise.all([b.gossip.ready(), c.gossip.ready()]);
 

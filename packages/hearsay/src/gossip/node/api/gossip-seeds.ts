@@ -208,7 +208,7 @@ export class GossipSeeds {
   }
 
   async #contact(address: Address, onAnswer: () => void = noop): Promise<Failures> {
-    const { inquire, overlay, driver, machine, options, ports } = this.#node;
+    const { inquire, overlay, driver, machine, options, ports, view } = this.#node;
     const askedAt = ports.clock.now();
     const reply = await inquire(address);
     if (reply !== "timedOut") this.#silent.delete(address);
@@ -230,7 +230,8 @@ export class GossipSeeds {
     onAnswer();
     this.#hasFoundNobody = false;
     // Without a name, the overlay probes the seed with a datagram, and can spread a mass start over other nodes.
-    const needsName = options.composition?.streamsOnly === true;
+    // Only that probe makes a node with peers connect to the seed, which merges two clusters.
+    const needsName = options.composition?.streamsOnly === true && view.size === 0;
     this.#answers.set(address, {
       address: reply.address,
       expects: name,

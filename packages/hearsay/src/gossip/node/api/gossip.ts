@@ -38,9 +38,10 @@ import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
 import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
 import type { JoinResult } from "../../bootstrap/api/seeds.ts";
-import { Emitter, EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
+import { EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
+import { NodeEmitter } from "../../../runtime/events/node-emitter.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
@@ -115,7 +116,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #ports: Ports;
   readonly #wire: NodeWire;
   readonly #calls: Calls;
-  readonly #emitter: Emitter<NodeEvent>;
+  readonly #emitter: NodeEmitter<NodeEvent>;
   readonly #troubles: Troubles;
   readonly #topics: GossipTopics;
   readonly #maps: GossipMaps;
@@ -142,7 +143,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       if (type === "trouble") this.#troubles.listenerThrew(error);
       else this.#troubles.threw(`a listener of ${type}`, error);
     };
-    this.#emitter = new Emitter(onError, undefined, this.#calls);
+    this.#emitter = new NodeEmitter(onError, undefined, this.#calls);
     this.#troubles = new Troubles(this.#emitter, this.#options.logger, ports);
     this.#topics = this.#makeTopics();
     this.#aggregates = new GossipAggregates(this.#calls, this.#troubles);
@@ -312,7 +313,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       delivered: this.#topics.delivered,
       missed: this.#topics.missed,
       undecodable: this.#undecodable + this.#maps.undecodable,
-      troubles: { ...this.#troubles.counts },
+      troubles: { ...this.#emitter.troubles },
       maps: this.#maps.stats,
       capacities: [...this.#maps.capacities(), ...this.#aggregates.capacities()],
     };

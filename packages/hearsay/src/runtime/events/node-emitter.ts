@@ -3,16 +3,17 @@
  * @module
  */
 import { HearsayError } from "../../core/kernel/index.ts";
-import { Emitter } from "../../runtime/events/emitter.ts";
-import type { HearsayEvent } from "./node-events.ts";
+import type { NodeEvent } from "../../core/kernel/index.ts";
+import { Emitter } from "./emitter.ts";
 
-export class NodeEmitter extends Emitter<HearsayEvent> {
+export class NodeEmitter<E extends NodeEvent> extends Emitter<E> {
   /** By error code. Foreign errors share one entry, because their codes have no bound. */
   readonly troubles: Record<string, number> = {};
 
-  override emit(event: HearsayEvent): void {
+  override emit(event: E): void {
     if (event.type === "trouble") {
-      const code = event.error instanceof HearsayError ? event.error.code : "other";
+      const code =
+        "error" in event && event.error instanceof HearsayError ? event.error.code : "other";
       this.troubles[code] = (this.troubles[code] ?? 0) + 1;
     }
     super.emit(event);
