@@ -23,8 +23,9 @@ async function register(service: string, port: number, seeds: string[]) {
 }
 
 const database = await register("database", 5432, []);
-const ports = Array.from({ length: 99 }, (_, i) => 8000 + i);
-const webs = await Promise.all(ports.map((one) => register("web", one, [database.gossip.address])));
+const seeds = [database.gossip.address];
+const webs = [await register("web", 8000, seeds)];
+while (webs.length < 99) webs.push(await register("web", 8000 + webs.length, seeds));
 
 while (webs.some(({ lookUp }) => lookUp("web").length < 99)) await sleep(50);
 while (webs.some(({ lookUp }) => lookUp("database").length === 0)) await sleep(50);

@@ -102,7 +102,8 @@ export class GossipSeeds {
     try {
       const result = await within(this.#contactTargets(targets), { signal: node.signal });
       const hasAnswer = result.contacted.length > 0;
-      for (let ms = 0; hasAnswer && ms < JOIN_MS; ms += POLL_MS) {
+      const waitMs = hasAnswer ? JOIN_MS : 0;
+      for (let ms = 0; ms < waitMs; ms += POLL_MS) {
         if (node.view.size > 0) return result;
         await pause(node, POLL_MS);
       }
