@@ -1,37 +1,39 @@
 // A service registry among 100 nodes on real sockets. Each instance renews its own entry, so the
 // entry of a crashed instance expires. Lookups read local memory.
 import { setTimeout as sleep } from "node:timers/promises";
-import { createGossip } from "hearsay/gossip";
+import { createGossip, type GossipNode } from "hearsay/gossip";
 
-async function register(service: string, port: number, seeds: string[]) {
-  const gossip = createGossip({ bind: "127.0.0.1:0", seeds });
+async function openRegistry(gossip: GossipNode) {
   const services = gossip.map<{ port: number }>("services");
-  await gossip.start();
   await services.ready();
-
-  const key = `${service}/${gossip.name}`;
-  const renew = () => services.set(key, { port }, { ttlMs: 90_000 });
-  await renew();
-  const timer = setInterval(() => renew().catch(console.error), 30_000).unref();
-  const lookUp = (name: string) => [...services.values({ prefix: `${name}/` })];
-  const leave = async () => {
-    clearInterval(timer);
-    await services.delete(key);
-    await gossip.close();
-  };
-  return { gossip, lookUp, leave };
+  const lookUp = (service: string) => [...services.values({ prefix: `${service}/` })];
+  async function register(service: string, port: number) {
+    const key = `${service}/${gossip.name}`;
+    const renew = () => services.set(key, { port }, { ttlMs: 30_000 });
+    await renew();
+    const timer = setInterval(() => renew().catch(console.error), 10_000);
+    return () => {
+      clearInterval(timer);
+      return services.delete(key);
+    };
+  }
+  return { lookUp, register };
 }
 
-const database = await register("database", 5432, []);
-const seeds = [database.gossip.address];
-const webs = [await register("web", 8000, seeds)];
-while (webs.length < 99) webs.push(await register("web", 8000 + webs.length, seeds));
+const nodes: GossipNode[] = [];
+while (nodes.length < 100) {
+  const seeds = nodes.slice(0, 1).map(({ address }) => address);
+  const gossip = createGossip({ bind: "127.0.0.1:0", seeds });
+  await Promise.all([gossip.start(), gossip.ready()]);
+  nodes.push(gossip);
+}
+const registries = await Promise.all(nodes.map(openRegistry));
 
-while (webs.some(({ lookUp }) => lookUp("web").length < 99)) await sleep(50);
-while (webs.some(({ lookUp }) => lookUp("database").length === 0)) await sleep(50);
-console.log(`99 web servers know each other, and port ${webs[0].lookUp("database")[0].port}`);
+const removers = await Promise.all([7, 42, 99].map((i) => registries[i].register("web", 8000 + i)));
+while (registries.some(({ lookUp }) => lookUp("web").length < 3)) await sleep(50);
+console.log("100 nodes know 3 web servers");
 
-await database.leave();
-while (webs.some(({ lookUp }) => lookUp("database").length > 0)) await sleep(50);
-console.log("all know that the database has left");
-await Promise.all(webs.map(({ gossip }) => gossip.stop()));
+await Promise.all(removers.map((remove) => remove()));
+while (registries.some(({ lookUp }) => lookUp("web").length > 0)) await sleep(50);
+console.log("100 nodes know that the web servers have left");
+await Promise.all(nodes.map((gossip) => gossip.stop()));

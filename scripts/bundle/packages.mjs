@@ -94,7 +94,11 @@ export async function agent() {
     // For bundlers: a bundle that is an ES module cannot `require` the modules of Node.
     { dir: "dist", entryFileNames: "[name].mjs", chunkFileNames: "handler/[name].mjs" },
   ]);
-  copySources("agent", ["agent/src/handler/handler.ts", "agent/src/handler/metric-bridges.ts"]);
+  copySources("agent", [
+    "agent/src/handler/handler.ts",
+    "agent/src/handler/metric-bridges.ts",
+    "agent/src/handler/observed-gossip.ts",
+  ]);
   write("agent/dist/handler.d.ts", 'export * from "./source/agent/build/handler/handler.js";\n');
 }
 

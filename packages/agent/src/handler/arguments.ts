@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "hearsay";
 import type { HearsayNode } from "hearsay";
-import type { ObservedGossip } from "../http/routes/metrics.ts";
+import type { ObservedGossip } from "./observed-gossip.ts";
 
 /** @throws HearsayError `ERR_OPTION` */
 export function checkArgument(

@@ -4,7 +4,7 @@
  */
 import { HearsayError } from "hearsay";
 import { gossipMetricsText, METRICS_TYPE } from "../http/routes/metrics.ts";
-import type { ObservedGossip } from "../http/routes/metrics.ts";
+import type { ObservedGossip } from "./observed-gossip.ts";
 import { ApiError, errorAnswer } from "../http/server/errors.ts";
 import { jsonAnswer } from "../http/server/exchange.ts";
 import type { Answer, ApiRequest } from "../http/server/exchange.ts";

@@ -8,7 +8,7 @@ import type { HearsayNode } from "hearsay";
 import { fromFetch, toResponse } from "../http/server/exchange.ts";
 import type { Answer, ApiRequest } from "../http/server/exchange.ts";
 import { respond } from "../http/server/server.ts";
-import type { ObservedGossip } from "../http/routes/metrics.ts";
+import type { ObservedGossip } from "./observed-gossip.ts";
 import { checkArgument, checkNode, isGossip } from "./arguments.ts";
 import { gossipApi } from "./gossip-api.ts";
 import { readOnlyApi } from "./read-only-api.ts";

@@ -5,7 +5,8 @@
 import type { HearsayNode } from "hearsay";
 import { latestHalts } from "../http/routes/coordination/latest-halts.ts";
 import { gossipFamilies, LABEL_NAMES, nodeFamilies } from "../http/routes/metrics.ts";
-import type { Family, ObservedGossip } from "../http/routes/metrics.ts";
+import type { Family } from "../http/routes/metrics.ts";
+import type { ObservedGossip } from "./observed-gossip.ts";
 import { checkArgument, checkNode, isGossip } from "./arguments.ts";
 
 type Labels = Record<string, string>;

@@ -68,8 +68,7 @@ const NO_ENVELOPE_DROPS = zeros(
   "badChecksum",
 );
 
-/** What is used of a node of `createGossip`. */
-export type ObservedGossip = Pick<GossipNode, "addressError" | "name" | "state" | "stats">;
+type GossipFigures = Pick<GossipNode, "name" | "state" | "stats">;
 
 export interface Family {
   readonly name: string;
@@ -106,12 +105,12 @@ export function metricsText(figures: AgentFigures): string {
   return families.map(familyText).join("");
 }
 
-export function gossipMetricsText(gossip: ObservedGossip): string {
+export function gossipMetricsText(gossip: GossipFigures): string {
   return [...gossipFamilies(gossip), ...processFamilies()].map(familyText).join("");
 }
 
 /** Without the metrics of members, whose alerts would take a partial view for a partition. */
-export function gossipFamilies(gossip: ObservedGossip): readonly Family[] {
+export function gossipFamilies(gossip: GossipFigures): readonly Family[] {
   const stats = gossip.stats();
   // A node that is named after its address has no name unless it has started.
   const isRunning = gossip.state !== "new" && gossip.state !== "closed";
