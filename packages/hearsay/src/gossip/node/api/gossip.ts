@@ -1,5 +1,5 @@
 /**
- * A gossip node: topics and maps over a partial view of the cluster, without a member list.
+ * A gossip node: topics, maps and aggregates over a partial view, without a member list.
  * @see docs/gossip.md
  * @module
  */
@@ -20,6 +20,9 @@ import type {
   NodeEvent,
   Tenant,
 } from "../../../core/kernel/index.ts";
+import type { AggregateRelayEvent } from "../../aggregate-relay/index.ts";
+import type { Aggregate } from "../../aggregation/api/aggregate.ts";
+import type { AggregateOptions, AggregateValue } from "../../aggregation/api/aggregates.ts";
 import type { Delivered } from "../../broadcast/index.ts";
 import type { InquiryWanted, MessagesMissed } from "../../reliable-broadcast/index.ts";
 import type {
@@ -34,9 +37,11 @@ import { nameAndOptions } from "../../../runtime/schemas/defined-calls.ts";
 import type { ValueDefinition } from "../../../runtime/schemas/definitions.ts";
 import { AddressGuard } from "../../../runtime/discovery/address-guard.ts";
 import { chooseOwnAddress } from "../../bootstrap/api/own-address.ts";
-import { Emitter, EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
+import type { JoinResult } from "../../bootstrap/api/seeds.ts";
+import { EVENT_BUFFER_OPTIONS } from "../../../runtime/events/emitter.ts";
 import type { Unsubscribe } from "../../../runtime/events/emitter.ts";
 import type { TroubleEvent } from "../../../runtime/events/troubles.ts";
+import { NodeEmitter } from "../../../runtime/events/node-emitter.ts";
 import { OpenCommands } from "../../../runtime/events/open-commands.ts";
 import { Troubles } from "../../../runtime/events/troubles.ts";
 import type { Ports } from "../../../runtime/host/clock.ts";
@@ -52,8 +57,9 @@ import type { NodeWire } from "../../../runtime/driver/node-wire.ts";
 import { reportStart } from "../../../runtime/driver/reports.ts";
 import { NO_TRAFFIC } from "../../../runtime/driver/no-traffic.ts";
 import { noop } from "../../../runtime/noop.ts";
-import { advertisedAddress } from "../../../runtime/options/network-options.ts";
+import { advertisedAddress, checkSeeds } from "../../../runtime/options/network-options.ts";
 import type { Topic } from "../../topic/api/topic.ts";
+import { GossipAggregates } from "./gossip-aggregates.ts";
 import { gossipConfigs, makeGossipMachine } from "./gossip-machine.ts";
 import type { Capacity } from "../../../runtime/subsystem/capacity.ts";
 import type { MapRelayEvent } from "../../map-relay/index.ts";
@@ -91,8 +97,10 @@ export interface GossipStats extends NodeStats, DriverStats {
   readonly undecodable: number;
   /** The number of maps that the program has open, and of those that are not ready. */
   readonly maps: { readonly open: number; readonly loading: number };
-  /** The usage of the limits of maps. */
+  /** The usage of the limits of maps and aggregates. */
   readonly capacities: readonly Capacity[];
+  /** The number of `trouble` events, by error code. */
+  readonly troubles: Readonly<Record<string, number>>;
 }
 
 const CLOSED = "the node is not running: it was closed";
@@ -108,14 +116,16 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   readonly #ports: Ports;
   readonly #wire: NodeWire;
   readonly #calls: Calls;
-  readonly #emitter: Emitter<NodeEvent>;
+  readonly #emitter: NodeEmitter<NodeEvent>;
   readonly #troubles: Troubles;
   readonly #topics: GossipTopics;
   readonly #maps: GossipMaps;
+  readonly #aggregates: GossipAggregates;
   readonly #inquiries = new OpenCommands();
   readonly #ready = new Latch();
   readonly #stopped = new AbortController();
   #driver: MachineDriver | undefined;
+  #guard: AddressGuard | undefined;
   #running: Running | undefined;
   #starting: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
@@ -133,9 +143,10 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       if (type === "trouble") this.#troubles.listenerThrew(error);
       else this.#troubles.threw(`a listener of ${type}`, error);
     };
-    this.#emitter = new Emitter(onError, undefined, this.#calls);
+    this.#emitter = new NodeEmitter(onError, undefined, this.#calls);
     this.#troubles = new Troubles(this.#emitter, this.#options.logger, ports);
     this.#topics = this.#makeTopics();
+    this.#aggregates = new GossipAggregates(this.#calls, this.#troubles);
     this.#maps = new GossipMaps({
       config: configs.maps,
       maxFrameBytes: configs.composition.maxFrameBytes,
@@ -160,6 +171,25 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
+   * `"new"` until `start()` resolves, `"joining"` until `ready()` resolves, and then `"ready"`,
+   * `"closing"` and `"closed"`. A node that loses its peers stays `"ready"`.
+   */
+  get state(): "new" | "joining" | "ready" | "closing" | "closed" {
+    if (this.#stopped.signal.aborted) return "closed";
+    if (this.#running === undefined) return "new";
+    if (this.#closing !== undefined) return "closing";
+    return this.#ready.isSettled ? "ready" : "joining";
+  }
+
+  /**
+   * Why other hosts cannot reach `address`, for a liveness check. Otherwise `undefined`.
+   * @advanced
+   */
+  get addressError(): HearsayError | undefined {
+    return this.#guard?.error;
+  }
+
+  /**
    * Opens the sockets. The node joins its seeds in the background, and you can publish immediately.
    * @throws HearsayError `ERR_ADDRESS_IN_USE`; `ERR_STATE` if the node was started or closed before
    */
@@ -177,11 +207,27 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
   }
 
   /**
-   * Resolves when the node has a peer, or has found that its seeds name no other node.
+   * Resolves when the node has a peer, or has found that its seeds or its discovery name no other node.
    * @throws HearsayError `ERR_STATE` if the node closes first
    */
   ready(options: AbortOptions = {}): Promise<void> {
     return this.#calls.run(() => this.#ready.wait(options), options);
+  }
+
+  /**
+   * Joins the nodes at these addresses, which merges their cluster with this node's cluster. Resolves
+   * when one of them has answered and this node has a peer. The latest eight addresses that have
+   * answered count as seeds.
+   * @param targets addresses as `host[:port]`, which the node tries eight at a time
+   * @param options a `signal` cancels the wait, but the join continues
+   * @throws HearsayError `ERR_JOIN` if no node answered; `ERR_OPTION`; `ERR_STATE`
+   */
+  join(targets: readonly string[] | string, options: AbortOptions = {}): Promise<JoinResult> {
+    return this.#calls.abortable(async () => {
+      const texts = typeof targets === "string" ? [targets] : targets;
+      if (!Array.isArray(texts)) throw optionError("targets", "an array of host[:port]", targets);
+      return this.#calls.detached(() => this.#need().seeds.join(checkSeeds(texts)));
+    }, options);
   }
 
   /**
@@ -207,6 +253,15 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     options: GossipMapOptions<V> = {},
   ): ReplicatedMap<V, Input> {
     return this.#maps.open(...nameAndOptions("map", name, options));
+  }
+
+  /**
+   * Defines an aggregate: statistics over one number from each node that defines it. The node calls
+   * `value` once in each epoch. To only read the results, return `undefined`.
+   * @throws HearsayError `ERR_OPTION`; `ERR_QUEUE_FULL` if too many aggregates are defined
+   */
+  aggregate(name: string, value: AggregateValue, options: AggregateOptions = {}): Aggregate {
+    return this.#aggregates.define(name, value, options);
   }
 
   /** Returns the peers with which the node gossips now. */
@@ -258,8 +313,9 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       delivered: this.#topics.delivered,
       missed: this.#topics.missed,
       undecodable: this.#undecodable + this.#maps.undecodable,
+      troubles: { ...this.#emitter.troubles },
       maps: this.#maps.stats,
-      capacities: this.#maps.capacities(),
+      capacities: [...this.#maps.capacities(), ...this.#aggregates.capacities()],
     };
   }
 
@@ -320,7 +376,6 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       composition,
       seeds: typeof seeds === "function" ? [] : seeds,
       cluster: undefined,
-      discovery: undefined,
       aloneAfterMs: Infinity,
     };
     const options = {
@@ -339,6 +394,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       (event) => this.#onEvent(event),
     );
     this.#driver = driver;
+    this.#guard = guard;
     const bound = await driver.bind();
     if (signal.aborted) throw signal.reason;
     const address = advertisedAddress(options.advertise, bound, ports.advertisable);
@@ -362,6 +418,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
     this.#running = { ...node, seeds, publications };
     node.driver.start(node.machine);
     this.#maps.start(node);
+    this.#aggregates.start(node);
     for (const warning of node.warnings) this.#warn(warning);
     seeds.run().catch((error: Error) => {
       if (!node.signal.aborted) this.#troubles.report(error);
@@ -399,6 +456,8 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
         break;
       case "mapRelay":
         return this.#maps.deliver(event as MapRelayEvent);
+      case "aggregateRelay":
+        return this.#aggregates.deliver(event as AggregateRelayEvent);
       case "messagesMissed":
         this.#topics.miss(event as MessagesMissed);
         break;
@@ -459,6 +518,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       deadline,
       signal: this.#stopped.signal,
     }).catch(noop);
+    if (this.#options.discovery !== undefined) await this.#running?.seeds.list.withdraw();
     await this.#stop();
   }
 
@@ -469,6 +529,7 @@ export class GossipNode<Tenants extends readonly Tenant[] = []> {
       void this.#topics.end(CLOSED);
       this.#running?.publications.close(error);
       this.#maps.close(error);
+      this.#aggregates.close(error);
       this.#ready.reject(error);
       this.#inquiries.rejectAll(error);
       await this.#driver?.stop();
