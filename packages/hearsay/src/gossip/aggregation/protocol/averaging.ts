@@ -368,9 +368,10 @@ export class Averaging implements Tenant<AveragingMessage, AveragingCommand> {
   ): void {
     const { epoch, cycle } = message;
     if (!state.acceptsEpoch(epoch, from)) return effects.drop("farAhead");
-    if (message.type === "exchange") state.want(epoch + message.wanted);
     // The number of wanted epochs now counts from the peer's epoch.
-    if (epoch > state.epoch + 1) state.want(epoch + state.wanted);
+    if (epoch > state.nextEpoch && !state.isAsleep) state.want(epoch + state.wanted);
+    // Only afterwards, or each new node would prolong an aggregate that no node reads any more.
+    if (message.type === "exchange") state.want(epoch + message.wanted);
     const { cycles, intervalMs } = this.#config;
     const { isAsleep, isWaiting } = state;
     if (3 * cycle <= cycles) {

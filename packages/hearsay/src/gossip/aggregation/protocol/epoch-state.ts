@@ -197,7 +197,7 @@ export class EpochState {
 
   /** Whether any node needs the next epoch. */
   get isWanted(): boolean {
-    return this.#record.contribution.onDemand !== true || this.epoch < this.#get(WANTED_UNTIL);
+    return this.#record.contribution.onDemand !== true || this.nextEpoch <= this.#get(WANTED_UNTIL);
   }
 
   /** Begins an epoch with the latest contributed value. */
