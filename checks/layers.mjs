@@ -75,6 +75,7 @@ const PARTS = {
       "direct-mail",
       "reliable-broadcast",
       "map-relay",
+      "aggregate-relay",
     ],
     ["bootstrap/api", "exits/api", "serf/api", "topic/api", "scuttlebutt/api", "aggregation/api"],
     ["maps/api"],

@@ -110,6 +110,31 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
     },
   );
 
+  test.each([false, true])(
+    "aggregates report peers of 0.5 (without UDP: %s)",
+    async (streamsOnly) => {
+      const { cluster, start, publish, all, reports } = stage(1, {
+        protocol,
+        composition: { streamsOnly },
+      });
+      await cluster.run(async () => {
+        const nodes = [await start("n0", true), await start("n1", false), await start("n2", false)];
+        await cluster.sleep("5s");
+        for (const { gossip } of nodes)
+          gossip.on("neighbourDown", () => reports.push("link closed"));
+        const [size] = nodes.slice(1).map(({ gossip }) => gossip.aggregate("size", () => 1));
+        await cluster.sleep("20s");
+        for (const node of nodes) await publish(node);
+        await cluster.sleep("10s");
+        expect(size?.count).toBeCloseTo(2, 1);
+        expect(nodes.map(sorted)).toEqual(nodes.map(all));
+        expect(new Set(reports.map((report) => report.split(" or older")[0]))).toEqual(
+          new Set(["n1: the peer n0 runs hearsay 0.5", "n2: the peer n0 runs hearsay 0.5"]),
+        );
+      });
+    },
+  );
+
   test("a node reports what its peers of 0.5 have evicted", async () => {
     const { cluster, start, publish } = stage(1, { protocol, repair: { maxCount: 16 } });
     await cluster.run(async () => {

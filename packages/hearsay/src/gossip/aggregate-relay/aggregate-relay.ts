@@ -21,7 +21,7 @@ import type {
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
 import { Partners } from "./partners.ts";
 import { VersionProbe } from "./version-probe.ts";
-import { AGGREGATE_WIRE, SHARED_CHANNEL } from "./wire.ts";
+import { AGGREGATE_WIRE, AGGREGATE_CHANNEL } from "./wire.ts";
 import type { AggregateMessage } from "./wire.ts";
 
 interface AggregateRelayOptions {
@@ -93,7 +93,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
       case "timeout":
         return this.#toInner(input);
       case "linkUp":
-        if (!peers.understands(input.peer, SHARED_CHANNEL)) {
+        if (this.probe.watches(input.peer) && !peers.understands(input.peer, AGGREGATE_CHANNEL)) {
           this.#notify({ type: "peerTooOld", name: peers.nameOf(input.peer) });
         }
         return this.probe.end(input.peer, effects);
@@ -124,7 +124,10 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
         if (this.#hold(message.aggregate)) this.#wake(message.aggregate, peer);
         return;
       case "referral":
-        if (message.peer.name !== this.#options.name) this.partners.onReferral(message.peer);
+        // Without UDP, each new partner would cost a connection.
+        if (input.carrier === "datagram" && message.peer.name !== this.#options.name) {
+          this.partners.onReferral(message.peer);
+        }
         return this.probe.end(peer, effects);
       case "exchange":
         effects.send(peer, { type: "referral", peer: this.partners.refer(peer) });

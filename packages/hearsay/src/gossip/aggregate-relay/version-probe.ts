@@ -16,6 +16,10 @@ export class VersionProbe {
     this.#peers = peers;
   }
 
+  watches(peer: PeerId): boolean {
+    return peer === this.peer;
+  }
+
   onRequestSent(peer: PeerId, now: Instant, effects: TenantEffects): void {
     if (this.peer === NO_PEER) {
       this.#peers.retain(peer);
@@ -29,7 +33,7 @@ export class VersionProbe {
 
   /** The peer has answered, or the dial has ended. */
   end(peer: PeerId, effects: TenantEffects): void {
-    if (peer !== this.peer) return;
+    if (!this.watches(peer)) return;
     if (this.dialAt === NEVER) effects.unlink(peer);
     this.#peers.release(peer);
     this.peer = NO_PEER;

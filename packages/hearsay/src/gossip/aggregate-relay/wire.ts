@@ -1,9 +1,9 @@
 /**
  * The messages of `AggregateRelay`. They travel in datagrams, inside the envelope of `NamedSenders`.
  *
- *     08 6e e2 sender · 08 67 01 to 04                  as in aggregation/protocol/wire.ts
- *     08 6e e2 sender · 08 6e 30 [aggregate]            wake       the aggregate has begun to run
- *     08 6e e2 sender · 08 6e 31 [[name, address]]      referral   the sender's previous requester
+ *     08 63 e2 sender · 08 67 01 to 04                  as in aggregation/protocol/wire.ts
+ *     08 63 e2 sender · 08 63 30 [aggregate]            wake       the aggregate has begun to run
+ *     08 63 e2 sender · 08 63 31 [[name, address]]      referral   the sender's previous requester
  * @module
  */
 import { channelMessage, text } from "../../core/codec/index.ts";
@@ -16,8 +16,8 @@ import { Addressed, NamedSenders } from "../broadcast/index.ts";
 import { PEER_ENTRY } from "../overlay/peer-entry.ts";
 import type { PeerEntry } from "../overlay/peer-entry.ts";
 
-/** The letter that gossip nodes advertise since 0.6. */
-export const SHARED_CHANNEL: Channel = registeredChannel("addressed");
+/** No letter is free, so gossip nodes since 0.6 use that of a baseline that needs a member list. */
+export const AGGREGATE_CHANNEL: Channel = registeredChannel("coordinated");
 
 interface Wake {
   readonly type: "wake";
@@ -32,24 +32,24 @@ interface Referral {
 export type AggregateMessage = AveragingMessage | Wake | Referral;
 
 export const AGGREGATE_WIRE: TenantWire<AggregateMessage> = {
-  channel: SHARED_CHANNEL,
+  channel: AGGREGATE_CHANNEL,
   messages: [
     ...AVERAGING_MESSAGES,
-    channelMessage<Wake>(SHARED_CHANNEL, 0x30, "wake", { aggregate: text(MAX_AGGREGATE_NAME) }),
-    channelMessage<Referral>(SHARED_CHANNEL, 0x31, "referral", { peer: PEER_ENTRY }),
+    channelMessage<Wake>(AGGREGATE_CHANNEL, 0x30, "wake", { aggregate: text(MAX_AGGREGATE_NAME) }),
+    channelMessage<Referral>(AGGREGATE_CHANNEL, 0x31, "referral", { peer: PEER_ENTRY }),
   ],
 };
 
 /**
- * Names the sender and the receiver of the relay's datagrams. The result claims only the envelopes:
- * `MapRelay` advertises the letter, and a program can run `Averaging` among its own tenants.
+ * Names the sender and the receiver of the relay's datagrams. The result claims only the envelopes,
+ * because a program can run `Averaging` among its own tenants.
  */
 export function enveloped(relay: Tenant, naming: AddressedOptions): Tenant {
   const named: Tenant = new Addressed(new NamedSenders(relay, naming), naming);
   const messages = named.wire.messages.filter((type) => !relay.wire.messages.includes(type));
   return {
     name: named.name,
-    wire: wiring({ messages }),
+    wire: wiring({ ...named.wire, messages }),
     get deadline() {
       return named.deadline;
     },

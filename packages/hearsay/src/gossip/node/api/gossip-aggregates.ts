@@ -72,7 +72,7 @@ export class GossipAggregates {
 
   #checkLetter(): void {
     if (this.#node === undefined || this.#node.aggregates !== undefined) return;
-    throw optionError("tenants", 'no protocol with the letter "n", to use aggregates', "one");
+    throw optionError("tenants", 'no protocol with the letter "c", to use aggregates', "one");
   }
 
   #warn(error: HearsayError): void {

@@ -7,7 +7,7 @@
  * `MapRelay` and `AggregateRelay` add maps and aggregates to either overlay.
  * @module
  */
-import { hasHandshake, utf8Size } from "../../../core/codec/index.ts";
+import { hasHandshake, TYPE_BYTE, utf8Size } from "../../../core/codec/index.ts";
 import {
   borrowedLetter,
   NodeMachine,
@@ -65,6 +65,7 @@ import type { MapsConfig } from "../../maps/protocol/index.ts";
 import { resolveGossipMaps } from "./gossip-map-options.ts";
 import { ApplicationPeers } from "./application-peers.ts";
 import type { CheckedGossipOptions } from "./gossip-options.ts";
+import { unmetNeeds } from "./tenant-needs.ts";
 
 /** The header of `NamedSenders`, without the name. */
 const SENDER_BYTES = 4;
@@ -101,7 +102,7 @@ export interface GossipMachine extends Protocols {
   readonly table: PeerTable;
   /** `undefined` if one of the application's protocols has taken its letter. */
   readonly maps: MapRelay | undefined;
-  /** It shares the letter of `maps`. */
+  /** Like `maps`. */
   readonly aggregates: AggregateRelay | undefined;
   readonly repair: GossipConfigs["repair"];
   readonly maxPayloadBytes: number;
@@ -205,10 +206,13 @@ export function makeGossipMachine(
     config: configs.maps,
     epoch: clock.epochSeconds(),
   });
-  const maps = own.some((tenant) => tenant.wire.channel === relay.wire.channel) ? undefined : relay;
+  const maps = unlessTaken(own, relay);
   const naming = { name: self.name, peers, datagramBytes };
-  const aggregates = maps && new AggregateRelay({ ...naming, view, config: configs.aggregates });
-  const relays = aggregates ? [relay, enveloped(aggregates, naming)] : [];
+  const aggregates = unlessTaken(
+    own,
+    new AggregateRelay({ ...naming, view, config: configs.aggregates }),
+  );
+  const relays = [maps ?? [], aggregates ? enveloped(aggregates, naming) : []].flat();
   const machine = new NodeMachine({
     ...self,
     peers,
@@ -228,13 +232,28 @@ export function makeGossipMachine(
     repair,
     maxPayloadBytes: maxLinkedPayload(Math.min(composition.maxFrameBytes, repair.maxBytes)),
     ownTenants: own.map(({ name }) => name),
-    warnings: own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
+    warnings: [
+      ...own.flatMap((tenant) => borrowedLetter(tenant) ?? []),
+      ...unmetNeeds(own, overlay),
+    ],
     peers: () =>
       view.members.map((peer) => ({
         name: nameWithoutRun(peers.nameOf(peer)),
         address: peers.addressOf(peer),
       })),
   };
+}
+
+/** A relay yields its letter to the application's protocols, which could use that letter in 0.5. */
+function unlessTaken<T extends Tenant>(own: readonly Tenant[], relay: T): T | undefined {
+  const { channel } = relay.wire;
+  const letter = channel?.charCodeAt(0);
+  const isTaken = own.some(
+    ({ wire }) =>
+      wire.channel === channel ||
+      wire.messages.some(({ prefix }) => prefix[0] === TYPE_BYTE.user && prefix[1] === letter),
+  );
+  return isTaken ? undefined : relay;
 }
 
 /** Peer sampling exchanges only names and addresses, whereas links also announce channels. */
