@@ -1,7 +1,4 @@
-/**
- * Ticks pass between the real code of the previous version and today's. The previous version
- * transfers no ticks, so today's nodes skip the calls that waited for it.
- */
+/** Ticks pass between the real code of the previous version and today's. */
 import { describe, expect, test } from "vitest";
 import { removeMissing, TickFleet } from "../../packages/simulator/src/test/tick-fleet.ts";
 import { seeds } from "../../scripts/gate.mjs";
@@ -9,7 +6,7 @@ import { PREVIOUS } from "./baseline.mjs";
 import { nodesOf } from "./simulated.mjs";
 
 const makeOld = await nodesOf(PREVIOUS);
-const make041 = await nodesOf("0.4.1");
+const make03 = await nodesOf("0.3");
 const OLD = ["old1", "old2", "old3"];
 
 function fleetOf(seed: number, make = makeOld): TickFleet {
@@ -31,10 +28,10 @@ async function expectPauseOfOneTtl({ cluster, skipped }: TickFleet): Promise<voi
 }
 
 test.each(["all", "majority"] as const)(
-  "a graceful upgrade from 0.4.1 with %s to a database skips no tick",
+  "a graceful upgrade from %s to a database skips no tick",
   async (before) => {
     for (const seed of seeds(1, 5)) {
-      const fleet = fleetOf(seed, make041);
+      const fleet = fleetOf(seed);
       await fleet.start(OLD, before);
       await fleet.untilTickRuns();
       for (const name of OLD) {
@@ -69,7 +66,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
       await fleet.untilTickRuns();
       await fleet.sleep(3000);
       expect(fleet.repeated, `seed ${seed}`).toEqual([]);
-      expect(fleet.skipped.size > 0, `seed ${seed}`).toBe(before !== after);
+      expect(fleet.skipped.size > 0, `seed ${seed}`).toBe(how === "kill" && before !== after);
     }
   });
 
@@ -85,7 +82,7 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
           await fleet.sleep(5000);
           await fleet.end([name], how);
         }
-        if (before === "all") await expectPauseOfOneTtl(fleet);
+        if (how === "kill" && before === "all") await expectPauseOfOneTtl(fleet);
         else await fleet.untilTickRuns();
         await fleet.sleep(3000);
         expect(fleet.repeated, `seed ${seed}`).toEqual([]);
@@ -93,9 +90,10 @@ describe.each(["close", "kill"] as const)("old instances end by %s", (how) => {
     },
   );
 
+  // Blue is another cluster, so green cannot see its version. The records of 0.3 list no ticks.
   test("green skips the calls that waited for the record of an old blue", async () => {
     for (const seed of seeds(1, 5)) {
-      const fleet = fleetOf(seed);
+      const fleet = fleetOf(seed, make03);
       await fleet.start(OLD, "arbiter");
       await fleet.sleep(2000);
       await fleet.start(["new"], "arbiter", { seeds: [] });
