@@ -19,7 +19,7 @@ import type {
   ValueWanted,
 } from "../aggregation/protocol/index.ts";
 import { InterceptedEffects } from "../broadcast/intercepted-effects.ts";
-import { Partners } from "./partners.ts";
+import { ReferredPartners } from "./partners.ts";
 import { VersionProbe } from "./version-probe.ts";
 import { AGGREGATE_WIRE, AGGREGATE_CHANNEL } from "./wire.ts";
 import type { AggregateMessage } from "./wire.ts";
@@ -57,7 +57,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
   readonly #innerEffects: ObservedEffects;
   /** Set for the current input. */
   #context!: { readonly now: Instant; readonly rng: Rng; readonly effects: Effects };
-  private readonly partners: Partners;
+  private readonly partners: ReferredPartners;
   private readonly probe: VersionProbe;
   /** The aggregates that the application has open. */
   private readonly opened = new Set<string>();
@@ -65,7 +65,7 @@ export class AggregateRelay implements Tenant<AggregateMessage, AveragingCommand
   constructor(options: AggregateRelayOptions) {
     const { peers, view, config } = options;
     this.#options = options;
-    this.partners = new Partners(peers, view);
+    this.partners = new ReferredPartners(peers, view);
     this.probe = new VersionProbe(peers);
     this.averaging = new Averaging({ sampler: this.partners, config });
     this.#innerEffects = new ObservedEffects((event) => this.#notify(event as Aggregated));

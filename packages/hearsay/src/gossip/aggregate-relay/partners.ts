@@ -18,7 +18,7 @@ const WAITING_REFERRALS = 2;
 /** Some partners come from the view, which is how new nodes and healed partitions are found. */
 const VIEW_ONE_IN = 8;
 
-export class Partners implements PeerSampler {
+export class ReferredPartners implements PeerSampler {
   readonly #peers: Peers;
   readonly #view: PeerSampler;
   private readonly referrals: PeerEntry[] = [];
