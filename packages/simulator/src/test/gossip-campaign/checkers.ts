@@ -7,15 +7,19 @@ import {
   hasLongSeparation,
   mayHaveBeenAlone,
   mayHaveMetWrongClock,
-  possiblePeers,
-  spreadMs,
+  wasHandedOver,
 } from "./faults.ts";
+import { nameOf } from "./history.ts";
 import type { GossipHistory, Publication, Run, SeenCall, SeenError } from "./history.ts";
 import { exceededLogLimits, isWithinLimits } from "./limits.ts";
+import { STATE_CHECKERS } from "./state-checkers.ts";
+import type { StateChecker } from "./state-checkers.ts";
 
 /** A node knows the age of a message only approximately. */
 const AGE_SLACK_MS = 1000;
 const HISTORY_SLACK_MS = 15_000;
+/** What a gossip node also reports without maps and aggregates. */
+const TOPIC_TROUBLES = new Set<unknown>(["ERR_MISSED", "ERR_TIMEOUT", "ERR_JOIN"]);
 
 /** Each checker yields its violations. */
 const CHECKERS = {
@@ -56,7 +60,7 @@ const CHECKERS = {
     const surviving = survivingMessages(history);
     const owed = new Set(surviving);
     for (const message of history.accepted) {
-      if (!owed.has(message) && wasHandedOver(history, message)) owed.add(message);
+      if (!owed.has(message) && wasHandedOver(history, message.publisher, message.call)) owed.add(message);
     }
     for (const run of history.survivors) {
       const lost = unreported(history, run, surviving);
@@ -133,14 +137,14 @@ const CHECKERS = {
   },
 } satisfies Record<string, (history: GossipHistory) => Iterable<string>>;
 
-export type GossipChecker = keyof typeof CHECKERS;
+export type GossipChecker = keyof typeof CHECKERS | StateChecker;
 
 /** Only `createNode` guarantees an order, and only `createGossip` a complete history. */
 const NOT_GUARANTEED = { createGossip: "reordered", createNode: "history" } as const;
 
 /** Returns the first violation that each checker finds. */
 export function checkGossip(history: GossipHistory): Partial<Record<GossipChecker, string>> {
-  const violations = Object.entries(CHECKERS).flatMap(([name, check]) => {
+  const violations = Object.entries({ ...CHECKERS, ...STATE_CHECKERS }).flatMap(([name, check]) => {
     const [first] = name === NOT_GUARANTEED[history.plan.api] ? [] : check(history);
     return first === undefined ? [] : [[name, first]];
   });
@@ -186,21 +190,6 @@ function leastCount({ accepted }: GossipHistory, run: Run, missing: Publication[
   return count;
 }
 
-/** Whether the publisher closed without a report, and nothing can have destroyed the copies of its peers. */
-function wasHandedOver(history: GossipHistory, { publisher, call }: Publication): boolean {
-  if (publisher.exitMs === Infinity || exitedBadly(publisher)) return false;
-  const safeMs = spreadMs(history, publisher.exitMs);
-  const peers = possiblePeers(history, publisher);
-  if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
-  return !history.runs.some(
-    (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
-  );
-}
-
-function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
-  return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
-}
-
 function mayReject(
   history: GossipHistory,
   run: Run,
@@ -213,6 +202,11 @@ function mayReject(
 }
 
 function mayReport(history: GossipHistory, run: Run, { code, atMs }: SeenError): boolean {
+  if (history.plan.usesMaps || history.plan.usesAggregates) {
+    if (code === "ERR_CLOCK") return atMs >= history.clockStepMs;
+    if (code === "ERR_SEPARATED") return faultsAround(history, run.startMs, atMs).length > 0;
+    if (!TOPIC_TROUBLES.has(code)) return false;
+  }
   if (code !== "ERR_TIMEOUT" || atMs < run.closeMs)
     return code !== undefined && code !== "ERR_INTERNAL";
   const faults = faultsAround(history, run.closeMs, atMs);
@@ -237,10 +231,6 @@ function reportedCount({ reports }: Run, topic: string, origin: string): number 
   return reports
     .filter((report) => report.topic === topic && report.origin === origin && !report.uncertain)
     .reduce((sum, { count }) => sum + count, 0);
-}
-
-function nameOf({ name, startMs }: Run): string {
-  return `${name} (started at ${Math.round(startMs)})`;
 }
 
 function listOf(messages: Publication[]): string {

@@ -2,7 +2,7 @@
  * What the injected faults mean for the nodes: when they were disturbed, and whom they could reach.
  * @module
  */
-import type { Fault, GossipHistory, Run } from "./history.ts";
+import type { Fault, GossipHistory, Run, SeenCall } from "./history.ts";
 import { SEED_NODES } from "./instance.ts";
 
 /** Several rounds of repair, which is time enough for a connected cluster to spread a message. */
@@ -10,7 +10,7 @@ const SPREAD_MS = 15_000;
 /** Separate clusters merge through their seeds, which a node contacts about once a minute. */
 const MERGE_MS = 75_000;
 
-function isSplit({ kind }: Fault): boolean {
+export function isSplit({ kind }: Fault): boolean {
   return kind === "partition" || kind === "no seed";
 }
 
@@ -39,7 +39,7 @@ export function spreadMs({ faults }: GossipHistory, fromMs: number): number {
 }
 
 /** The nodes that joined before a run closed, unless a partition hid them throughout the run. */
-export function possiblePeers(history: GossipHistory, run: Run): Run[] {
+function possiblePeers(history: GossipHistory, run: Run): Run[] {
   const splits = faultsAround(history, run.startMs).filter(
     (fault) => isSplit(fault) && run.closeMs <= recoveredMs(fault),
   );
@@ -72,3 +72,19 @@ export function mayHaveBeenAlone(history: GossipHistory, run: Run, atMs: number)
   // The minute of waiting begins with the last message, whose confirmation can take some seconds.
   return Array.from({ length: 55 }, (_, second) => atMs - second * 1000).every(isAloneAt);
 }
+
+/** Whether the sender closed without a report, and nothing can have destroyed the copies of its peers. */
+export function wasHandedOver(history: GossipHistory, sender: Run, call: SeenCall): boolean {
+  if (sender.exitMs === Infinity || exitedBadly(sender)) return false;
+  const safeMs = spreadMs(history, sender.exitMs);
+  const peers = possiblePeers(history, sender);
+  if (peers.length > 0 && peers.every(({ exitMs }) => exitMs <= safeMs)) return false;
+  return !history.runs.some(
+    (run) => exitedBadly(run) && call.calledMs <= run.exitMs && run.exitMs <= safeMs,
+  );
+}
+
+function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
+  return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
+}
+

@@ -1,5 +1,5 @@
 /**
- * What the publishers and subscribers of a history saw, and the faults that the test injected. The
+ * What the processes of a history saw, and the faults that the test injected. The
  * checkers read nothing else. A time is `Infinity` until its event has happened.
  * @module
  */
@@ -12,7 +12,7 @@ export interface SeenError {
 }
 
 export interface SeenCall {
-  readonly method: "start" | "ready" | "publish" | "close";
+  readonly method: "start" | "ready" | "publish" | "close" | "map.ready" | "set" | "delete";
   readonly calledMs: number;
   settledMs: number;
   error?: SeenError;
@@ -41,6 +41,31 @@ export interface LossReport {
   readonly uncertain: boolean;
 }
 
+export interface Write {
+  /** The index in `writes`, which the value contains. */
+  readonly id: number;
+  readonly writer: Run;
+  readonly map: string;
+  readonly key: string;
+  /** 0 for a deletion, and `Infinity` for a value that does not expire. */
+  readonly lifeMs: number;
+  readonly call: SeenCall;
+}
+
+/** For each key, the id of the write whose value the key has. */
+export type Contents = Map<string, number | undefined>;
+
+/** A map that a run has opened. */
+export interface SeenMap {
+  readonly run: Run;
+  readonly name: string;
+  readonly ready: SeenCall;
+  /** The contents when the map was opened, followed by what its watcher saw. */
+  readonly changes: [key: string, id: number | undefined][];
+  atReady?: Contents;
+  atEnd?: Contents;
+}
+
 /** One run of a process. */
 export interface Run {
   readonly name: string;
@@ -57,6 +82,8 @@ export interface Run {
   closeMs: number;
   exitMs: number;
   wasKilled: boolean;
+  /** The run's own value, and the last result that it has read. */
+  aggregate?: Record<"value" | "count" | "mean" | "max", number>;
 }
 
 export interface Fault {
@@ -72,12 +99,18 @@ export class GossipHistory {
   readonly plan: GossipPlan;
   readonly runs: Run[] = [];
   readonly publications: Publication[] = [];
+  readonly writes: Write[] = [];
+  readonly maps: SeenMap[] = [];
   readonly faults: Fault[] = [];
   /** The steps that were possible when their time came. */
   readonly performed: StepKind[] = [];
   /** Exceptions that would end a process. */
   readonly uncaught: string[] = [];
   readonly log: string[] = [];
+  /** When a clock first stepped. */
+  clockStepMs: number = Infinity;
+  /** When the survivors last read their maps and aggregates. */
+  readMs: number = Infinity;
 
   constructor(plan: GossipPlan) {
     this.plan = plan;
@@ -92,3 +125,8 @@ export class GossipHistory {
     return this.publications.filter(({ call }) => call.error === undefined);
   }
 }
+
+export function nameOf({ name, startMs }: Run): string {
+  return `${name} (started at ${Math.round(startMs)})`;
+}
+

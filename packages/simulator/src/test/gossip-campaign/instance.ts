@@ -8,6 +8,7 @@ import type { Topic } from "../../../../hearsay/src/gossip/topic/api/topic.ts";
 import type { VirtualCluster } from "../../programs/index.ts";
 import type { GossipHistory, Run, SeenCall, SeenError } from "./history.ts";
 import type { GossipPlan } from "./plan.ts";
+import { SharedState } from "./shared-state.ts";
 
 export const SEED_NODES: readonly string[] = ["n0", "n1"];
 const ID_BYTES = 4;
@@ -23,8 +24,7 @@ interface TopicNode {
   ): Topic<Uint8Array>;
 }
 
-function nodeOf(cluster: VirtualCluster, { api, options }: GossipPlan, name: string): TopicNode {
-  if (api === "createGossip") return cluster.createGossip({ ...options, name, seeds: SEED_NODES });
+function nodeOf(cluster: VirtualCluster, { options }: GossipPlan, name: string): TopicNode {
   const { secret, repair = {} } = options;
   return cluster.createNode({
     name,
@@ -36,6 +36,7 @@ function nodeOf(cluster: VirtualCluster, { api, options }: GossipPlan, name: str
 
 export class GossipInstance {
   readonly run: Run;
+  readonly state: SharedState | undefined;
   readonly #cluster: VirtualCluster;
   readonly #history: GossipHistory;
   readonly #node: TopicNode;
@@ -65,7 +66,10 @@ export class GossipInstance {
       wasKilled: false,
     };
     history.runs.push(this.run);
-    this.#node = nodeOf(cluster, history.plan, name);
+    const { api, options } = history.plan;
+    const gossip = api === "createGossip" ? cluster.createGossip({ ...options, name, seeds: SEED_NODES }) : undefined;
+    this.#node = gossip ?? nodeOf(cluster, history.plan, name);
+    this.state = gossip && new SharedState(gossip, history, this);
     this.#node.on("trouble", ({ error }) => this.run.troubles.push(this.#seen("trouble", error)));
     this.#news = this.run.topics.map((topic) => this.#subscribe(topic))[0] as Topic<Uint8Array>;
   }
@@ -75,34 +79,35 @@ export class GossipInstance {
   }
 
   async start(): Promise<void> {
-    this.#log(`starts ${this.run.wantsHistory ? "with" : "without"} history`);
-    await this.#settle(this.#call("start"), this.#node.start());
-    void this.#settle(this.#call("ready"), this.#news.ready()).then((isReady) => {
+    this.log(`starts ${this.run.wantsHistory ? "with" : "without"} history`);
+    await this.settle(this.call("start"), this.#node.start());
+    void this.settle(this.call("ready"), this.#news.ready()).then((isReady) => {
       if (isReady) this.run.readyMs = this.#cluster.now();
     });
   }
 
   /** Awaits each message, and gives up after a rejection. */
   async publish(count: number, bytes = 16): Promise<void> {
+    if (this.state?.accompany(count, bytes)) return;
     const { publications } = this.#history;
-    this.#log(`publishes ${count} × ${bytes} bytes, first #${publications.length}`);
+    this.log(`publishes ${count} × ${bytes} bytes, first #${publications.length}`);
     for (let i = 0; i < count && this.isRunning; i++) {
-      const [id, call] = [publications.length, this.#call("publish")];
+      const [id, call] = [publications.length, this.call("publish")];
       publications.push({ id, publisher: this.run, bytes, call });
-      if (!(await this.#settle(call, this.#news.publish(payloadOf(id, bytes))))) return;
+      if (!(await this.settle(call, this.#news.publish(payloadOf(id, bytes))))) return;
     }
   }
 
   async close(): Promise<void> {
-    this.#log("closes");
+    this.log("closes");
     this.run.closeMs = this.#cluster.now();
-    await this.#settle(this.#call("close"), this.#node.close());
+    await this.settle(this.call("close"), this.#node.close());
     this.run.exitMs = this.#cluster.now();
-    this.#log("has closed");
+    this.log("has closed");
   }
 
   kill(): Promise<void> {
-    this.#log("is killed");
+    this.log("is killed");
     this.run.wasKilled = true;
     this.run.exitMs = this.#cluster.now();
     return this.#cluster.kill(this.run.name);
@@ -117,20 +122,20 @@ export class GossipInstance {
         const uncertain = (missed as { uncertain?: boolean }).uncertain === true;
         reports.push({ atMs: this.#cluster.now(), topic: name, origin, count, uncertain });
         if (name === "news")
-          this.#log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
+          this.log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
       },
     });
     return topic;
   }
 
-  #call(method: SeenCall["method"]): SeenCall {
+  call(method: SeenCall["method"]): SeenCall {
     const call = { method, calledMs: this.#cluster.now(), settledMs: Infinity };
     this.run.calls.push(call);
     return call;
   }
 
   /** Returns whether the call resolved. A killed process sees no result. */
-  async #settle(call: SeenCall, result: Promise<unknown>): Promise<boolean> {
+  async settle(call: SeenCall, result: Promise<unknown>): Promise<boolean> {
     const failure = await result.then(
       () => undefined,
       (error: Error) => ({ error }),
@@ -142,11 +147,11 @@ export class GossipInstance {
   }
 
   #seen(source: string, { code, message }: Error & { code?: string }): SeenError {
-    this.#log(`${source}: ${code} ${message}`);
+    this.log(`${source}: ${code} ${message}`);
     return { atMs: this.#cluster.now(), code, message };
   }
 
-  #log(text: string): void {
+  log(text: string): void {
     this.#history.log.push(`${Math.round(this.#cluster.now())} ${this.run.name} ${text}`);
   }
 }

@@ -12,6 +12,8 @@ const FAULTS = ["kill", "pause", "partition", "loss", "slow link", "step clock"]
 const AGED_SCENE = ["publish", "burst", "job", "jobs end together", "partition"] as const;
 export const STEP_KINDS: readonly StepKind[] = [...TRAFFIC, ...CHURN, ...FAULTS];
 const SECRET = "q8Zr1xKp0Vb7Lm3Tn5Ws9Yc2Hd4Fg6Ja";
+/** In this random stream, the seeds that once failed with topics draw neither maps nor aggregates. */
+const STATE_STREAM = 105_978;
 
 export type StepKind = (typeof TRAFFIC | typeof CHURN | typeof FAULTS)[number];
 type Draw = <T>(items: readonly T[]) => T;
@@ -40,6 +42,9 @@ export interface GossipPlan {
   readonly pastRuns: number;
   /** Whether the last seed node may exit. */
   readonly mayLoseSeeds: boolean;
+  /** Whether the steps that publish also write to maps. */
+  readonly usesMaps: boolean;
+  readonly usesAggregates: boolean;
   readonly steps: readonly GossipStep[];
 }
 
@@ -87,6 +92,7 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
       forMs: longestMs / pick([1, 1, 3]),
     };
   });
+  const state = ["maps", "maps", "both", "aggregates"][new Sfc32(seed, STATE_STREAM).below(8)];
   return {
     seed,
     api,
@@ -95,6 +101,8 @@ export function planGossip(seed: number, api: GossipPlan["api"] = "createGossip"
     size: oneIn(12) ? pick([8, 8, 10, 10, 10, 25]) : pick([2, 2, 3, 3, 3, 4, 4, 5]),
     pastRuns: isOld ? 300 : pick(isGossip ? [0, 0, 0, 5, 5, 18] : [10, 30]),
     mayLoseSeeds: oneIn(6),
+    usesMaps: isGossip && (state === "maps" || state === "both"),
+    usesAggregates: isGossip && (state === "aggregates" || state === "both"),
     steps,
   };
 }

@@ -75,12 +75,19 @@ class Operator {
     this.#log("the cluster settles");
     await this.#until(() => this.#isSettled(), SETTLE_MS, 5000);
     await this.#cluster.sleep(AFTERMATH_MS);
+    this.#readState();
+  }
+
+  #readState(): void {
+    this.#history.readMs = this.#cluster.now();
+    for (const node of this.#machines.values()) if (node.isRunning) node.state?.read();
   }
 
   #isSettled(): boolean {
-    const { lost, vanished, history } = checkGossip(this.#history);
+    this.#readState();
+    const { lost, vanished, history, diverged, stale, aggregate } = checkGossip(this.#history);
     const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
-    return isJoined && (lost ?? vanished ?? history) === undefined;
+    return isJoined && (lost ?? vanished ?? history ?? diverged ?? stale ?? aggregate) === undefined;
   }
 
   /** Returns `undefined` if the step is not possible now. */
@@ -138,6 +145,7 @@ class Operator {
       case "step clock": {
         if (this.#active("partition") ?? this.#active("no seed")) return undefined;
         const ms = Math.round((this.#cluster.random() * 2 - 1) * HOUR_MS);
+        this.#history.clockStepMs = Math.min(this.#history.clockStepMs, this.#cluster.now());
         this.#log(`the clock of ${name} steps by ${ms} ms`);
         return Promise.resolve(this.#cluster.stepClock(name, ms));
       }

@@ -1,0 +1,108 @@
+/**
+ * The part of a process that uses maps and an aggregate, and records what it sees.
+ * @module
+ */
+import { Sfc32 } from "../../../../hearsay/src/core/kernel/index.ts";
+import type { ReplicatedMap } from "../../../../hearsay/src/gossip/maps/api/map.ts";
+import type { VirtualCluster } from "../../programs/index.ts";
+import type { Contents, GossipHistory, Run, SeenCall, SeenMap } from "./history.ts";
+
+const MAPS = ["busy", "busy", "busy", "rare"];
+const SHARED_KEYS = ["a", "b", "c"];
+const MAX_VALUE_BYTES = 60_000;
+
+type Gossip = ReturnType<VirtualCluster["createGossip"]>;
+type Value = readonly [id: number, padding: string];
+
+interface Recorder {
+  readonly run: Run;
+  call(method: SeenCall["method"]): SeenCall;
+  settle(call: SeenCall, result: Promise<unknown>): Promise<boolean>;
+  log(text: string): void;
+}
+
+export class SharedState {
+  readonly #gossip: Gossip;
+  readonly #history: GossipHistory;
+  readonly #recorder: Recorder;
+  readonly #rng: Sfc32;
+  readonly #maps = new Map<string, { map: ReplicatedMap<Value>; seen: SeenMap }>();
+  readonly #readAggregate: (() => void) | undefined;
+
+  constructor(gossip: Gossip, history: GossipHistory, recorder: Recorder) {
+    const { seed, usesMaps, usesAggregates } = history.plan;
+    this.#gossip = gossip;
+    this.#history = history;
+    this.#recorder = recorder;
+    this.#rng = new Sfc32(seed, 1000 + history.runs.length);
+    // The other processes only relay a map until they write to it.
+    if (usesMaps && this.#pick([true, false])) this.#open("busy");
+    const value = 1 + this.#rng.below(100);
+    if (!usesAggregates) return;
+    const load = gossip.aggregate("load", () => value);
+    this.#readAggregate = () => {
+      const { count = NaN, mean = NaN, max = NaN } = load;
+      recorder.run.aggregate = { value, count, mean, max };
+    };
+  }
+
+  /**
+   * Adds writes to a step that publishes. Returns whether they replace the messages, whose
+   * hand-over would otherwise always give the writes time to spread.
+   */
+  accompany(count: number, bytes: number): boolean {
+    if (!this.#history.plan.usesMaps) return false;
+    const mode = this.#pick(["messages", "both", "both", "writes"]);
+    if (mode !== "messages") for (let i = 0; i < count; i++) this.#write(bytes);
+    return mode === "writes";
+  }
+
+  read(): void {
+    this.#readAggregate?.();
+    if (this.#history.plan.usesMaps) for (const name of MAPS) this.#open(name);
+    for (const { map, seen } of this.#maps.values()) seen.atEnd = contentsOf(map);
+  }
+
+  #write(bytes: number): void {
+    const { writes } = this.#history;
+    const recorder = this.#recorder;
+    const [id, name] = [writes.length, this.#pick(MAPS)];
+    const map = this.#open(name);
+    const call = recorder.call(this.#pick(["set", "set", "set", "delete"]));
+    const isSet = call.method === "set";
+    const ownKey = `key${isSet ? id : this.#rng.below(id + 1)}`;
+    const key = this.#pick([ownKey, this.#pick(SHARED_KEYS)]);
+    const lifeMs = isSet ? this.#pick([Infinity, Infinity, Infinity, 2000, 20_000]) : 0;
+    writes.push({ id, writer: recorder.run, map: name, key, lifeMs, call });
+    recorder.log(`write #${id}: ${call.method} ${name}/${key} for ${lifeMs} ms`);
+    const value = [id, "x".repeat(Math.min(bytes, MAX_VALUE_BYTES))] as const;
+    const options = lifeMs === Infinity ? {} : { ttlMs: lifeMs };
+    void recorder.settle(call, isSet ? map.set(key, value, options) : map.delete(key));
+  }
+
+  #open(name: string): ReplicatedMap<Value> {
+    const known = this.#maps.get(name);
+    if (known !== undefined) return known.map;
+    const recorder = this.#recorder;
+    const map = this.#gossip.map<Value>(name);
+    const ready = recorder.call("map.ready");
+    const seen: SeenMap = { run: recorder.run, name, ready, changes: [...contentsOf(map)] };
+    this.#maps.set(name, { map, seen });
+    this.#history.maps.push(seen);
+    map.watch(({ key, value }) => seen.changes.push([key, value?.[0]]));
+    const readCopy = (): void => {
+      seen.atReady = contentsOf(map);
+      recorder.log(`has ${name} ready with ${map.size} keys`);
+    };
+    void recorder.settle(ready, map.ready().then(readCopy));
+    return map;
+  }
+
+  #pick<const T>(items: readonly T[]): T {
+    return items[this.#rng.below(items.length)] as T;
+  }
+}
+
+function contentsOf(map: ReplicatedMap<Value>): Contents {
+  return new Map(Array.from(map.entries(), ([key, [id]]) => [key, id]));
+}
