@@ -8,7 +8,8 @@
  *     a ready replica exists     0 ── 1 ── 2 ── 3      the distances stop, and the copy moves outwards
  *     no ready replica exists    8 ── 8 ── 8 ── 8      the distances count up to `HORIZON`
  *
- * A distance never falls, except to 0, so a node announces each map only about `HORIZON` times.
+ * The count restarts once, when a node first hears of a ready replica with rows, because that replica
+ * may be newer than the count. Otherwise a distance falls only to 0, which limits the announcements.
  * @module
  */
 import type { PeerId } from "../../core/kernel/index.ts";
@@ -37,12 +38,16 @@ export class Distances {
   }
 
   /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
-  next(store: string, mayRise: boolean): number {
+  next({ store: { name }, hasSource }: AnnouncedReplica, mayRise: boolean): number {
+    const boundOf = (status: ReplicaStatus | undefined): number =>
+      status && (status.hasSource === hasSource || status.distance >= HORIZON)
+        ? status.distance
+        : READY;
     let nearest = mayRise ? HORIZON : READY;
     for (const statuses of this.ofNeighbours.values()) {
-      nearest = Math.min(nearest, statuses.get(store)?.distance ?? READY);
+      nearest = Math.min(nearest, boundOf(statuses.get(name)));
     }
-    return Math.max(nearest + 1, this.own.get(store)?.distance ?? READY);
+    return Math.max(nearest + 1, boundOf(this.own.get(name)));
   }
 
   /** Sends a neighbour the status of all replicas. */
@@ -68,7 +73,7 @@ export class Distances {
     const removed = new Set(this.own.keys());
     for (const replica of all) {
       const { name: store, search, index } = replica.store;
-      const distance = search.isOn ? this.next(store, mayRise) : READY;
+      const distance = search.isOn ? this.next(replica, mayRise) : READY;
       const hasSource = search.isOn ? replica.hasSource : index.tree.size > 0;
       const status = { store, distance, hasSource, isPartial: search.gap !== undefined };
       const last = this.own.get(store);

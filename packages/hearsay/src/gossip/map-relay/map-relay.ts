@@ -342,10 +342,11 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   /** Makes a replica ready that will get no complete copy. A comparison ends the other searches. */
-  #reviewSearch({ store, hasSource }: Replica, mayRise: boolean): void {
+  #reviewSearch(replica: Replica, mayRise: boolean): void {
+    const { store, hasSource } = replica;
     const { name: map, search } = store;
     if (store.isReportedFull) search.gap = "full";
-    else if (this.distances.next(map, mayRise) < HORIZON) return;
+    else if (this.distances.next(replica, mayRise) < HORIZON) return;
     else if (hasSource) this.#reportPartial(store);
     search.end();
     notify(this.#context, { type: "mapSearchEnded", map });
