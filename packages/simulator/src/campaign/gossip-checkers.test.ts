@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 import { checkGossip } from "../test/gossip-campaign/checkers.ts";
 import type { GossipChecker } from "../test/gossip-campaign/checkers.ts";
 import { GossipHistory } from "../test/gossip-campaign/history.ts";
-import type { Fault, LossReport, Run, SeenCall } from "../test/gossip-campaign/history.ts";
+import type { Fault, LossReport, Run, SeenCall, SeenMap } from "../test/gossip-campaign/history.ts";
 import { planGossip } from "../test/gossip-campaign/plan.ts";
 import type { GossipPlan } from "../test/gossip-campaign/plan.ts";
 
@@ -18,7 +18,7 @@ class Scene extends GossipHistory {
   readonly c = this.start("c", 200_000);
 
   constructor(setup: Partial<GossipPlan>) {
-    super({ ...planGossip(1), options: {}, ...setup });
+    super({ ...planGossip(1), options: {}, usesMaps: false, ...setup });
     for (const id of [0, 1, 2]) {
       const atMs = 100_000 + 2000 * id;
       const call: SeenCall = { method: "publish", calledMs: atMs, settledMs: atMs };
@@ -81,6 +81,33 @@ class Scene extends GossipHistory {
     return this;
   }
 
+  /** Writes the key "k", a second after the previous write. A life of 0 is a deletion. */
+  write(writer: Run, lifeMs = Infinity): this {
+    const id = this.writes.length;
+    const atMs = 100_000 + 1000 * id;
+    const call: SeenCall = {
+      method: lifeMs > 0 ? "set" : "delete",
+      calledMs: atMs,
+      settledMs: atMs,
+    };
+    this.writes.push({ id, writer, map: "m", key: "k", lifeMs, call });
+    return this;
+  }
+
+  /** The run reads the value of a write in the end. */
+  read(run: Run, id: number | undefined, more: Partial<SeenMap> = {}): this {
+    const ready: SeenCall = { method: "map.ready", calledMs: run.startMs, settledMs: run.readyMs };
+    const atEnd = new Map([["k", id]]);
+    this.maps.push({ run, name: "m", ready, changes: [...atEnd], atEnd, ...more });
+    this.readMs = 300_000;
+    return this;
+  }
+
+  aggregate(wrong: object): void {
+    for (const [i, run] of this.survivors.entries())
+      run.aggregate = { value: i + 1, count: 3, mean: 2, max: 3, ...wrong };
+  }
+
   /** A node that starts after the first message, and receives none. */
   latecomer(): Run {
     return this.start("d", 101_000);
@@ -90,6 +117,7 @@ class Scene extends GossipHistory {
 const SMALL_LOG = { options: { repair: { maxCount: 2 } } };
 const FEW_ORIGINS = { options: { repair: { maxOrigins: 0 } } };
 const NODE = { api: "createNode" } as const;
+const MAPS = { usesMaps: true };
 const UNCERTAIN = { origin: "", uncertain: true };
 
 type Case = [GossipChecker | "nothing", string, (scene: Scene) => unknown, Partial<GossipPlan>?];
@@ -202,6 +230,35 @@ test.each<Case>([
       s.a.receipts.push({ id: 3, origin: "job", bytes: 16 });
     },
   ],
+  ["nothing", "a later write that wins", (s) => s.write(s.a).write(s.b).read(s.a, 1).read(s.b, 1)],
+  [
+    "diverged",
+    "a deletion on one node",
+    (s) => s.write(s.a).write(s.job, 0).kill(s.job, 105_000).read(s.a, 0).read(s.b, undefined),
+  ],
+  ["invented", "a value without a write", (s) => s.read(s.a, 7)],
+  ["stale", "an earlier write that wins", (s) => s.write(s.a).write(s.b).read(s.a, 0)],
+  ["stale", "a deleted key that returns", (s) => s.write(s.a).write(s.b, 0).read(s.a, 0)],
+  ["stale", "an old value after an expiry", (s) => s.write(s.a).write(s.b, 2000).read(s.a, 0)],
+  ["stale", "an early expiry", (s) => s.write(s.a, 900_000).read(s.a, undefined)],
+  ["expired", "a key that outlives its time", (s) => s.write(s.a, 2000).read(s.a, 0)],
+  ["nothing", "an expiry", (s) => s.write(s.a, 2000).read(s.a, undefined)],
+  ["watched", "a silent change", (s) => s.write(s.a).read(s.a, 0, { changes: [] })],
+  ["writeVanished", "a write that close() loses", (s) => s.write(s.job).read(s.a, undefined)],
+  ["readyEarly", "an empty first copy", (s) => s.write(s.a).read(s.c, 0, { atReady: new Map() })],
+  [
+    "errors",
+    "a map that is never ready",
+    ({ a }) => a.calls.push({ method: "map.ready", calledMs: 0, settledMs: Infinity }),
+  ],
+  ["errors", "a partial copy without a fault", (s) => s.trouble(s.a, "ERR_SEPARATED"), MAPS],
+  ["errors", "a wrong clock without a step", (s) => s.trouble(s.a, "ERR_CLOCK"), MAPS],
+  ["errors", "a full map", (s) => s.trouble(s.a, "ERR_QUEUE_FULL"), MAPS],
+  ["nothing", "a correct aggregate", (s) => s.aggregate({})],
+  ["aggregate", "a wrong count", (s) => s.aggregate({ count: 4 })],
+  ["aggregate", "a wrong mean", (s) => s.aggregate({ mean: 2.1 })],
+  ["aggregate", "a wrong maximum", (s) => s.aggregate({ max: 4 })],
+  ["aggregate", "no result", (s) => s.aggregate({ count: NaN })],
 ])("%s fails for %s", (checker, _, tamper, setup = {}) => {
   const scene = new Scene(setup);
   tamper(scene);

@@ -60,7 +60,8 @@ const CHECKERS = {
     const surviving = survivingMessages(history);
     const owed = new Set(surviving);
     for (const message of history.accepted) {
-      if (!owed.has(message) && wasHandedOver(history, message.publisher, message.call)) owed.add(message);
+      if (!owed.has(message) && wasHandedOver(history, message.publisher, message.call))
+        owed.add(message);
     }
     for (const run of history.survivors) {
       const lost = unreported(history, run, surviving);

@@ -87,4 +87,3 @@ export function wasHandedOver(history: GossipHistory, sender: Run, call: SeenCal
 function exitedBadly({ wasKilled, troubles, closeMs }: Run): boolean {
   return wasKilled || troubles.some(({ atMs }) => atMs >= closeMs);
 }
-

@@ -129,4 +129,3 @@ export class GossipHistory {
 export function nameOf({ name, startMs }: Run): string {
   return `${name} (started at ${Math.round(startMs)})`;
 }
-

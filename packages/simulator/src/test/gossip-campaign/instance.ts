@@ -67,7 +67,10 @@ export class GossipInstance {
     };
     history.runs.push(this.run);
     const { api, options } = history.plan;
-    const gossip = api === "createGossip" ? cluster.createGossip({ ...options, name, seeds: SEED_NODES }) : undefined;
+    const gossip =
+      api === "createGossip"
+        ? cluster.createGossip({ ...options, name, seeds: SEED_NODES })
+        : undefined;
     this.#node = gossip ?? nodeOf(cluster, history.plan, name);
     this.state = gossip && new SharedState(gossip, history, this);
     this.#node.on("trouble", ({ error }) => this.run.troubles.push(this.#seen("trouble", error)));
@@ -121,8 +124,7 @@ export class GossipInstance {
         const { origin = "", count } = missed;
         const uncertain = (missed as { uncertain?: boolean }).uncertain === true;
         reports.push({ atMs: this.#cluster.now(), topic: name, origin, count, uncertain });
-        if (name === "news")
-          this.log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
+        if (name === "news") this.log(`${uncertain ? "may miss" : "misses"} ${count} of ${origin}`);
       },
     });
     return topic;

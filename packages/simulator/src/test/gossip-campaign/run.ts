@@ -87,7 +87,9 @@ class Operator {
     this.#readState();
     const { lost, vanished, history, diverged, stale, aggregate } = checkGossip(this.#history);
     const isJoined = this.#history.survivors.every(({ readyMs }) => readyMs < Infinity);
-    return isJoined && (lost ?? vanished ?? history ?? diverged ?? stale ?? aggregate) === undefined;
+    return (
+      isJoined && (lost ?? vanished ?? history ?? diverged ?? stale ?? aggregate) === undefined
+    );
   }
 
   /** Returns `undefined` if the step is not possible now. */

@@ -140,12 +140,18 @@ function survivingMaps({ maps, survivors }: GossipHistory): SeenMap[] {
 /** The writes that a surviving node has made or seen. */
 function survivingWrites(history: GossipHistory): Write[] {
   const { writes, survivors } = history;
-  const seen = new Set(survivingMaps(history).flatMap(({ changes }) => changes.map(([, id]) => id)));
-  return writes.filter(({ id, writer, call }) => !call.error && (seen.has(id) || survivors.includes(writer)));
+  const seen = new Set(
+    survivingMaps(history).flatMap(({ changes }) => changes.map(([, id]) => id)),
+  );
+  return writes.filter(
+    ({ id, writer, call }) => !call.error && (seen.has(id) || survivors.includes(writer)),
+  );
 }
 
 function handedOverWrites(history: GossipHistory): Write[] {
-  return history.writes.filter(({ writer, call }) => !call.error && wasHandedOver(history, writer, call));
+  return history.writes.filter(
+    ({ writer, call }) => !call.error && wasHandedOver(history, writer, call),
+  );
 }
 
 function differingKeys(one: Contents = new Map(), other: Contents = new Map()): string[] {
