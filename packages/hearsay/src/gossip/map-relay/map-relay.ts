@@ -275,7 +275,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
     }
     this.#comparing = peer;
-    this.#deliver(this.#comparable(message, peer), peer);
+    this.#deliver(this.#comparable(message, peer, "in"), peer);
   }
 
   #passOnRepair(replica: Replica): void {
@@ -291,13 +291,16 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   /**
    * Omits comparisons between two replicas that are both not ready. If one side became ready
    * meanwhile, the other side would take the end of the comparison for a complete copy.
+   * The pull of a hand-over makes no replica ready, and must not wait for a silent third node.
    */
-  #comparable(message: Talk, peer: PeerId): Talk {
-    const parts = message.parts.filter(({ store }) => {
-      const search = this.replicas.get(store)?.store.search;
-      return (
-        search !== undefined && (!search.isOn || this.distances.of(peer, store)?.distance === READY)
-      );
+  #comparable(message: Talk, peer: PeerId, way: "in" | "out"): Talk {
+    const parts = message.parts.filter(({ store: name, step, words }) => {
+      const store = this.replicas.get(name)?.store;
+      if (store === undefined) return false;
+      if (!store.search.isOn || this.distances.of(peer, name)?.distance === READY) return true;
+      const pull = store.transfer.pulls.get(this.#options.peers.nameOf(peer));
+      if (way === "in" || step > 0) return pull !== undefined || this.handOver !== undefined;
+      return words !== undefined && store.codec.readRowMessage(words).comparisonId === pull;
     });
     return { ...message, parts };
   }
@@ -398,7 +401,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #send(peer: PeerId, message: AntiEntropyMessage): void {
-    const sent = message.type === "talk" ? this.#comparable(message, peer) : message;
+    const sent = message.type === "talk" ? this.#comparable(message, peer, "out") : message;
     if (sent.type === "talk" && sent.parts.length === 0) return;
     this.neighbours.send(peer, sent, this.#context);
   }

@@ -85,6 +85,20 @@ describe.each(["plumtree", "push", "pull", "pushpull"] as const)("%s", (protocol
   );
 
   test(
+    "close() hands over a new map while a paused node keeps the map from becoming ready",
+    simulated(async (cluster) => {
+      const [a, b] = await form(cluster, 4, { protocol, closeTimeoutMs: 2000 });
+      await cluster.sleep("3s");
+      cluster.pause("n3", "30s");
+      await a.gossip.map("new").set("a", 1);
+      await b.gossip.map("new").set("b", 2);
+      await b.gossip.close();
+      expect(b.troubles).toEqual([]);
+      expect(a.gossip.map("new").get("b")).toBe(2);
+    }),
+  );
+
+  test(
     "a whole cluster closes without a report",
     simulated(async (cluster) => {
       const nodes = await form(cluster, 20, { protocol });
