@@ -37,6 +37,11 @@ export class Distances {
     return this.ofNeighbours.get(peer)?.get(store);
   }
 
+  /** Whether this node or the neighbour has announced a ready replica. */
+  isEitherReady(peer: PeerId, store: string): boolean {
+    return this.own.get(store)?.distance === READY || this.of(peer, store)?.distance === READY;
+  }
+
   /** The distance of a replica that is not ready. A neighbour that has not answered may be ready. */
   next({ store: { name }, hasSource }: AnnouncedReplica, mayRise: boolean): number {
     const boundOf = (status: ReplicaStatus | undefined): number =>

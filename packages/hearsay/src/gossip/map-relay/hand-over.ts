@@ -9,10 +9,21 @@
  */
 import { later, RESPONSE_MS } from "../../core/kernel/index.ts";
 import type { Instant, PeerId } from "../../core/kernel/index.ts";
-import type { HandOverAnswer } from "../anti-entropy/index.ts";
+import type { AntiEntropyMessage, HandOverAnswer } from "../anti-entropy/index.ts";
 import type { MapStore } from "../maps/protocol/index.ts";
 import type { RelayContext } from "./context.ts";
 import type { MapNeighbours } from "./neighbours.ts";
+
+export type HandOverRequest = Extract<AntiEntropyMessage, { type: "handOver" }>;
+
+/** Marks the request of a node that stays, and therefore needs no confirmation. */
+export const NO_TICKET = 0xffff_ffff;
+
+/** Asks a neighbour to fetch the rows that it lacks. */
+export function pullRequest({ name, index }: MapStore, ticket: number): HandOverRequest {
+  const { high, low } = index.tree.total;
+  return { type: "handOver", store: name, ticket, high, low };
+}
 
 interface Request {
   /** The version of the store's unreplicated writes, which also serves as the ticket. */
@@ -36,13 +47,11 @@ export class MapHandOver {
   advance(stores: readonly MapStore[], context: RelayContext): boolean {
     const pending = stores.filter((store) => this.#isPending(store, context.now));
     for (const store of pending) {
-      const { version: ticket, answers } = this.#requestOf(store);
-      const { high, low } = store.index.tree.total;
-      const request = { type: "handOver", store: store.name, ticket, high, low } as const;
+      const { version, answers } = this.#requestOf(store);
       for (const peer of this.#neighbours.members) {
         if (answers.has(peer)) continue;
         answers.set(peer, "asked");
-        context.effects.sendLinked(peer, request);
+        context.effects.sendLinked(peer, pullRequest(store, version));
       }
     }
     return pending.length === 0;

@@ -34,7 +34,8 @@ import { notify } from "./context.ts";
 import type { MapRelayCommand, MapRelayEvent, RelayContext } from "./context.ts";
 import { Distances, HORIZON } from "./distances.ts";
 import type { AnnouncedReplica } from "./distances.ts";
-import { MapHandOver } from "./hand-over.ts";
+import { MapHandOver, NO_TICKET, pullRequest } from "./hand-over.ts";
+import type { HandOverRequest } from "./hand-over.ts";
 import { MapNeighbours } from "./neighbours.ts";
 import type { NeighbourOptions } from "./neighbours.ts";
 import { absent, READY, RELAY_CHANNEL, RELAY_MESSAGES } from "./wire.ts";
@@ -202,7 +203,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
         for (const status of message.replicas) this.#onStatus(status, peer);
         return;
       case "handOver":
-        if (this.#takesOver(message.store, peer)) this.#deliver(message, peer);
+        if (this.#takesOver(message, peer)) this.#deliver(message, peer);
         return;
       case "handOverAnswer":
         this.handOver?.onAnswer(message, peer);
@@ -242,7 +243,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     let isWaiting = handOver !== undefined;
     for (const replica of replicas.values()) {
       if (replica.store.search.isOn) this.#reviewSearch(replica, mayRise);
-      else this.#passOnRepair(replica);
+      if (!replica.store.search.isOn || !replica.hasSource) this.#passOnRepair(replica);
       isWaiting ||= replica.repairedFrom !== undefined || replica.store.search.isOn;
       this.#removeIfUnused(replica);
     }
@@ -265,8 +266,15 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   // 2. Repair
 
-  #compare(store: string, peer: PeerId): void {
-    this.#command({ type: "reconcile", id: OWN_COMMAND, store, peer });
+  /** Compares with a ready neighbour. In a new map, the others pull the writes that they have missed. */
+  #share({ store, hasSource }: Replica, peer: PeerId): void {
+    const { name, search, index } = store;
+    const status = this.distances.of(peer, name);
+    if (status?.distance === READY) {
+      this.#command({ type: "reconcile", id: OWN_COMMAND, store: name, peer });
+    } else if (status && search.isOn && !hasSource && index.tree.size > 0 && !this.handOver) {
+      this.#context.effects.sendLinked(peer, pullRequest(store, NO_TICKET));
+    }
   }
 
   #onComparison(message: Talk, peer: PeerId): void {
@@ -275,7 +283,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       if (this.distances.of(peer, store)?.hasSource === true) this.#hold(store);
     }
     this.#comparing = peer;
-    this.#deliver(this.#comparable(message, peer, "in"), peer);
+    const parts = message.parts.filter(({ store }) => this.replicas.has(store));
+    this.#deliver({ ...message, parts }, peer);
   }
 
   #passOnRepair(replica: Replica): void {
@@ -283,23 +292,21 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     if (repairedFrom === undefined || store.transfer.isUnderWay(this.#context.now)) return;
     replica.repairedFrom = undefined;
     for (const peer of this.neighbours.members) {
-      const isReady = this.distances.of(peer, store.name)?.distance === READY;
-      if (isReady && peer !== repairedFrom) this.#compare(store.name, peer);
+      if (peer !== repairedFrom) this.#share(replica, peer);
     }
   }
 
   /**
    * Omits comparisons between two replicas that are both not ready. If one side became ready
    * meanwhile, the other side would take the end of the comparison for a complete copy.
-   * The pull of a hand-over makes no replica ready, and must not wait for a silent third node.
+   * A pull makes no replica ready, so it is always allowed.
    */
-  #comparable(message: Talk, peer: PeerId, way: "in" | "out"): Talk {
+  #comparable(message: Talk, peer: PeerId): Talk {
     const parts = message.parts.filter(({ store: name, step, words }) => {
       const store = this.replicas.get(name)?.store;
       if (store === undefined) return false;
-      if (!store.search.isOn || this.distances.of(peer, name)?.distance === READY) return true;
+      if (step > 0 || this.distances.isEitherReady(peer, name)) return true;
       const pull = store.transfer.pulls.get(this.#options.peers.nameOf(peer));
-      if (way === "in" || step > 0) return pull !== undefined || this.handOver !== undefined;
       return words !== undefined && store.codec.readRowMessage(words).comparisonId === pull;
     });
     return { ...message, parts };
@@ -309,7 +316,8 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   #onStatus(status: ReplicaStatus, peer: PeerId): void {
     const { store, distance, hasSource, isPartial } = status;
-    const wasWaiting = (this.distances.of(peer, store)?.distance ?? READY) !== READY;
+    const last = this.distances.of(peer, store);
+    const wasWaiting = (last?.distance ?? READY) !== READY;
     this.distances.onStatus(status, peer);
     this.#reviewSoon();
     const isNeeded = distance === READY ? hasSource : distance < HORIZON;
@@ -319,7 +327,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
       if (isPartial && wasWaiting && replica.store.search.isOn) {
         replica.partialSources.add(this.#options.peers.nameOf(peer));
       }
-      if (distance === READY) this.#compare(store, peer);
+      if (distance === READY || last === undefined) this.#share(replica, peer);
     } else if (isNeeded) {
       // The neighbour must not wait for a map that this node has no room for.
       const replicas = [absent(store, HORIZON)];
@@ -350,6 +358,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
     const { name: map, search } = store;
     if (store.isReportedFull) search.gap = "full";
     else if (this.distances.next(replica, mayRise) < HORIZON) return;
+    else if (store.transfer.isUnderWay(this.#context.now)) return;
     else if (hasSource) this.#reportPartial(store);
     search.end();
     notify(this.#context, { type: "mapSearchEnded", map });
@@ -371,9 +380,9 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
 
   // 4. Hand-over
 
-  #takesOver(store: string, peer: PeerId): boolean {
+  #takesOver({ store, ticket }: HandOverRequest, peer: PeerId): boolean {
     const { name, peers } = this.#options;
-    const mayAnswer = this.handOver === undefined || peers.nameOf(peer) < name;
+    const mayAnswer = this.handOver === undefined || ticket === NO_TICKET || peers.nameOf(peer) < name;
     return mayAnswer && this.#hold(store) !== undefined;
   }
 
@@ -401,7 +410,7 @@ export class MapRelay implements Tenant<RelayMessage, MapRelayCommand> {
   }
 
   #send(peer: PeerId, message: AntiEntropyMessage): void {
-    const sent = message.type === "talk" ? this.#comparable(message, peer, "out") : message;
+    const sent = message.type === "talk" ? this.#comparable(message, peer) : message;
     if (sent.type === "talk" && sent.parts.length === 0) return;
     this.neighbours.send(peer, sent, this.#context);
   }
